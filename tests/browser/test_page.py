@@ -11,7 +11,7 @@ from helpers.node_mistakes import KeepsVote
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from browser.jupyter_server import WINDOW
-from raftcore import Cluster
+from raftcore import RECIPES, Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.conformance import check_node
 from widgets import to_html
@@ -356,6 +356,27 @@ def test_a_commit_index_at_the_end_of_a_snapshot_is_marked(open_page):
     expect(page.locator(".rl-log [data-commit] [data-snapshot]")).to_have_count(3)
 
 
+def test_the_commit_bar_of_a_snapshot_is_right_of_the_indexes_that_it_covers(open_page):
+    cluster = RECIPES["Snapshot for a follower"].cluster()
+    cluster.run_to(945)
+    page = open_page(cluster)
+    page.keyboard.press("End")
+    block = page.locator("[data-log=S1] [data-commit]:has([data-snapshot='10'])").bounding_box()
+    column = page.locator("[data-column='10']").bounding_box()
+    assert block["x"] + block["width"] == pytest.approx(column["x"] + column["width"], abs=1)
+
+
+def test_a_page_scrolls_to_the_first_entries(open_page):
+    cluster = Cluster(size=3, seed=7)
+    for number in range(150):
+        cluster.client("C1").set(f"order:{number}", number)
+    page = open_page(cluster)
+    page.keyboard.press("End")
+    expect(page.locator("[data-line='152']")).to_contain_text("SET order:149 149")
+    page.get_by_role("slider", name="scroll through the logs").press("Home")
+    expect(page.locator("[data-line='3']")).to_contain_text("SET order:0 0")
+
+
 def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     cluster = Cluster(size=5, seed=7)
     for key in (*(f"account:{number}" for number in range(12)), "total"):
@@ -368,8 +389,8 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     page.set_viewport_size({"width": 660, "height": 900})
     page.keyboard.press("End")
     logs, stores = (page.get_by_role("region", name=name) for name in ("logs", "kvStore"))
-    newest = logs.get_by_title("SET total second").last
-    expect(newest.locator("span, b")).to_have_text(["total", "second"])
+    newest = logs.get_by_role("listitem").last
+    expect(newest.locator("span, b")).to_have_text(["SET total", "second"])
     lines = stores.locator("[data-key=total]")
     expect(lines.locator("[data-value]")).to_have_text(["second", "first"])
     expect(lines.first.locator("[data-has]")).to_have_count(3)

@@ -23,7 +23,7 @@ lab"""
 LONG_LOG = """
 from raftcore.staging import by_hand
 from widgets import Lab
-Lab(by_hand({"S1": "1 " * 30, "S2": "", "S3": ""}), playing=False)
+Lab(by_hand({"S1": "1 " * 300, "S2": "1 " * 5, "S3": ""}), playing=False)
 """
 
 
@@ -142,12 +142,34 @@ def test_arrows_go_from_tab_to_tab_and_a_command_without_a_key_gets_advice(lab: 
     expect(lab.get_by_role("tabpanel", name="Links")).to_be_visible()
 
 
-def test_a_fold_opens_with_a_click(notebook: Page):
+def test_the_logs_scroll_by_click_wheel_and_keys(notebook: Page):
     opened(notebook, LONG_LOG)
-    newest = notebook.locator("[data-log=S1] [data-index='30']")
+
+    def entry(index: int):
+        return notebook.locator(f"[data-log=S1] [data-index='{index}'] [role=button]")
+
+    newest = entry(300)
     expect(newest).to_be_visible()
-    notebook.locator("[data-log=S1] .rl-fold").click()
-    expect(notebook.locator("[data-log=S1] [data-index='5']")).to_be_visible(timeout=LIMIT_MS)
+    notebook.locator("[data-log=S2] [data-end]").click()
+    expect(notebook.locator("[data-log=S2] [data-index='5']")).to_be_visible(timeout=LIMIT_MS)
     expect(newest).to_be_hidden()
+
+    entry(12).hover()
+    expect(notebook.locator("[data-line][data-pointed]")).to_have_attribute("data-line", "12")
+    notebook.mouse.move(0, 0)
+    notebook.locator("[data-line='4']").hover()
+    expect(notebook.locator("th[data-pointed]")).to_have_attribute("data-column", "4")
+    notebook.mouse.wheel(0, 3_000)
+    expect(entry(12)).to_be_hidden(timeout=LIMIT_MS)
+
+    notebook.get_by_role("slider", name="scroll through the logs").press("Home")
+    entry(1).focus()
+    for index in range(2, 32):
+        notebook.keyboard.press("ArrowRight")
+        expect(entry(index)).to_be_focused()
+
+    button(notebook, "legend").click()
+    expect(notebook.locator(".rl-log .rl-detail")).to_contain_text("commit index")
+    notebook.keyboard.press("Escape")
     button(notebook, "follow").click()
     expect(newest).to_be_visible(timeout=LIMIT_MS)

@@ -3,14 +3,15 @@
 To keep this fast, the scenes take turns: each of the labs' clusters, the recipes and the challenges
 is seen in one of three sizes of page, as it opens, later with one of the panels, and in a fork. The
 moments with which the screen was designed are seen in all sizes, and in one of them with every
-panel and maximised.
+panel, maximised, and with their logs scrolled from end to end. The largest page is dark.
 """
 
 import pytest
 from playwright.sync_api import Page
 
+from browser.notebook_page import DARK, use_theme
 from browser.screen.scenes import GROUPS, MOMENTS
-from browser.screen.screen import SIZES, Screen, Size
+from browser.screen.screen import LARGE, SIZES, Screen, Size
 
 each_size = pytest.mark.parametrize("size", SIZES, ids=lambda it: f"{it.width}x{it.height}")
 
@@ -37,11 +38,14 @@ def check_fork(screen: Screen) -> None:
 
 @each_size
 def test_the_moments_of_the_design(notebook: Page, size: Size):
+    if size is LARGE:
+        use_theme(notebook, DARK)
     screen = Screen(notebook, size)
     for name in MOMENTS:
+        has_turn = name in whose_turn(list(MOMENTS), size)
         screen.open(name)
-        screen.check("as it opens")
-        if name in whose_turn(list(MOMENTS), size):
+        screen.check("as it opens", scrolls_logs=has_turn)
+        if has_turn:
             screen.toggle_maximised()
             screen.check("maximised")
             screen.toggle_maximised()
@@ -64,6 +68,41 @@ def test_every_scene(notebook: Page, group: str, size: Size):
     assert not screen.defects, screen.report()
 
 
+def test_a_docked_lab_has_15_indexes_and_4_commands_and_a_larger_one_no_fewer(notebook: Page):
+    screen = Screen(notebook)
+    screen.open("7 twenty commands")
+
+    def counts(step: str) -> tuple[int, int]:
+        screen.check(step)
+        logs = screen.logs_in_view()
+        assert [line["index"] for line in logs["lines"]][-4:] == [19, 20, 21, 22]
+        assert not any("…" in line["command"] for line in logs["lines"])
+        return len(logs["heads"]), len(logs["lines"])
+
+    docked = counts("docked")
+    screen.toggle_maximised()
+    maximised = counts("maximised")
+    screen.toggle_maximised()
+    assert docked[0] >= 15
+    assert maximised[0] >= docked[0]
+    assert maximised[1] >= docked[1]
+
+    screen.open("2 only the minority has Berlin")
+    screen.check("docked")
+    rows = screen.logs_in_view()["rows"].values()
+    commands = [cell["command"] for row in rows for cell in row["cells"]]
+    assert commands.count("city=Berlin") == 2
+    assert not screen.defects, screen.report()
+
+
+def test_a_story_scrolls_to_its_entry(notebook: Page):
+    screen = Screen(notebook)
+    screen.open("story")
+    screen.check("as it opens", scrolls_logs=True)
+    assert not screen.defects, screen.report()
+    assert 6 in [line["index"] for line in screen.logs_in_view()["lines"]]
+
+
 ENTRY = "[data-log=S1] [data-index='8']"
 PLANTED = [
     ("small", "[data-tab=Links] span", "node.style.fontSize = '10px'"),
@@ -80,7 +119,8 @@ PLANTED = [
     ("store", "[data-key=city] [data-has]", "delete node.dataset.has"),
     ("store", "[data-key=city] [role=button]", "node.textContent = 'c…y'"),
     ("log", f"{ENTRY} i", "node.textContent = '7'"),
-    ("log", f"{ENTRY} b", "node.textContent = 'ale'"),
+    ("log", "[data-line='8'] b", "node.textContent = 'ale'"),
+    ("log", "[data-column='8'] span", "node.textContent = '7'"),
     ("log", ENTRY, "node.style.visibility = 'hidden'"),
     ("commit", ENTRY, "delete node.dataset.commit"),
     ("commit", f"{ENTRY} > div", "node.classList.add('rl-open')"),

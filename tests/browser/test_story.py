@@ -28,7 +28,8 @@ def expect_step(page: Page, caption: str, *views: str) -> None:
     expect(shown).to_have_class(
         [re.compile(f"^rl-view rl-{name}( |$)") for name in ("caption", *views)]
     )
-    expect(page.locator(".rl-lab :is(button, a, input, select):visible")).to_have_count(3)
+    controls = page.locator(".rl-lab :is(button, a, input, select):visible")
+    expect(controls).to_have_count(4 if "log" in views else 3)  # the logs have their legend
 
 
 def test_an_exported_story(browser: Browser, tmp_path: Path):

@@ -10,7 +10,7 @@ from raftcore.statemachine.key_value_store import execute
 from raftcore.vocabulary.commands import Append, Cas, Set
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.values import decode_value, encode_value
-from widgets.text.commands import command_lines, command_text
+from widgets.text.commands import cell_text, command_text
 
 
 @given(json_values)
@@ -82,7 +82,7 @@ def test_append_and_cas_in_the_store_and_in_the_model(before, command, ok, after
 
 
 def test_the_screen_quotes_only_strings_even_if_it_shortens_them() -> None:
-    assert command_lines(parse_command('CAS x 12 "12"')) == ("x", '12→"12"')
+    assert cell_text(parse_command('CAS x 12 "12"')) == ("x: ", '12→"12"')
     for value in (12, 10**50, list(range(50))):
         assert '"' not in command_text(Set("x", encode_value(value)))
         assert command_text(Set("x", encode_value(str(value)))).count('"') == 2

@@ -15,7 +15,7 @@ from widgets.page.html_export import invariants_text
 from widgets.play.frame import Frame
 from widgets.play.run_adapter import ClusterAdapter
 from widgets.play.run_checker import RunChecker
-from widgets.text.commands import command_lines, command_text, outcome_text
+from widgets.text.commands import cell_text, command_text, outcome_text
 from widgets.text.events import event_text
 from widgets.text.narration import narrate
 from widgets.views.checks.checks_panel import ChecksPanel
@@ -67,7 +67,7 @@ def test_the_command_field_checks_the_verb_and_its_arguments(text: str, is_mista
 
 def test_arguments_are_shortened_but_the_verb_is_not():
     call = Call("RESERVE_SEATS", ("x" * 1_000,) * 1_000)
-    assert command_text(call, 5).split()[0] == command_lines(call)[0] == call.name
+    assert command_text(call, 5).split()[0] == cell_text(call)[0].strip() == call.name
     assert len(command_text(call, 5)) < 80
 
 

@@ -10,7 +10,7 @@ import { answerQuestions } from "./why.js";
 /**
  * Commands that the kernel's side of a view handles itself.
  * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number, draw_ms: number } | { type:
- *   "ScrollLog", from: number | null } | ({ type: "ShowKeys" } & KeysRequest) | { type:
+ *   "ScrollLog", last: number | null, count: number } | ({ type: "ShowKeys" } & KeysRequest) | { type:
  *   "OpenFigure" } | { type: "ZoomPlot", span: number[] | null } | { type: "ResizePlot",
  *   width_px: number }} ViewCommand
  */

@@ -2,7 +2,6 @@
 // smallest size; --rl-px scales them.
 
 import { html } from "./nodes.js";
-import { differences, shorten } from "./shorten.js";
 
 const MAX_MEASURED = 2000;
 
@@ -12,8 +11,6 @@ export class TextFitter {
     this.font = `${size}px ${family}`;
     /** @type {Map<string, number>} */
     this.widths = new Map();
-    /** @type {Map<string, string>} */
-    this.shortened = new Map();
     this.context = /** @type {CanvasRenderingContext2D} */ (html("canvas").getContext("2d"));
   }
 
@@ -29,21 +26,18 @@ export class TextFitter {
     return width;
   }
 
-  /**
-   * The text, shortened if it is too wide.
-   * @param {string} text @param {number} width
-   * @param {string[]} others Texts that are shown with it, from which it must look different.
-   */
-  fit(text, width, others, weight = 400) {
+  /** The text, cut at its end if it is too wide. @param {string} text @param {number} width */
+  fit(text, width, weight = 400) {
     if (this.measure(text, weight) <= width) return text;
-    const places = differences(text, others);
-    const key = `${weight} ${width} ${places} ${text}`;
-    let short = this.shortened.get(key);
-    if (short === undefined) {
-      if (this.shortened.size > MAX_MEASURED) this.shortened.clear();
-      short = shorten(text, places, (it) => this.measure(it, weight) <= width);
-      this.shortened.set(key, short);
+    const letters = [...text];
+    const cut = (/** @type {number} */ count) => `${letters.slice(0, count).join("")}…`;
+    let fitting = 0;
+    let tooMany = letters.length;
+    while (tooMany - fitting > 1) {
+      const middle = (fitting + tooMany) >> 1;
+      if (this.measure(cut(middle), weight) <= width) fitting = middle;
+      else tooMany = middle;
     }
-    return short;
+    return cut(fitting);
   }
 }

@@ -2,7 +2,7 @@
 
 type AnswerKind = "choice" | "several" | "number" | "order";
 type VerdictName = "holds" | "broken" | "idle" | "skipped" | "ahead" | "unknown" | "waits";
-type EntryState = [number, string, string, string, string];
+type NoteState = [number, number, string[], string, string];
 type RoleName = "follower" | "candidate" | "leader" | "non-leader";
 type ServerPlace = "voter" | "learner" | "outsider";
 type VoteStatus = "held" | "flying" | "refused" | "none";
@@ -440,6 +440,19 @@ interface LinksState {
   timing: TimingState;
 }
 
+/** An entry, wherever it is.
+
+Attributes:
+    cell, line: Its command in a cell and in the list, each in two parts.
+    text: All that is known of it. */
+interface EntryState {
+  term: number;
+  cell: [string, string];
+  line: [string, string];
+  text: string;
+  kind: "command" | "configuration" | "session" | "filler";
+}
+
 /** The compacted beginning of a log, up to `index`. */
 interface SnapshotState {
   index: number;
@@ -450,11 +463,9 @@ interface SnapshotState {
 /** One server's log, up to index `last`.
 
 Attributes:
+    lacks_majority: Whether it is a leader that can't commit.
     commit: Its commit index; of a crashed server, the one that it had.
-    cells: For each ranked index, a position in the list of entries, or None.
-    terms: The first index, last index and term of each colour in its folds.
-    fates: The ranked indexes whose entries have a marked fate, each with that fate.
-    overwritten_from: The index from which its entries will be overwritten.
+    end_text: What the row says while its log ends left of the columns.
     match, next: The latest leader's matchIndex and nextIndex for it.
     sending, sent: How the leader replicates to it, in a word and in sentences. */
 interface LogRowState {
@@ -464,14 +475,12 @@ interface LogRowState {
   paused: boolean;
   place: "voter" | "learner" | "outsider";
   role: "follower" | "candidate" | "leader" | "non-leader";
+  lacks_majority: boolean;
   commit: number;
   synced: number;
   snapshot: SnapshotState | null;
   last: number;
-  cells: (number | null)[];
-  terms: [number, number, number][];
-  fates: [number, string][];
-  overwritten_from: number | null;
+  end_text: string;
   match: number | null;
   next: number | null;
   sending: string;
@@ -486,33 +495,59 @@ interface CopiesState {
   voters: number;
 }
 
-/** All logs at the indexes `ranked`, of which the first is the most important.
+/** All logs, without their entries.
 
 Attributes:
     begin, end: The first and the last index over all logs.
-    is_scrolled: Whether a fold is open.
     leader: The latest leader, or "".
     is_figure: Whether fillers show their term alone.
     fate: The fate that matters most, or "".
     fate_wordings: Increasingly short sentences about it.
     source: Whether the rows show the logs that the servers report, the logs that they have
         saved, or the entries that they have applied.
-    copies: The number of replicas of each ranked index that is not known to be committed. */
-interface LogState {
+    copies: The number of replicas of each index that is not known to be committed.
+    notes: Of several that cover an entry, the first one applies. */
+interface LogSummary {
   begin: number;
   end: number;
-  ranked: number[];
-  is_scrolled: boolean;
   leader: string;
   fate: string;
   fate_wordings: string[];
   is_figure: boolean;
   source: "reported" | "saved" | "applied";
   copies: CopiesState[];
+  notes: [number, number, string[], string, string][];
   servers: LogRowState[];
-  entries: [number, string, string, string, string][];
+}
+
+/** All logs, with their entries in the window that the browser has asked for.
+
+Attributes:
+    first, last: The indexes of the window.
+    cells: For each server and each index of the window, a position in `entries`, or None.
+    discontinuity: Counts the jumps in time and between runs.
+    returns: Counts how often the logs have returned to the newest entry by themselves.
+    violated_index: The index of the latest violation that has one, or 0. */
+interface LogState {
+  begin: number;
+  end: number;
+  leader: string;
+  fate: string;
+  fate_wordings: string[];
+  is_figure: boolean;
+  source: "reported" | "saved" | "applied";
+  copies: CopiesState[];
+  notes: [number, number, string[], string, string][];
+  servers: LogRowState[];
+  first: number;
+  last: number;
+  cells: Record<string, (number | null)[]>;
+  entries: EntryState[];
+  discontinuity?: number;
+  returns?: number;
   can_ask?: boolean;
   violated?: string[];
+  violated_index?: number;
   evidence?: Record<string, Record<string, string[]>>;
 }
 

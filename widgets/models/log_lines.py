@@ -75,7 +75,7 @@ def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: 
     # Without the history, a server may have committed it and then restarted.
     status = "not committed" if view.entry_history else "not known to be committed"
     voters = view.configuration.all_voters
-    copies = sum(server.id in voters and index <= _kept_until(server) for server in holders)
+    copies = sum(server.id in voters and index <= kept_until(server) for server in holders)
     return f"{status}: on {copies} of {len(voters)}"
 
 
@@ -85,7 +85,7 @@ def _names(servers: Sequence[ServerView]) -> str:
     return " ".join(server.id for server in servers)
 
 
-def _kept_until(server: ServerView) -> Index:
+def kept_until(server: ServerView) -> Index:
     """The last index that a server is sure to have. A crash may have lost what was not synced."""
     if server.alive:
         return server.log.last_index

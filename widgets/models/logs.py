@@ -1,18 +1,17 @@
-"""Which log entries are shown, in the lab and in every picture.
+"""Facts about the logs, for the lab and for every picture.
 
-Indexes are ranked by importance. A drawing shows as many as fit, and folds those between them, as a
-diff does. Logs are searched by bisection, and never read whole.
+Logs are searched by bisection, and never read whole.
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from enum import Enum
 from functools import partial
-from itertools import chain, islice
 
 from msgspec.structs import replace
 
 from raftcore.checks.fates import Fate, entry_fate, fate_wordings
+from raftcore.checks.format import join_with_and
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
@@ -21,12 +20,8 @@ from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import Entry
 from widgets.text.cluster_status import can_commit
 
-MAX_ENTRIES = 16
-"""The maximum number of ranked indexes; twice as many after the user has opened a fold."""
-MAX_TERMS = 8
-"""The number of latest terms that have their own colour in a fold."""
 RECENT_ENTRIES = 3
-"""A skipped entry gets a sentence only if it is among this many top-ranked indexes."""
+"""A skipped entry gets a sentence only while it is among this many newest ones."""
 
 
 class LogSource(Enum):
@@ -98,61 +93,6 @@ def extent(view: ClusterView) -> range:
     return range(base + 1, end + 1)
 
 
-def ranked_indexes(
-    view: ClusterView, start: Index | None = None, pinned: Iterable[Index] = ()
-) -> list[Index]:
-    """The indexes to show, the most important one first.
-
-    Args:
-        view: The cluster.
-        start: Show the entries from this one on, and then those before it.
-        pinned: Indexes that come right after the newest entry, such as those of violations.
-    """
-    logs = [server.log for server in view.servers.values()]
-    newest = max((log.last_index for log in logs if len(log)), default=0)
-    if start is None:
-        landmarks = [*pinned, *_landmarks(view)]
-        context = [newest - 1, newest - 2, *(index - 1 for index in landmarks)]
-        earlier = range(newest, newest - MAX_ENTRIES, -1)
-        wanted = chain([newest], landmarks, context, earlier)
-        limit = MAX_ENTRIES
-    else:
-        reaching = [log for log in logs if len(log) and log.last_index >= start]
-        start = min((max(start, log.base_index + 1) for log in reaching), default=newest)
-        later = range(start, start + MAX_ENTRIES)
-        earlier = range(start, start - MAX_ENTRIES, -1)
-        wanted = chain(later, earlier)
-        limit = 2 * MAX_ENTRIES
-    held = (index for index in dict.fromkeys(wanted) if any(holds(log, index) for log in logs))
-    return list(islice(held, limit))
-
-
-def _landmarks(view: ClusterView) -> Iterator[Index]:
-    """Where logs conflict, and the ends and commit indexes of servers that have fallen behind.
-
-    The usual lag of replication does not count, or the columns would move with every message.
-    """
-    servers = view.servers.values()
-    longest = max((server.log for server in servers), key=lambda log: log.last_index)
-    overdue_ms = max(view.at_ms - view.config.election_timeout_ms[1], 0.0)
-
-    def is_stuck_at(index: Index) -> bool:
-        """Whether the next entry is older than an election timeout, or already compacted."""
-        if holds(longest, index + 1):
-            return longest[index + 1].at_ms <= overdue_ms
-        return index < longest.last_index
-
-    conflicts = {server.id: first_conflict(server.log, longest) for server in servers}
-    yield from sorted(filter(None, conflicts.values()))
-    for server in servers:
-        end = server.log.last_index
-        if conflicts[server.id]:
-            yield end
-        elif not server.alive or is_stuck_at(end):
-            yield from (end, end + 1)
-    yield from (it.known_committed for it in servers if is_stuck_at(it.known_committed))
-
-
 def first_conflict(log: LogView, other: LogView) -> Index | None:
     """The first index at which both logs hold an entry, but not the same one.
 
@@ -203,37 +143,40 @@ def marked_fates(view: ClusterView, indexes: Iterable[Index]) -> dict[tuple[Serv
     return marks
 
 
-def overwritten_from(view: ClusterView) -> dict[ServerId, Index]:
-    """The first index that will be overwritten, for each server that has such an entry."""
-    firsts: dict[ServerId, Index] = {}
-    for server in view.servers.values():
-        held = range(server.log.base_index + 1, server.log.last_index + 1)
-        is_overwritten = partial(_will_be_overwritten, view, server.id)
-        if held and is_overwritten(held[-1]):
-            firsts[server.id] = held[bisect_left(held, True, key=is_overwritten)]
-    return firsts
-
-
-def _will_be_overwritten(view: ClusterView, server: ServerId, index: Index) -> bool:
-    return entry_fate(view, server, index) is Fate.WILL_BE_OVERWRITTEN
-
-
 def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, list[str]] | None:
     """The fate that matters most among the entries at these indexes, and its `fate_wordings`.
 
-    The indexes are ranked. A skipped entry is mentioned only while it is one of the first few.
+    A skipped entry is mentioned only while it is one of the newest.
     """
     marks = marked_fates(view, indexes)
+    recent = extent(view)[-RECENT_ENTRIES:]
     for fate in (Fate.WILL_BE_OVERWRITTEN, Fate.OPEN, Fate.SAFE, Fate.SKIPPED):
         entries = [entry for entry, marked in marks.items() if marked is fate]
         if fate is Fate.SKIPPED:
-            entries = [
-                (name, index) for name, index in entries if index in indexes[:RECENT_ENTRIES]
-            ]
+            entries = [(name, index) for name, index in entries if index in recent]
         if entries:
             server, index = min(entries, key=partial(_priority, view, fate))
+            if fate is Fate.WILL_BE_OVERWRITTEN and len({index for _, index in entries}) > 1:
+                return fate, _overwritten_wordings(entries)
             return fate, fate_wordings(view, server, index)
     return None
+
+
+def _overwritten_wordings(entries: Sequence[tuple[ServerId, Index]]) -> list[str]:
+    """A sentence about just one of these entries would suggest that the others survive."""
+    firsts: dict[ServerId, Index] = {}
+    for name, index in sorted(entries):
+        firsts.setdefault(name, index)
+    names = join_with_and(list(firsts))
+    first, *others = set(firsts.values())
+    if others:
+        sentence = f"The red entries of {names} will be overwritten."
+    else:
+        sentence = f"Entry {first} of {names} will be overwritten, and all after it."
+    return [
+        sentence,
+        "The red entries will be overwritten.",
+    ]
 
 
 def _priority(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> tuple[bool, int]:
@@ -242,19 +185,3 @@ def _priority(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> t
     command = view.servers[server].log[index].command
     is_bookkeeping = command is None or isinstance(command, OpenSession)
     return is_bookkeeping, -index if fate in (Fate.SAFE, Fate.SKIPPED) else index
-
-
-def term_spans(log: LogView, *, has_terms: bool) -> list[tuple[Index, Index, Term]]:
-    """The log as runs of (first index, last index, term), which colour the folds.
-
-    Entries before the latest MAX_TERMS terms form one run with term 0. Without `has_terms`, all do.
-    """
-    spans: list[tuple[Index, Index, Term]] = []
-    rest = range(log.base_index + 1, log.last_index + 1)
-    while rest:  # take one run at a time from the end
-        term = log.term_at(rest[-1]) if has_terms and len(spans) < MAX_TERMS else 0
-        has_earlier_term = log.term_at(rest[0]) < term
-        run_start = bisect_left(rest, term, key=log.term_at) if has_earlier_term else 0
-        spans.insert(0, (rest[run_start], rest[-1], term))
-        rest = rest[:run_start]
-    return spans

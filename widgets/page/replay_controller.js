@@ -15,17 +15,19 @@ import ring from "../views/ring/ring.js";
 import status from "../views/status/status_line.js";
 import kv from "../views/stores/kv_table.js";
 import timeline from "../views/timeline/timeline.js";
+import { logState } from "./log_history.js";
 import { unpack } from "./replay_data.js";
 import { StoreHistory } from "./store_history.js";
 
 /** @import { Send } from "../js/runtime.js" */
-/** @import { ReplayData, ViewStates } from "./replay_data.js" */
+/** @import { LogWindow } from "./log_history.js" */
+/** @import { ReplayData } from "./replay_data.js" */
 
 const UPDATE_MS = 100; // as in the lab: ten states a second, with animation in between
 const FIRST_SPEED = 1 / 10;
 const COVER_SPEED = 1 / 25;
 const ACTION_KEYS = new Set(SHORTCUTS.filter(({ acts }) => acts).flatMap(({ keys }) => keys));
-const IGNORED = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss", "ScrollLog"]);
+const IGNORED = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss"]);
 
 /** Takes the place of a view's model in the kernel. */
 class ViewModel {
@@ -80,6 +82,10 @@ class ReplayController {
     this.update = 0;
     this.discontinuity = 0;
     this.story = replayData.run.story;
+    /** @type {LogWindow} */
+    this.logWindow = { last: null, count: 1 };
+    /** @type {unknown[]} What the logs were last drawn from. */
+    this.logInputs = [];
     this.stores = new StoreHistory(replayData.run.stores);
     this.keysRequest = replayData.run.stores.request;
     /** @type {HTMLElement | null} What the site's front page shows before its story begins. */
@@ -107,8 +113,6 @@ class ReplayController {
       events: addView("events", events, { hidden_kinds: replayData.run.hidden_kinds }),
       caption: addView("caption", caption),
     };
-    /** @type {WeakMap<object, LogState>} */
-    this.logStates = new WeakMap();
     for (const node of page.querySelectorAll("[data-go]")) {
       node.addEventListener("click", () => this.seek(Number(node.getAttribute("data-go")) * 1000));
     }
@@ -223,7 +227,14 @@ class ReplayController {
     else if (command.type === "GoToStep") this.tell(command.index, "story", command.play);
     else if (command.type === "LeaveStory") this.tell(this.story?.index ?? 0, "lab", false);
     else if (command.type === "ShowKeys") this.showKeys(command);
+    else if (command.type === "ScrollLog") this.scrollLogs(command);
     else this.refuse();
+  }
+
+  /** @param {LogWindow} asked */
+  scrollLogs(asked) {
+    this.logWindow = asked;
+    queueMicrotask(() => this.drawLogs()); // the view asks while it draws
   }
 
   /** @param {KeysRequest} request */
@@ -293,7 +304,7 @@ class ReplayController {
       playing,
       available_commands: [],
     });
-    models.log.show(this.logState(state.log));
+    this.drawLogs();
     const commits = Object.fromEntries(
       state.log.servers
         .filter((server) => server.alive)
@@ -314,17 +325,13 @@ class ReplayController {
     this.showTime();
   }
 
-  /**
-   * The state with its entries, which the recorded run holds once and refers to by number.
-   * @param {ViewStates["log"]} log
-   */
-  logState(log) {
-    const state = this.logStates.get(log) ?? {
-      ...log,
-      entries: log.entries.map((number) => this.replayData.run.entries[number]),
-    };
-    this.logStates.set(log, state);
-    return state;
+  drawLogs() {
+    const { replayData, logWindow, discontinuity } = this;
+    const { log } = replayData.stateAt(this.now);
+    const inputs = [log, logWindow, discontinuity];
+    if (inputs.every((input, place) => input === this.logInputs[place])) return;
+    this.logInputs = inputs;
+    this.models.log.show({ ...logState(replayData.run.logs, log, logWindow), discontinuity });
   }
 
   showTime() {

@@ -2,9 +2,10 @@
 // microseconds here; views get milliseconds.
 
 /**
- * @typedef {{ log: Omit<LogState, "entries"> & { entries: number[] }, ring: ClusterState, kv:
+ * @typedef {{ log: PackedLogs, ring: ClusterState, kv:
  *   StoresSummary, status: StatusState }} ViewStates
  */
+/** @import { LogTables, PackedLogs } from "./log_history.js" */
 /** @import { Drawing } from "../views/timeline/shapes.js" */
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow" | "term">} Mark */
 
@@ -32,7 +33,7 @@
  * @property {Mark[]} marks The values of the column `mark`.
  * @property {string[]} kinds
  * @property {string[]} hidden_kinds
- * @property {EntryState[]} entries The log entries, which the states refer to by index.
+ * @property {LogTables} logs The log entries, which the states refer to.
  * @property {import("./store_history.js").PackedStores} stores
  * @property {Narration[]} narrations
  * @property {CaptionState | null} story

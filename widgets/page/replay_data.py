@@ -31,10 +31,10 @@ from raftcore.vocabulary.messages import (
     AppendEntriesReply,
     ClientReply,
     ClientRequest,
-    Entry,
     RequestVoteReply,
 )
 from widgets.models.store_rows import KeyRow
+from widgets.page.log_history import LogHistory
 from widgets.page.patches import Patch, patch, rounded
 from widgets.page.store_history import StoreHistory
 from widgets.play.frame import Frame
@@ -50,7 +50,6 @@ from widgets.views.event_feed.event_feed import (
     shown_kinds,
 )
 from widgets.views.event_feed.line_kinds import KINDS, LineKinds
-from widgets.views.log.log_grid import entry_state, log_state
 from widgets.views.ring.ring import MAX_FLIGHTS, flight, ring_state
 from widgets.views.status.status_line import status_state
 from widgets.views.stores.kv_table import FIRST_REQUEST
@@ -148,14 +147,14 @@ def view_states_of(run: Run) -> ReplayData:
 
     In a long run some come a little late, never early.
     """
-    entries = ValueIndex[Entry]()
+    logs = LogHistory()
     stores = StoreHistory()
     shown: ViewState = {}
     first: ViewState | None = None
     times: list[int] = []
     patches: list[Patch] = []
     with closing(RunProgress(run.now_ms, "exporting the run: drew")) as progress:
-        for at_ms, state in changed_view_states(run, ViewStateBuilder(entries, stores)):
+        for at_ms, state in changed_view_states(run, ViewStateBuilder(logs, stores)):
             if first is None:
                 first = rounded(state)
             elif (change := patch(shown, state)) is not None:
@@ -167,7 +166,7 @@ def view_states_of(run: Run) -> ReplayData:
         "first": first,
         "at": deltas(times),
         "patches": patches,
-        "entries": [entry_state(entry) for entry in entries],
+        "logs": logs.tables(),
         "stores": packed_stores(stores),
     }
 
@@ -226,8 +225,8 @@ class ViewStateBuilder:
     Those of logs and stores are made again only after events that can change them.
     """
 
-    def __init__(self, entries: ValueIndex[Entry], stores: StoreHistory) -> None:
-        self._entries = entries
+    def __init__(self, logs: LogHistory, stores: StoreHistory) -> None:
+        self._logs = logs
         self._stores = stores
         self._logs_and_stores: ViewState = {}
 
@@ -236,7 +235,7 @@ class ViewStateBuilder:
             isinstance(event, TIMER_EVENTS) for event in new_events
         ):
             self._logs_and_stores = {
-                "log": log_state(view, None, self._entries.__getitem__),
+                "log": self._logs.follow(view),
                 "kv": self._stores.follow(view),
             }
         return {

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterable, Sequence
-from typing import assert_never
 
 from msgspec import UNSET
 from msgspec.structs import replace
@@ -28,7 +27,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     Entry,
 )
-from widgets.text.format import LONGEST_DETAIL, clip, shorten, span
+from widgets.text.format import LONGEST_DETAIL, clip, span
 from widgets.text.reasons import reason_suffix
 
 MAX_ARGUMENTS = 6
@@ -114,38 +113,6 @@ def commands_text(commands: Sequence[Command | Configuration | None]) -> str:
     return ", ".join(command_text(command, 12) for command in commands)
 
 
-def command_lines(command: Command | Configuration | None) -> tuple[str, str]:
-    """The two lines of a log entry's cell: the key, and what happens to it.
-
-    A custom command has its verb, and its arguments.
-
-    >>> command_lines(Set("city", "Paris")), command_lines(Cas("x", "1", "2"))
-    (('city', 'Paris'), ('x', '1→2'))
-    >>> command_lines(Cas("lock", None, "C1"))
-    ('lock', 'ABSENT→C1')
-    """
-    match command:
-        case None:
-            return command_text(command), ""
-        case OpenSession():
-            return "new client", ""
-        case Configuration():
-            return _configuration_lines(command)
-        case Set(key, value):
-            return key, value_text(value)
-        case Append(key, value):
-            return key, f"+= {value_text(value)}"
-        case Cas(key, expected, value):
-            before = "ABSENT" if expected is None else value_text(expected, [value])
-            return key, f"{before}→{value_text(value, [expected])}"
-        case Get(key) | Delete(key):
-            return key, command.verb.name
-        case Call(name):
-            return name, clip(command_text(command).removeprefix(name).lstrip())
-        case _:
-            assert_never(command)
-
-
 def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
     """A command in the cell of a log, in two parts that read as one text or take a line each.
 
@@ -198,18 +165,6 @@ def line_text(command: Command | Configuration | None) -> tuple[str, str]:
             key = format_command(Delete(command.key)).removeprefix(Delete.verb.name)
             start = f"{command.verb.name}{key} "
     return start, clip(format_command(command)[len(start) :], LONGEST_DETAIL)
-
-
-def value_text(value: str, others: Iterable[str | None] = ()) -> str:
-    """A value in a cell, which looks different from the `others`.
-
-    >>> value_text(""), value_text("a ", ["a"])
-    ('""', '"a "')
-    """
-    rivals = [other for other in others if other is not None and other != value]
-    short = shorten(value, others=rivals)
-    needs_quotes = not short.strip() or (bool(rivals) and short != short.strip())
-    return f'"{short}"' if needs_quotes else short
 
 
 def entry_text(entry: Entry) -> str:

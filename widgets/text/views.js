@@ -20,33 +20,50 @@ export const STORY = {
   place: (step, steps) => `Step ${step} of ${steps}.`,
 };
 
+const LOG_SHAPES = [
+  "Each row is a server, and each column an index.",
+  "The colour and the number of a cell: the term of its entry.",
+  "L: a leader. A hollow L: a leader that can't commit.",
+  "Square corners: a configuration. Hatched: a snapshot.",
+].join("\n");
+
 export const LOG = {
   title: "Logs",
   legends: [
-    "commit index · dashed: not known to be committed · colour and number: term",
-    "commit index · dashed: not known to be committed",
-    "commit index",
+    "colour and number: term · ▌commit index · dashed: not known to be committed",
+    "small number: term · ▌commit index · dashed: beyond it",
+    "number: term · ▌commit index",
+    "▌commit index",
   ],
-  /** What replaces an entry's label that does not fit. @type {Record<string, string>} */
-  shortLabels: { configuration: "config", session: "session" },
+  explanation: [
+    LOG_SHAPES,
+    "The bar: the server's commit index.",
+    "Dashed: the server does not know the entry to be committed.",
+    "Red and crossed out: the entry will be overwritten.",
+  ].join("\n"),
+  legend: "How to read the logs",
+  list: "commands",
+  scroll: "scroll through the logs",
+  compacted: "only in snapshots",
+  lacksMajority: "This leader can't commit: it does not reach a majority.",
+  /** @param {number} index */
+  snapshot: (index) => [`snapshot to ${index}`, "snapshot", `to ${index}`],
+  /** @param {number} index @param {string} text @param {string[]} holders */
+  line: (index, text, holders) => `${index}: ${text} (on ${holders.join(" ")})`,
   empty: "The logs are still empty.",
   /** @param {CopiesState} copies */
   copies: ({ index, term, count, voters }) =>
     `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
-  follow: "Back to the newest",
-  boxShapes: "Square corners: a configuration. Hatched: compacted into the snapshot.",
+  follow: "Newest",
   /** @param {string} leader */
   progress: (leader) => (leader ? `matchIndex and nextIndex of ${leader}` : "There is no leader."),
-  /** @param {number} first @param {number} last @param {number} commit */
-  fold: (first, last, commit) =>
-    `Show entries ${first} to ${last}. This server's commit index: ${commit}.`,
-  notInPage: "This page has only the latest entries of each moment. Go back in time to see these.",
 };
 
 /** What logs and commit indexes are called for an opaque node, which does not show them. */
 export const APPLIED = {
   title: "Applied",
-  legends: ["last applied · this Raft does not show its log", "last applied"],
+  legends: ["▌last applied · this Raft does not show its log", "▌last applied"],
+  explanation: `${LOG_SHAPES}\nThe bar: the last entry applied. This Raft does not show its log.`,
   empty: "No server has applied an entry.",
   plot: "Last applied",
 };
@@ -55,10 +72,11 @@ export const APPLIED = {
 export const SAVED_LOG = {
   title: "Saved logs",
   legends: [
-    "last applied · dashed: saved, but not applied · colour and number: term",
-    "last applied · dashed: saved, but not applied",
-    "last applied",
+    "colour and number: term · ▌last applied · dashed: saved, but not applied",
+    "▌last applied · dashed: saved, but not applied",
+    "▌last applied",
   ],
+  explanation: `${LOG_SHAPES}\nThe bar: the last entry applied. Dashed: saved, but not applied.`,
   empty: "The saved logs are still empty.",
 };
 

@@ -61,9 +61,9 @@ function framesOf(element, known) {
   const frames = isOutermost
     ? [{ box: new DOMRect(0, 0, innerWidth, innerHeight) }]
     : [...framesOf(element.parentElement, known)];
-  const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab");
+  const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab, .rl-log");
   if (confines && display !== "contents") {
-    const mayScroll = element.closest(".rl-panel, .rl-keys") !== null;
+    const mayScroll = element.closest(".rl-panel, .rl-keys, .rl-log ol") !== null;
     // read_back.py checks where a long value ends
     const scrolls =
       element.matches("[data-value]") || (mayScroll && ["auto", "scroll"].includes(overflowY));
@@ -165,24 +165,67 @@ function readEach(root, attribute, read) {
 
 /** The last index of a cell in a log. */
 function lastIndex({ dataset, firstChild }) {
-  return Number(dataset.index ?? dataset.last ?? firstChild.dataset.snapshot);
+  return Number(dataset.index ?? firstChild.dataset.snapshot);
 }
 
-/** A snapshot, a fold or an entry. */
-function readLogCell(box) {
-  const { index, first = 1 } = box.parentElement.dataset;
-  const last = lastIndex(box.parentElement);
-  if (!index) return { first: Number(first), last };
-  const [term, key, value] = [...box.children].map((part) => part.textContent);
-  const isUncommitted = box.matches(".rl-open");
-  return { first: last, last, term, key, value, isUncommitted };
+/** The indexes of the columns in which a node lies on the screen. */
+function columnsOf(node, heads) {
+  const { left, right } = node.getBoundingClientRect();
+  return heads.filter(({ middle }) => left < middle && middle < right).map(({ index }) => index);
 }
 
-function readLog(row) {
-  return {
-    cells: visible(row, "td > [role=button]").map(readLogCell),
+/** An entry, a snapshot, or the text of a log that ends left of the columns. */
+function readLogCell(box, heads) {
+  const columns = columnsOf(box, heads);
+  if (box.dataset.snapshot) return { columns, snapshot: Number(box.dataset.snapshot) };
+  if (box.dataset.end) return { columns, end: box.textContent };
+  const [term, start, end] = [...box.children].map((part) => part.textContent);
+  return { columns, term, command: start + end, isUncommitted: box.matches(".rl-open") };
+}
+
+function readLogLine(line) {
+  const [index, term, rest] = line.children;
+  const [start, value, note] = [...rest.children].map((part) => part.textContent);
+  return { index: Number(index.textContent), term: term.textContent, command: start + value, note };
+}
+
+/** What is in view, without scrolling. */
+function readLogWindow(logs) {
+  const heads = visible(logs, "[data-column]").map((head) => {
+    const { x, width } = head.getBoundingClientRect();
+    const label = head.querySelector("span").textContent;
+    return { index: Number(head.dataset.column), label, middle: x + width / 2 };
+  });
+  const readRow = (row) => ({
+    cells: visible(row, "td > [role=button]").map((box) => readLogCell(box, heads)),
     bars: visible(row, "[data-commit]").map(lastIndex),
-  };
+  });
+  const lines = visible(logs, "[data-line]").map(readLogLine);
+  return { heads, rows: readEach(logs, "log", readRow), lines };
+}
+
+/** Moves the slider, and waits until the list has that index. */
+async function scrollLogs(logs, slider, index) {
+  const hasArrived = () => logs.querySelector(`[data-line="${index}"]`);
+  slider.value = index;
+  slider.dispatchEvent(new Event("input"));
+  if (!hasArrived()) await paintUntil(hasArrived);
+}
+
+/** The window in view, and with `scrolls` all others from the newest to the oldest. */
+async function readLogs(logs, scrolls) {
+  const windows = [readLogWindow(logs)];
+  const [slider] = visible(logs, "input");
+  if (!slider || !scrolls) return { windows, isWhole: !slider };
+  const start = slider.valueAsNumber;
+  let index = Number(slider.max);
+  while (index >= Number(slider.min)) {
+    await scrollLogs(logs, slider, index);
+    windows.push(readLogWindow(logs));
+    index = Math.min(index, windows.at(-1).lines[0].index) - 1;
+  }
+  await scrollLogs(logs, slider, start);
+  return { windows, isWhole: true };
 }
 
 function readStoreLine(line) {
@@ -250,7 +293,7 @@ async function readStores(stores) {
   };
 }
 
-async function readRun(run) {
+async function readRun(run, scrollsLogs) {
   const [ring] = visible(run, ".rl-ring");
   const [logs] = visible(run, "[aria-label=logs]");
   const [plot] = visible(run, "[aria-label='commit index']");
@@ -258,7 +301,7 @@ async function readRun(run) {
   return {
     servers: ring ? visible(ring, "[data-server]").map((it) => it.dataset.server) : null,
     isCompared: visible(run, ".rl-run-title").length > 0,
-    logs: logs ? readEach(logs, "log", readLog) : null,
+    logs: logs ? await readLogs(logs, scrollsLogs) : null,
     commits: plot ? (plot.getAttribute("aria-description") ?? "") : null,
     stores: stores ? await readStores(stores) : null,
   };
@@ -284,15 +327,16 @@ async function nextPaint() {
 }
 
 /** Returns null while the page is behind the kernel. */
-async function inspect(announced) {
+async function inspect({ scrollsLogs, ...announced }) {
   await nextPaint();
   const lab = document.querySelector(announced.selector);
   if (!hasCaughtUp(lab, announced)) return null;
   for (const animation of lab.getAnimations({ subtree: true })) animation.finish();
+  const runs = [...lab.querySelectorAll(".rl-lab-run")];
   return {
     defects: [...new Set([...textDefects(lab), ...touchingServers(lab)])],
     ring: ringBox(lab),
-    runs: await Promise.all([...lab.querySelectorAll(".rl-lab-run")].map(readRun)),
+    runs: await Promise.all(runs.map((run) => readRun(run, scrollsLogs))),
   };
 }
 

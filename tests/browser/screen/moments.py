@@ -1,6 +1,6 @@
 """The runs with which the screen was designed."""
 
-from raftcore import PRODUCTION, RECIPES, Cluster, by_hand
+from raftcore import PRODUCTION, RECIPES, Cluster, Config, by_hand
 
 SIX_KEYS = ("mykey myvalue", "name alice", "city Paris", "color red", "balance 1275", "cart tea")
 TWENTY_KEYS = (
@@ -44,17 +44,17 @@ def minority_is_asked() -> Cluster:
     return cluster
 
 
-def twenty_commands() -> Cluster:
-    cluster = Cluster(seed=2)
-    for pair in TWENTY_KEYS:
-        cluster.client("C1").run(f"SET {pair}")
+def twenty_commands(clients: int = 1) -> Cluster:
+    cluster = Cluster(seed=2, config=Config(client_retry_ms=5_000))  # a retry is a second entry
+    for number, pair in enumerate(TWENTY_KEYS):
+        cluster.client(f"C{number % clients + 1}").run(f"SET {pair}")
     cluster.run_for(200)
     return cluster
 
 
 def twenty_commands_and_a_partition() -> Cluster:
     """Each side has three more writes. Those of the old leader, S2, will be overwritten."""
-    cluster = twenty_commands()
+    cluster = twenty_commands(clients=4)
     cluster.partition({"S1", "S2", "C2", "C3", "C4"}, {"S3", "S4", "S5", "C1"})
     lost = ("city Berlin", "lock/migrations worker-2", "price/sku-4412 4.50")
     for number, pair in enumerate(lost, 2):
@@ -65,8 +65,28 @@ def twenty_commands_and_a_partition() -> Cluster:
         "config/db/host db-replica.internal",
         "inventory/sku-4411 119",
     ):
-        cluster.client("C1").run(f"SET {pair}")
+        write = cluster.submit(f"SET {pair}", client="C1", through=cluster.leader)
+        cluster.run_until(write.done)
     cluster.run_for(200)
+    return cluster
+
+
+def readme_partition() -> Cluster:
+    """Steps 1 to 4 of the README, while only the minority has Berlin."""
+    cluster = Cluster(seed=2)
+    cluster.client("C1").run("SET mykey myvalue")
+    first = cluster.leader
+    cluster.crash(first)
+    old = cluster.run_until_elected()
+    cluster.restart(first)
+    cluster.run_for(200)
+    others = [name for name in cluster.server_ids if name != old]
+    cluster.partition({old, others[0]}, others[1:])
+    cluster.run_for(1_000)
+    cluster.submit("SET color green", client="C1", through=cluster.leader)
+    cluster.run_for(200)
+    cluster.submit("SET city Berlin", client="C1", through=old)
+    cluster.run_for(60)
     return cluster
 
 

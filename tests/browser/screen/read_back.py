@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterator
 from typing import Any, TypeAlias
 
+from browser.screen.read_logs import log_differences
 from raftcore._support.natural_order import natural_sort_key
-from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.commands import Set
+from raftcore.trace.view import ClusterView
 
 Reading: TypeAlias = dict[str, Any]
 
@@ -23,66 +23,13 @@ def differences(run: Reading, view: ClusterView) -> Iterator[str]:
     if run["servers"] is not None and sorted(run["servers"]) != sorted(view.servers):
         yield f"ring: it has the servers {run['servers']}"
     if run["logs"] is not None:
-        yield from _logs(run["logs"], view)
+        yield from log_differences(run["logs"], view)
     if run["commits"] is not None:
         yield from _commit_plot(run["commits"], view)
     if run["stores"] is not None:
         yield from _keys(run, view)
         for row in run["stores"]["rows"]:
             yield from _store_row(row, view)
-
-
-def _stands_for(label: str, value: str) -> bool:
-    """Whether the label is this value, apart from quotes, spaces and what "…" leaves out."""
-    label, value = (re.sub(r'["\s]', "", text) for text in (label, value))
-    pattern = ".*".join(map(re.escape, label.split("…")))
-    return re.fullmatch(pattern, value) is not None
-
-
-def _logs(rows: dict[str, Reading], view: ClusterView) -> Iterator[str]:
-    if rows.keys() != view.servers.keys():
-        yield f"log: there are rows for {list(rows)}"
-        return
-    columns = {cell["last"] for row in rows.values() for cell in row["cells"] if "term" in cell}
-    for name, row in rows.items():
-        yield from _entries(row["cells"], view.servers[name])
-        yield from _commit_bar(row, view.servers[name], columns)
-
-
-def _entries(cells: list[Reading], server: ServerView) -> Iterator[str]:
-    """Each index is in a snapshot, in a fold, or in a cell with its term and its command."""
-    log = server.log
-    shown = {index for cell in cells for index in range(cell["first"], cell["last"] + 1)}
-    if shown != set(range(1, log.last_index + 1)):
-        yield f"log: {server.id} shows {len(shown)} of {log.last_index} indexes"
-        return
-    for cell in (cell for cell in cells if "term" in cell):
-        index = cell["last"]
-        entry = log[index]
-        if cell["term"] != str(entry.term or "?"):
-            yield f"log: entry {index} of {server.id} shows term {cell['term']}, not {entry.term}"
-        if isinstance(entry.command, Set) and not _shows_write(cell, entry.command):
-            yield f"log: entry {index} of {server.id} shows {cell['key']} {cell['value']}"
-        if cell["isUncommitted"] != (index > max(server.commit_index, server.lost_commit_index)):
-            yield f"commit: entry {index} of {server.id} has the wrong outline"
-
-
-def _shows_write(cell: Reading, write: Set) -> bool:
-    """A small cell may leave out the key or the value."""
-    pairs = (cell["key"], write.key), (cell["value"], write.value)
-    return all(_stands_for(label, text) for label, text in pairs if label)
-
-
-def _commit_bar(row: Reading, server: ServerView, columns: set[int]) -> Iterator[str]:
-    """The bar follows the cell that ends at the commit index. A crashed server has none.
-
-    That cell is empty if a wrong rule has deleted committed entries.
-    """
-    bars = row["bars"]
-    ends = {cell["last"] for cell in row["cells"]}
-    has_place = server.commit_index in ends | columns
-    if bars != ([server.commit_index] if server.alive and has_place else []):
-        yield f"commit: {server.id} is at {server.commit_index}, and has bars after {bars}"
 
 
 def _commit_plot(description: str, view: ClusterView) -> Iterator[str]:

@@ -15,7 +15,7 @@ from browser.screen.lab_cells import build_cluster, lab_cells
 from browser.screen.read_back import differences
 from raftcore import RECIPES, Cluster
 from raftcore.course import CHALLENGES
-from widgets import Lab
+from widgets import Lab, Step, Story
 from widgets.course import Challenge
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
@@ -65,6 +65,13 @@ class Stage:
 
     def show_challenge(self, name: str) -> None:
         self._replace_lab(Challenge(name).dock())
+
+    def show_story(self) -> None:
+        """A step that points at an entry far from the newest."""
+        run = moments.twenty_commands_and_a_partition()
+        step = Step(run.now_ms, "Entry 6 is committed.", show=["ring", "logs"], entry=6)
+        self._replace_lab(Story("A partition", run, [step]).lab().dock())
+        handle_command(self._player, {"type": "GoToStep", "index": 0, "play": False})
 
     def show_introduction(self) -> None:
         """The tour's first cell, paused once the first store has the write."""
@@ -155,6 +162,7 @@ MOMENTS = {
     "1 tour": Scene(Stage.show_introduction),
     "2 majority commits": _alone(moments.majority_commits),
     "2 minority is asked": _alone(moments.minority_is_asked),
+    "2 only the minority has Berlin": _cluster(moments.readme_partition),
     "3 figure 7": _alone(moments.figure_7, "Messages", show_match_index=True),
     "3 figure 8": _alone(RECIPES["Figure 8"].cluster, "Messages", show_match_index=True),
     "4 challenge": Scene(partial(Stage.show_challenge, name="All servers replaced")),
@@ -183,4 +191,8 @@ GROUPS = {
         f"challenge {it}": Scene(partial(Stage.show_challenge, name=it)) for it in CHALLENGES
     },
 }
-SCENES = MOMENTS | {name: it for group in GROUPS.values() for name, it in group.items()}
+SCENES = (
+    {"story": Scene(Stage.show_story)}
+    | MOMENTS
+    | {name: it for group in GROUPS.values() for name, it in group.items()}
+)

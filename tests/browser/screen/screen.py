@@ -98,10 +98,10 @@ class Screen:
         self._click("[data-do=maximise]")
         self._is_maximised = not self._is_maximised
 
-    def check(self, step: str) -> None:
+    def check(self, step: str, *, scrolls_logs: bool = False) -> None:
         """Record the defects that last. A view may need a few frames to fit into a new box."""
         for _ in range(ATTEMPTS):
-            defects = self.find_defects()
+            defects = self.find_defects(scrolls_logs=scrolls_logs)
             if all(defect in self.defects for defect in defects):
                 return
         for defect in defects:
@@ -110,10 +110,14 @@ class Screen:
     def report(self) -> str:
         return "\n".join(f"{defect} ({where})" for defect, where in self.defects.items())
 
-    def find_defects(self) -> list[str]:
+    def find_defects(self, *, scrolls_logs: bool = False) -> list[str]:
         """What is wrong on the screen now. Each text begins with its kind and a colon."""
-        seen = self._inspect()
+        seen = self._inspect(scrolls_logs=scrolls_logs)
         return [*seen["defects"], *self._ring_defects(seen), *self._ask("compare", seen["runs"])]
+
+    def logs_in_view(self) -> dict[str, Any]:
+        """The columns, rows and lines of the first run's logs."""
+        return self._inspect()["runs"][0]["logs"]["windows"][0]
 
     def _ring_defects(self, seen: dict[str, Any]) -> list[str]:
         box = seen["ring"]
@@ -126,11 +130,11 @@ class Screen:
             defects.append(f"low: the ring is {box[3]} px high")
         return defects
 
-    def _inspect(self) -> dict[str, Any]:
+    def _inspect(self, *, scrolls_logs: bool = False) -> dict[str, Any]:
         """Wait until the page has caught up with the kernel, and inspect it."""
         deadline = time.monotonic() + LIMIT_MS / 1000
         while True:
-            announced = self._ask("flush")
+            announced = {**self._ask("flush"), "scrollsLogs": scrolls_logs}
             seen = self.page.evaluate("(it) => inspector.inspect(it)", announced)
             if seen:
                 return seen

@@ -1,45 +1,39 @@
-"""Which log entries are shown, and which are folded."""
+"""The fates that the logs mark, and the sentence about them."""
 
 import pytest
 from helpers.broken_rules import vote_twice
 from helpers.mentions import Mentions
-from helpers.screen_runs import committed_and_crashed, eight_commands, two_leaders
+from helpers.screen_runs import committed_and_crashed, two_leaders
 
 from raftcore import Cluster, Rules
 from raftcore.checks import Fate
 from raftcore.staging import by_hand, elect
 from raftcore.trace.view import ClusterView
-from widgets.models.logs import (
-    MAX_TERMS,
-    fate_sentence,
-    marked_fates,
-    overwritten_from,
-    ranked_indexes,
-    term_spans,
-)
-from widgets.page.replay_data import ValueIndex, ViewStateBuilder, changed_view_states
+from widgets.models.logs import extent, fate_sentence, marked_fates
+from widgets.page.log_history import LogHistory
+from widgets.page.replay_data import ViewStateBuilder, changed_view_states
 from widgets.page.store_history import StoreHistory
 from widgets.text.cluster_status import chances
 
 
-def test_the_newest_entry_and_the_first_conflict_come_first():
-    view = two_leaders().view
-    assert ranked_indexes(view)[:2] == [view.servers["S4"].log.last_index, 23]
+def overwritten(view: ClusterView) -> set[tuple[str, int]]:
+    fates = marked_fates(view, extent(view))
+    return {entry for entry, fate in fates.items() if fate is Fate.WILL_BE_OVERWRITTEN}
 
 
 def sentence_of(view: ClusterView) -> tuple[Fate, str] | None:
-    found = fate_sentence(view, ranked_indexes(view))
+    found = fate_sentence(view, extent(view))
     return (found[0], found[1][0]) if found else None
 
 
 def test_entries_that_are_said_to_be_overwritten_are():
     cluster = two_leaders()
-    assert overwritten_from(cluster.view) == {"S1": 23, "S2": 23}
+    assert overwritten(cluster.view) == {("S1", 23), ("S2", 23)}
     assert sentence_of(cluster.view) == (Fate.WILL_BE_OVERWRITTEN, Mentions("S1 … S2"))
     cluster.heal()
     cluster.run_for(500)
     assert cluster.view.servers["S1"].log[23].command is None
-    assert overwritten_from(cluster.view) == {}
+    assert not overwritten(cluster.view)
 
 
 def test_a_write_that_succeeded_is_told_apart_from_its_overwritten_entry():
@@ -56,7 +50,7 @@ def test_a_write_that_succeeded_is_told_apart_from_its_overwritten_entry():
 
 def test_conflicting_entries_are_open_until_one_is_safe():
     view = by_hand({"S1": "1 2", "S2": "1", "S3": "1 3"}).view
-    assert overwritten_from(view) == {}
+    assert not overwritten(view)
     assert marked_fates(view, [2]) == {("S1", 2): Fate.OPEN, ("S3", 2): Fate.OPEN}
 
 
@@ -74,7 +68,7 @@ def test_the_second_copy_of_a_command_is_marked_as_skipped():
     cluster.run_for(100)
     cluster.heal()
     cluster.run_for(1_000)
-    marks = marked_fates(cluster.view, ranked_indexes(cluster.view))
+    marks = marked_fates(cluster.view, extent(cluster.view))
     assert marks == {(name, 5): Fate.SKIPPED for name in cluster.server_ids}
     assert sentence_of(cluster.view) == (Fate.SKIPPED, Mentions("5 … skipped … 4"))
 
@@ -87,7 +81,7 @@ def test_an_ordinary_run_has_no_marks(seed: int):
     cluster.run_for(600)
     for at_ms in range(int(cluster.now_ms)):
         view = cluster.trace.view_after(cluster.trace.position_at(at_ms))
-        assert marked_fates(view, ranked_indexes(view)) == {}
+        assert marked_fates(view, extent(view)) == {}
         assert chances(view) == {}
 
 
@@ -97,20 +91,5 @@ def test_a_page_tells_a_fate_only_with_the_built_in_rules(rules):
     cluster.crash("S1")
     elect(cluster, "S2")
     cluster.run_for(200)
-    *_, (_, state) = changed_view_states(cluster, ViewStateBuilder(ValueIndex(), StoreHistory()))
+    *_, (_, state) = changed_view_states(cluster, ViewStateBuilder(LogHistory(), StoreHistory()))
     assert state["log"]["fate"] == ("will be overwritten" if rules is None else "")
-
-
-def test_ordinary_replication_shows_the_newest_entries_without_a_fold_between_them():
-    cluster = eight_commands()
-    for number in range(80):
-        cluster.submit(f"SET x {number}", client=f"C{number % 20 + 1}")
-        cluster.run_for(4)
-        ranked = ranked_indexes(cluster.view)
-        assert ranked == list(range(ranked[0], ranked[-1] - 1, -1))
-
-
-def test_folds_have_the_colours_of_the_latest_terms():
-    servers = by_hand({"S1": "1 1 40 41 41", "S2": " ".join(map(str, range(2, 30)))}).view.servers
-    assert term_spans(servers["S1"].log, has_terms=True) == [(1, 2, 1), (3, 3, 40), (4, 5, 41)]
-    assert term_spans(servers["S2"].log, has_terms=True)[0] == (1, 28 - MAX_TERMS, 0)

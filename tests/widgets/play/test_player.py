@@ -319,7 +319,7 @@ def test_a_view_computes_its_state_again_only_when_its_inputs_change(
         pane.publish(pane.moment_at(at_ms), LabState(), lambda act: act())
     positions = [cluster.trace.position_at(at_ms) for at_ms in (400, 500)]
     assert computed == [0, *positions]
-    grid._on_message(None, {"type": "ScrollLog", "from": 2}, None)
+    grid._on_message(None, {"type": "ScrollLog", "last": 2, "count": 20}, None)
     assert computed == [0, *positions, positions[-1]]
 
 

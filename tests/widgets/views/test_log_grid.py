@@ -3,10 +3,13 @@
 import re
 from itertools import product
 
+import pytest
+from helpers.mentions import Mentions
+from helpers.screen_runs import two_leaders
 from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
-from raftcore import Cluster, Rules
+from raftcore import Cluster, Config, Rules
 from raftcore._support.persistent_map import Map
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
@@ -17,10 +20,13 @@ from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.events import Committed, EntriesAppended, Synced
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
+from widgets.models.log_lines import log_lines
+from widgets.models.logs import extent
+from widgets.page.log_history import LogHistory
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport, RunChecker, ViolationReport
-from widgets.text.commands import command_lines, command_text
-from widgets.views.log.log_grid import LogGrid, evidence
+from widgets.text.commands import cell_text, command_text
+from widgets.views.log.log_grid import LogGrid, entry_state, evidence, log_state
 from widgets.views.log.log_svg import log_svg
 
 
@@ -66,8 +72,8 @@ def test_logs_that_begin_at_different_indexes_line_up_by_index():
     picture = drawn(view)
     held = {
         row["id"]: {
-            index: picture["entries"][number][0]
-            for index, number in zip(picture["ranked"], row["cells"], strict=True)
+            index: picture["entries"][number]["term"]
+            for index, number in enumerate(picture["cells"][row["id"]], picture["first"])
             if number is not None
         }
         for row in picture["servers"]
@@ -85,18 +91,11 @@ def test_configurations_and_sessions_are_marked_and_explained():
     )
     picture = drawn(cluster_view(server("S1", entries=entries)))
 
-    assert [entry[4] for entry in picture["entries"]] == [
-        "command",
-        "session",
-        "configuration",
-        "filler",
-    ]
-    assert [("§6" in entry[3], "thesis 6.3" in entry[3]) for entry in picture["entries"]][
-        2:0:-1
-    ] == [
-        (True, False),
-        (False, True),
-    ]
+    _, configuration, session, _ = picture["entries"]
+    kinds = [entry["kind"] for entry in picture["entries"]]
+    assert kinds == ["filler", "configuration", "session", "command"]
+    assert "§6" in configuration["text"]
+    assert "thesis 6.3" in session["text"]
 
 
 def test_the_progress_of_each_follower_is_explained():
@@ -188,8 +187,56 @@ def test_a_run_with_many_snapshots_is_drawn_at_every_moment():
         picture = drawn(cluster.view)
         for row in picture["servers"]:
             log = cluster.view.servers[row["id"]].log
-            held = [bool(log.window(index, index)) for index in picture["ranked"]]
-            assert [cell is not None for cell in row["cells"]] == held
+            indexes = range(picture["first"], picture["last"] + 1)
+            held = [bool(log.window(index, index)) for index in indexes]
+            assert [cell is not None for cell in picture["cells"][row["id"]]] == held
+
+
+def notes_of(notes: list, index: int, name: str) -> tuple[str, str]:
+    covering = (it[3:] for it in notes if it[0] <= index <= it[1] and name in it[2])
+    return next(covering, ("", ""))
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_lab_and_a_page_have_the_entries_and_notes_of_the_list_at_every_moment(seed: int):
+    cluster = Cluster(seed=seed, config=Config(client_retry_ms=150))
+    cluster.start_workload(rate=40)
+    cluster.start_nemesis(every_ms=250)
+    for name in cluster.server_ids:
+        cluster.run_for(600)
+        if cluster.view.servers[name].last_applied and name < "S4":
+            cluster.take_snapshot(name)
+    views = [cluster.trace.view_at(at_ms) for at_ms in range(0, 3_000, 20)]
+    history = LogHistory()
+    moments = [history.follow(view) for view in views]
+    tables = history.tables()
+    assert len({str(entry) for entry in tables["entries"]}) > 10
+    for view, moment in zip(views, moments, strict=True):
+        in_lab = log_state(view, None, 500)["notes"]
+        in_page = [*moment["notes"], *tables["skipped"][: moment["skipped"]]]
+        for line in log_lines(view, extent(view)):
+            for notes, name in product((in_lab, in_page), line.holders):
+                assert notes_of(notes, line.index, name) == (line.fate or "", line.note)
+        for one, tip in zip(view.servers.values(), moment["tips"], strict=True):
+            link = tip
+            for entry in reversed(one.log):
+                assert tables["entries"][tables["link_entries"][link]] == entry_state(entry)
+                link -= tables["link_steps"][link]
+
+
+def test_a_leader_that_cannot_commit_is_hollow():
+    rows = drawn(two_leaders().view)["servers"]
+    assert sorted(row["lacks_majority"] for row in rows if row["role"] == "leader") == [False, True]
+
+
+def test_the_sentence_does_not_single_out_one_of_several_overwritten_entries():
+    cluster = by_hand({"S1": "1 2 2", "S2": "1", "S3": "1"})
+    cluster.crash("S1")
+    elect(cluster, "S2")
+    cluster.run_for(200)
+    picture = drawn(cluster.view)
+    assert picture["fate"] == "will be overwritten"
+    assert picture["fate_wordings"][0] == Mentions("2 … S1 … all after")
 
 
 FIGURE_8 = {"S1": "1 2", "S2": "1 2", "S3": "1", "S4": "1", "S5": "1 3"}
@@ -253,7 +300,7 @@ def test_every_configuration_lists_its_voters_and_learners_apart():
             for field in Configuration.__struct_fields__
         ]
         configuration = Configuration(*groups)
-        for label in (command_text(configuration), " ".join(command_lines(configuration))):
+        for label in (command_text(configuration), " ".join(cell_text(configuration))):
             voters, _, learners = label.partition("learner")
             assert numbers(voters) == set(configuration.all_voters)
             assert numbers(learners) == set(configuration.learners)
@@ -266,8 +313,8 @@ def test_the_logs_of_a_figure_show_terms_alone_except_for_commands_of_clients():
     settle(cluster)
     picture = drawn(cluster.view)
     assert picture["is_figure"]
-    assert [entry[1] for entry in picture["entries"] if entry[4] == "command"] == ["x4"]
     assert re.findall(r">(x\d=|no-op)<", log_svg(cluster.view)) == ["x4="] * 5
+    assert [it["cell"] for it in picture["entries"] if it["kind"] == "command"] == [("x4=", "4")]
 
     ordinary = Cluster(3)
     ordinary.client("C1").set("x1", 1)

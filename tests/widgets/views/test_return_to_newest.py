@@ -19,14 +19,15 @@ def test_logs_and_stores_return_to_the_newest(cause: str):
         client.set(key, 1)
     with closing(LogGrid(cluster)) as logs, closing(KvTable(cluster)) as stores:
         player = Player.of(cluster)
-        logs._handle({"type": "ScrollLog", "from": 1})
+        logs._handle({"type": "ScrollLog", "last": 1, "count": 1})
         stores._handle({"type": "ShowKeys", **FIRST_REQUEST, "around": 2})
         client.set("background", 1)
         player.flush()
-        assert (logs.state["is_scrolled"], stores.state["request"]["around"]) == (True, 2)
+        assert (logs.state["last"], stores.state["request"]["around"]) == (1, 2)
         if cause == "submit":
             player.execute(SubmitText(client="C1", text="SET x 1"), player.playhead.main)
         else:
             player.undo_now()
         player.flush()
-        assert (logs.state["is_scrolled"], stores.state["request"]["around"]) == (False, None)
+        assert (logs.state["last"], logs.state["returns"]) == (logs.state["end"], 1)
+        assert stores.state["request"]["around"] is None

@@ -36,7 +36,6 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
-from widgets.models.logs import MAX_ENTRIES
 from widgets.models.store_rows import ABSENT
 from widgets.play.frame import Frame, LabState
 from widgets.text.events import EVENT_TEXTS, event_text
@@ -246,31 +245,29 @@ def test_a_drop_has_its_flight_and_is_sent_for_a_limited_time():
 # ---- the logs
 
 
-def test_the_newest_entries_are_shown_until_the_person_opens_a_fold():
+def window_after(**request: object) -> tuple[int, int]:
     grid = LogGrid()
     grid.show(Frame(view=long_view(400)))
-    grid._handle_custom_msg({"type": "ScrollLog", "from": 100}, [])
-    assert set(range(90, 110)) <= set(grid.state["ranked"])
-    grid._handle_custom_msg({"type": "ScrollLog", "from": None}, [])
-    assert grid.state["ranked"][:3] == [400, 399, 398]
+    grid._handle_custom_msg({"type": "ScrollLog", **request}, [])
+    return grid.state["first"], grid.state["last"]
 
 
-@pytest.mark.parametrize("start", [-5, 0, 10**9, "7", 2.5])
-def test_the_entries_shown_are_within_the_log(start):
-    grid = LogGrid()
-    grid.show(Frame(view=long_view(400)))
-    grid._handle_custom_msg({"type": "ScrollLog", "from": start}, [])
+def test_the_logs_send_the_window_that_the_browser_asks_for():
+    assert window_after(last=100, count=30) == (71, 100)
+    assert window_after(last=None, count=30) == (371, 400)
+    assert window_after(last=3, count=30) == (1, 30)
 
-    assert grid.state["ranked"] == list(range(400, 400 - MAX_ENTRIES, -1))
+
+@pytest.mark.parametrize("number", [-5, 0, 10**9, "7", 2.5])
+def test_the_entries_shown_are_within_the_log(number):
+    first, last = window_after(last=number, count=number)
+    assert 1 <= first <= last <= 400
 
 
 def test_the_state_does_not_grow_with_the_log():
-    short, long = (
-        LogGrid().view_state(Frame(view=long_view(entries))) for entries in (MAX_ENTRIES, 20_000)
-    )
+    short, long = (LogGrid().view_state(Frame(view=long_view(count))) for count in (20, 20_000))
 
     assert len(str(long)) < len(str(short)) * 1.1
-    assert all(len(row["cells"]) <= MAX_ENTRIES for row in long["servers"])
 
 
 def test_equal_entries_are_sent_once():
@@ -281,9 +278,9 @@ def test_equal_entries_are_sent_once():
     )
     drawn = LogGrid().view_state(Frame(view=view))
 
-    assert [row["cells"] for row in drawn["servers"]] == [[0, 1, 2], [3, 1, 2]]
-    labels = [(2, "no-op", ""), (1, "x", "1"), (1, "no-op", ""), (1, "x", "1→2")]
-    assert [entry[:3] for entry in drawn["entries"]] == labels
+    assert drawn["cells"] == {"S1": [0, 1, 2], "S2": [0, 1, 3]}
+    labels = [(1, "no-op"), (1, "x=1"), (2, "no-op"), (1, "x: 1→2")]
+    assert [(entry["term"], "".join(entry["cell"])) for entry in drawn["entries"]] == labels
 
 
 def test_progress_is_that_of_the_latest_leader():

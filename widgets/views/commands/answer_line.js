@@ -52,7 +52,7 @@ export class AnswerLine {
   explain(mistake, hint = "") {
     const fits = this.text.measure(mistake) <= this.width;
     setAttributes(this.mistake, { text: fits ? mistake : COMMANDS.invalid, hidden: !mistake });
-    setAttributes(this.hint, { text: this.text.fit(hint, this.width, []), hidden: !hint });
+    setAttributes(this.hint, { text: this.text.fit(hint, this.width), hidden: !hint });
     setHidden(this.requests, Boolean(mistake || hint));
     // Beside the whole bar, so that the command to be corrected stays visible.
     if (mistake && !fits) showDetail(this.detail, viewOf(this.node), mistake);
@@ -93,9 +93,9 @@ export class AnswerLine {
     let room = width - text.measure(ARROW);
     const needed = Math.min(text.measure(request.command), text.measure(request.shortest_command));
     const reserved = Math.min(needed, room - SHORTEST_OUTCOME_PX);
-    const outcome = text.fit(request.outcome, room - reserved, [], 600);
+    const outcome = text.fit(request.outcome, room - reserved, 600);
     room -= text.measure(outcome, 600);
-    const command = text.fit(request.command, room, []);
+    const command = text.fit(request.command, room);
     room -= text.measure(command);
     const notes = request.notes.map((note) => `, ${note}`);
     while (notes.length && text.measure(notes.join("")) > room) notes.pop();

@@ -1,5 +1,5 @@
-// The logs: one row for each server. The most important indexes have a column each, and those
-// between them are folded.
+// The logs: one row for each server, and one column for each index. The columns and the list below
+// them scroll together.
 
 import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
@@ -7,13 +7,14 @@ import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { TextFitter } from "../../js/text_fitter.js";
 import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
-import { rankFrom } from "./log_columns.js";
-import { LogLayout, rangeText, TEXT_PX } from "./log_layout.js";
-import { columnKey, fateClass, updateLogRow } from "./log_row.js";
+import { LogLayout, TEXT_PX } from "./log_layout.js";
+import { updateList } from "./log_list.js";
+import { fateClass, scaled, updateLogRow } from "./log_row.js";
+import { LogScroll } from "./log_scroll.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-/** @import { Column } from "./log_columns.js" */
-/** @import { Box, Highlight } from "./log_layout.js" */
+/** @import { Box, Column } from "./log_layout.js" */
+/** @import { Highlight, Marks } from "./log_row.js" */
 
 const MARGIN_PX = 10;
 const TWO_LINES_PX = 28;
@@ -25,8 +26,12 @@ const WORDING = { reported: LOG, saved: SAVED_LOG, applied: APPLIED };
 class LogGrid {
   /** @type {LogState} */
   state;
-  /** @type {{ index: number, step: number } | null} The fold that the person has opened. */
-  opened = null;
+  /** @type {LogLayout | undefined} */
+  layout;
+  /** @type {number | null} The index that has the pointer or the focus. */
+  pointed = null;
+  /** Once there is a list, it stays until the run jumps or the room changes: it must not flicker. */
+  keepsList = false;
   /** @type {Highlight | undefined} */
   highlighted;
   /** @type {string[]} */
@@ -42,19 +47,26 @@ class LogGrid {
     this.body = html("tbody");
     this.detail = makeDetail();
     this.refreshTabStop = shareTabStop(this.body, "[role=button]");
-    this.legend = html("small");
+    this.scroll = new LogScroll(root, send, () => this.draw());
+    this.foot = html("small");
+    this.list = html("ol", { "aria-label": LOG.list });
+    this.title = html("b");
+    this.legend = button("?", { "data-do": "legend", "aria-label": LOG.legend, title: LOG.legend });
     this.follow = button(LOG.follow, {
       "data-do": "follow",
-      hidden: true,
-      onclick: () => this.open(null),
+      onclick: () => this.scroll.scrollTo(Infinity),
     });
+    this.bar = html("div", { class: "rl-log-bar", hidden: true }, this.follow, this.scroll.slider);
     this.table = html("table", {}, html("thead", {}, this.head), this.body);
-    const foot = html("div", { class: "rl-log-foot" }, this.legend, this.follow);
-    const region = html("div", { role: "region", "aria-label": "logs" }, this.table, foot);
+    const foot = html("div", { class: "rl-log-foot" }, this.foot);
+    const parts = [this.table, this.bar, this.list, foot];
+    const region = html("div", { role: "region", "aria-label": "logs" }, ...parts);
     root.append(region, this.detail);
     this.observer = new ResizeObserver(([entry]) => this.resize(entry));
     this.observer.observe(region);
     this.listen();
+    this.listenToPointer();
+    this.listenToLab();
   }
 
   /** @param {ResizeObserverEntry} entry */
@@ -64,11 +76,12 @@ class LogGrid {
     const unit = Number.parseFloat(fontSize) / TEXT_PX;
     const text = new TextFitter(fontFamily, TEXT_PX);
     this.box = { width: width / unit, height: height / unit, text };
+    this.keepsList = false;
     this.draw();
   }
 
   listen() {
-    const { root, body, legend } = this;
+    const { body, foot, legend, list, detail } = this;
     const onClick = (/** @type {any} */ event) => {
       const box = event.target.closest("[role=button]");
       if (!box) return;
@@ -78,47 +91,88 @@ class LogGrid {
     body.addEventListener("click", onClick);
     body.addEventListener("keydown", (event) => {
       if (["Enter", " "].includes(event.key)) onClick(event);
+      else this.scrollAtEdge(event);
     });
-    legend.addEventListener("click", () => {
-      if (legend.title) showDetail(this.detail, legend, legend.title);
-    });
-    root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
+    legend.addEventListener("click", () =>
+      showDetail(detail, legend, WORDING[this.state.source].explanation),
+    );
+    for (const part of [foot, list]) {
+      part.addEventListener("click", (/** @type {any} */ { target }) => {
+        const titled = target.closest(".rl-log [title]");
+        if (titled) showDetail(detail, titled, titled.title);
+      });
+    }
+  }
+
+  /** Pointing at a column marks its lines, and the other way round. */
+  listenToPointer() {
+    const point = (/** @type {any} */ target) => {
+      const { index, line } = target?.closest("[data-index], [data-line]")?.dataset ?? {};
+      const pointed = Number(index ?? line) || null;
+      if (pointed === this.pointed) return;
+      this.pointed = pointed;
+      if (this.layout?.hasList) this.draw();
+    };
+    for (const part of [this.body, this.list]) {
+      part.addEventListener("pointermove", ({ target }) => point(target));
+      part.addEventListener("pointerleave", () => point(null));
+    }
+    this.body.addEventListener("focusin", ({ target }) => point(target));
+    // A cell also loses the focus while it is being removed.
+    this.body.addEventListener("focusout", () =>
+      requestAnimationFrame(() => this.body.matches(":focus-within, :hover") || point(null)),
+    );
+  }
+
+  listenToLab() {
+    this.root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
+      const isNew = this.highlighted?.index !== detail?.entry?.index;
       this.highlighted = detail?.entry;
+      if (isNew && this.story) this.scroll.wanted = this.highlighted?.index || null;
       this.draw();
     });
-    root.addEventListener("rl-select-servers", (/** @type {any} */ { detail }) => {
+    this.root.addEventListener("rl-select-servers", (/** @type {any} */ { detail }) => {
+      const showedProgress = this.state && this.showsProgress;
       this.selected = detail;
+      if (showedProgress && !this.showsProgress) this.keepsList = false;
       this.draw();
     });
   }
 
-  /** Opens a fold, asks why an entry is not committed, or shows it. @param {HTMLElement} box */
-  activate(box) {
-    const { index, first, last } = box.parentElement?.dataset ?? {};
-    const { can_ask, ranked } = this.state;
-    if (first) {
-      const isLeading = !box.parentElement?.matches("[data-index] ~ *");
-      const opened = { index: Number(isLeading ? last : first), step: isLeading ? -1 : 1 };
-      if (can_ask || ranked.includes(opened.index)) this.open(opened);
-      else showDetail(this.detail, box, LOG.notInPage);
-    } else if (can_ask && box.matches(".rl-open")) {
-      const server = box.closest("tr")?.dataset.log ?? "";
-      this.send({ type: "AskAboutEntry", server, index: Number(index) });
-    } else showDetail(this.detail, box, box.title);
+  /** An arrow key in the first or the last column brings in the next ones. @param {any} event */
+  scrollAtEdge({ key, target }) {
+    const { layout, scroll } = this;
+    if (!layout?.hasList) return;
+    const index = Number(target.parentElement.dataset.index);
+    if (key === "ArrowLeft" && index === layout.columns[0].index) scroll.scrollTo(index - 1);
+    if (key === "ArrowRight" && index === layout.columns.at(-1)?.index) scroll.scrollTo(index + 1);
   }
 
-  /** @param {LogGrid["opened"]} opened */
-  open(opened) {
-    this.opened = opened;
-    this.send({ type: "ScrollLog", from: opened?.index ?? null });
-    this.draw();
-    if (opened) this.follow.focus({ preventScroll: true }); // the fold may be gone
+  /** Goes to a log's end, asks why an entry is not committed, or shows it. @param {HTMLElement} box */
+  activate(box) {
+    if (box.dataset.end && this.layout?.hasList) {
+      this.scroll.scrollTo(Number(box.dataset.end));
+      this.scroll.slider.focus({ preventScroll: true }); // the box will be gone
+    } else if (this.state.can_ask && box.matches(".rl-open")) {
+      const server = box.closest("tr")?.dataset.log ?? "";
+      this.send({ type: "AskAboutEntry", server, index: Number(box.parentElement?.dataset.index) });
+    } else showDetail(this.detail, box, box.title);
   }
 
   /** @param {LogState} state */
   update(state) {
-    if (this.state?.is_scrolled && !state.is_scrolled) this.opened = null;
+    const { state: before, scroll } = this;
     this.state = state;
+    scroll.begin = state.begin;
+    scroll.end = state.end;
+    if (before?.discontinuity !== state.discontinuity) this.keepsList = false;
+    if (before && before.returns !== state.returns) {
+      scroll.wanted = null;
+      scroll.asked = "";
+    }
+    const violated = state.violated_index;
+    const isNewViolation = violated && violated !== before?.violated_index;
+    if (isNewViolation && violated < state.first) scroll.wanted = violated;
     setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
     this.draw();
   }
@@ -136,52 +190,74 @@ class LogGrid {
     return labAsks || storyAsks || this.selected.includes(this.state.leader);
   }
 
-  /** The indexes that may get a column, most important first. */
-  rankedIndexes() {
-    const { ranked } = this.state;
-    if (this.opened) return rankFrom(ranked, this.opened);
-    const storyIndex = this.story ? this.highlighted?.index : undefined;
-    if (storyIndex === undefined || !ranked.includes(storyIndex)) return ranked;
-    return [storyIndex, ...ranked.filter((index) => index !== storyIndex)];
-  }
-
   draw() {
-    const { state, box } = this;
+    const { state, box, scroll, highlighted } = this;
     if (!state || !box) return;
     const layout = new LogLayout(state, box, {
-      ranked: this.rankedIndexes(),
       title: WORDING[state.source].title,
       showsProgress: this.showsProgress,
-      highlighted: this.highlighted,
+      cursor: scroll.cursor,
+      keepsList: this.keepsList,
     });
+    this.layout = layout;
+    // A log may also lack its commands only because the kernel has not sent enough of it yet.
+    this.keepsList = layout.hasList && layout.isWindowFull;
+    const isInView = layout.columns.some(({ index }) => index === this.pointed);
+    const pointed = layout.hasList && isInView ? this.pointed : null;
+    this.drawTable(layout, { highlighted, pointed });
+    updateList(this.list, layout, scroll.cursor, pointed);
+    this.drawFoot(layout);
+    scroll.update(layout);
+    this.refreshTabStop();
+  }
+
+  /** @param {LogLayout} layout @param {Marks} marks */
+  drawTable(layout, marks) {
     setAttributes(this.table, {
       style: `--row: ${scaled(layout.rowHeight)}`,
       "data-tall": layout.isTall,
       "data-stacked": layout.isStacked,
     });
-    reconcile(this.head, layout.columns, columnKey, makeHead, (head, column) =>
-      updateHead(head, column, layout),
+    setAttributes(this.title, { text: WORDING[layout.state.source].title });
+    reconcile(
+      this.head,
+      [...Object.keys(layout.fixed), ...layout.columns],
+      (column) => (typeof column === "string" ? column : column.index),
+      (column) => this.makeHead(column),
+      (head, column) => updateHead(head, column, layout, marks.pointed),
     );
     reconcile(
       this.body,
-      state.servers,
+      layout.state.servers,
       (server) => server.id,
       (server) => html("tr", { "data-log": server.id }),
-      (row, server) => updateLogRow(row, server, layout),
+      (row, server) => updateLogRow(row, server, layout, marks),
     );
-    this.drawFoot(layout, box);
-    this.refreshTabStop();
   }
 
-  /** @param {LogLayout} layout @param {Box} box */
-  drawFoot(layout, { width, text }) {
-    const isScrolled = this.opened !== null || this.state.is_scrolled;
-    setHidden(this.follow, !isScrolled);
-    const line = width - MARGIN_PX - (isScrolled ? text.measure(LOG.follow) : 0);
+  /** @param {Column | string} column */
+  makeHead(column) {
+    if (typeof column !== "string") {
+      const label = { "aria-label": `index ${column.index}`, "data-column": column.index };
+      return html("th", { scope: "col", ...label }, html("div", {}, html("span"), html("span")));
+    }
+    const children = column === "name" ? [this.title, this.legend] : ["match next"];
+    return html("th", { scope: "col", class: `rl-${column}` }, ...children);
+  }
+
+  /** The slider and the list, or else one line of text. @param {LogLayout} layout */
+  drawFoot(layout) {
+    const { hasList, box, fixed } = layout;
+    setHidden(this.bar, !hasList);
+    setHidden(this.list, !hasList);
+    setHidden(this.follow, this.scroll.cursor >= this.state.end);
+    setHidden(this.foot, hasList);
+    setAttributes(this.bar, { style: `--name: ${scaled(fixed.name)}` });
+    const line = box.width - MARGIN_PX;
     const mayWrap = this.state.fate && layout.footHeight >= TWO_LINES_PX;
     const room = mayWrap ? 2 * line - LONGEST_WORD_PX : line;
-    const { wordings, ...attributes } = legendOf(layout);
-    setAttributes(this.legend, { ...attributes, text: layout.choose(wordings, room) });
+    const { wordings, ...attributes } = footOf(layout);
+    if (!hasList) setAttributes(this.foot, { ...attributes, text: layout.choose(wordings, room) });
   }
 
   stop() {
@@ -189,42 +265,33 @@ class LogGrid {
   }
 }
 
-/** @param {number} pixels */
-function scaled(pixels) {
-  return `calc(${pixels} * var(--rl-px))`;
-}
-
-/** @param {Column | string} column */
-function makeHead(column) {
-  if (typeof column === "string") return html("th", { scope: "col", class: `rl-${column}` });
-  return html("th", { scope: "col", class: "rl-index" }, html("span"), html("span"));
-}
-
 /**
- * With an uncommitted index, shows how many servers have its entry.
+ * With an uncommitted index, shows how many servers have its entry. A list has that in its notes.
  * @param {Element} head @param {Column | string} column @param {LogLayout} layout
+ * @param {number | null} pointed
  */
-function updateHead(head, column, layout) {
-  const { state, fixed, text } = layout;
+function updateHead(head, column, layout, pointed) {
+  const { state, fixed, text, labelStep } = layout;
   if (typeof column === "string") {
     setAttributes(head, {
-      text: { name: WORDING[state.source].title, notes: "match next" }[column] ?? column,
       title: column === "notes" && LOG.progress(state.leader),
       style: `width: ${scaled(fixed[column])}`,
     });
     return;
   }
-  const { first, last, width, isFold } = column;
-  const copies = state.copies.find((one) => !isFold && one.index === first);
-  const [index, count] = head.children;
-  const heading = layout.choose([rangeText(first, last), "…"], width);
-  const room = width - text.measure(heading) - MARGIN_PX;
+  const { index, width } = column;
+  const copies = state.copies.find((one) => one.index === index);
+  const [label, count] = head.children[0].children;
+  const hasLabel = (index - (pointed ?? 0)) % labelStep === 0;
+  const room = layout.hasList ? 0 : width - text.measure(`${index}`) - MARGIN_PX;
   const share = copies ? layout.choose([`${copies.count}/${copies.voters}`], room) : "";
   setAttributes(head, {
     style: `width: ${scaled(width)}`,
     title: copies ? LOG.copies(copies) : null,
+    "data-pointed": index === pointed,
   });
-  setAttributes(index, { text: heading });
+  const heading = index < state.begin && index > 1 ? `to ${index}` : `${index}`;
+  setAttributes(label, { text: hasLabel ? heading : "" });
   setAttributes(count, {
     text: share,
     class: copies && share ? `rl-copies ${termClass(copies.term)}` : null,
@@ -232,13 +299,13 @@ function updateHead(head, column, layout) {
 }
 
 /** The wordings and the attributes of the line below the logs. @param {LogLayout} layout */
-function legendOf({ state, fixed }) {
+function footOf({ state, fixed }) {
   const { fate, fate_wordings: wordings } = state;
-  const { empty, legends } = WORDING[state.source];
+  const { empty, legends, explanation } = WORDING[state.source];
   if (fate) return { wordings, title: wordings[0], class: `rl-fate ${fateClass(fate)}` };
   if (state.end === 0) return { wordings: [empty], title: null, class: null };
   if (fixed.notes) return { wordings: [LOG.progress(state.leader)], title: null, class: null };
-  return { wordings: legends, title: `Bar: ${legends[0]}. ${LOG.boxShapes}`, class: "rl-key" };
+  return { wordings: legends, title: explanation, class: "rl-key" };
 }
 
 export default defineView("log", (root, send) => new LogGrid(root, send));

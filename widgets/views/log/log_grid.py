@@ -1,15 +1,16 @@
-"""The log grid: a row for each server's log, and a column for each of the most important indexes.
+"""The log grid: a row for each server's log, and a column for each index.
 
-The other indexes are collapsed into folds, which the user can open. models/logs.py ranks them.
+The browser scrolls, and asks for the window of indexes that it shows. Only that window is sent.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Sequence
 from functools import lru_cache
-from typing import Any
+from itertools import repeat
+from typing import Literal
 
-from raftcore.checks.fates import Fate
 from raftcore.checks.format import counted
+from raftcore.trace.log_view import LogView
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
 from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
@@ -28,8 +29,9 @@ from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
+from widgets.models.log_lines import end_text, kept_until
 from widgets.models.logs import (
-    MAX_ENTRIES,
+    RECENT_ENTRIES,
     LogSource,
     extent,
     fate_sentence,
@@ -37,29 +39,37 @@ from widgets.models.logs import (
     is_figure,
     is_filler,
     log_source,
-    marked_fates,
-    overwritten_from,
-    ranked_indexes,
-    term_spans,
     with_saved_logs,
 )
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
-from widgets.text.commands import command_lines, entry_text
+from widgets.text.commands import cell_text, entry_text, line_text
 from widgets.text.labels import role_name
 from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
 from widgets.views.base import View
+from widgets.views.log.log_notes import skipped_note, unsettled_notes
 from widgets.views.log.log_svg import log_svg
-from widgets.views.log.state import CopiesState, EntryState, LogRowState, LogState, SnapshotState
-from widgets.views.ring.servers import place
+from widgets.views.log.state import (
+    CopiesState,
+    EntryState,
+    LogRowState,
+    LogState,
+    LogSummary,
+    NoteState,
+    SnapshotState,
+)
+from widgets.views.ring.servers import lacks_majority, place
 
 FRAMES_PER_UPDATE = 2
+FIRST_WINDOW = 20
+"""How many indexes are sent until the browser has said how many it needs."""
+MAX_WINDOW = 600
 
 
 @public_class
 class LogGrid(View):
-    """Each server's log, with entries coloured by term. Long logs are folded.
+    """Each server's log, with entries coloured by term. Long logs scroll.
 
     Args:
         run: The cluster or recording to follow. Only a lab omits it, for its own views.
@@ -70,22 +80,28 @@ class LogGrid(View):
     _css = read_assets("views/log/log_grid.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
-        self._from: Index | None = None
-        """The index at which the user has opened a fold; None while no fold is open."""
+        self._last: Index | None = None
+        """The last index that the browser has asked for; None while it follows the newest."""
+        self._count = FIRST_WINDOW
+        self._returns = 0
         super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
         if command["type"] != "ScrollLog":
             return False
-        start = command.get("from")
-        self._from = start if isinstance(start, int) and start >= 1 else None
+        last = command.get("last")
+        count = command.get("count")
+        self._last = last if isinstance(last, int) else None
+        if isinstance(count, int):
+            self._count = max(1, min(count, MAX_WINDOW))
         return True
 
     def return_to_newest(self) -> None:
-        self._from = None
+        self._last = None
+        self._returns += 1
 
     def show(self, frame: Frame) -> None:
-        """Show every second frame while the run plays, but an opened fold at once."""
+        """Show every second frame while the run plays, but a new window at once."""
         if self.is_due(frame, FRAMES_PER_UPDATE) or self._inputs is None:
             super().show(frame)
 
@@ -96,65 +112,90 @@ class LogGrid(View):
 
     def view_state(self, frame: Frame) -> LogState:
         violations = [it.violation for it in frame.check_report.visible_violations]
-        picture = log_state(
-            frame.view, self._from, pinned=[it.index for it in violations if it.index]
-        )
+        indexes = [violation.index for violation in violations if violation.index]
+        picture = log_state(frame.view, self._last, self._count)
         return {
             **picture,
+            "discontinuity": frame.discontinuity,
+            "returns": self._returns,
             "can_ask": not frame.view.has_saved_logs,  # explanations know only what is applied
             "violated": sorted(frame.check_report.servers),
-            "evidence": evidence(frame.check_report, picture["ranked"]),
+            "violated_index": indexes[-1] if indexes else 0,
+            "evidence": evidence(frame.check_report, range(picture["first"], picture["last"] + 1)),
         }
 
     def static_svg(self, view: ClusterView) -> str:
         return log_svg(view)
 
 
-def log_state(
-    view: ClusterView,
-    start: Index | None,
-    draw_entry: Callable[[Entry], Any] | None = None,
-    pinned: Iterable[Index] = (),
-) -> LogState:
-    """The state of all logs.
+def log_state(view: ClusterView, last: Index | None = None, count: int = FIRST_WINDOW) -> LogState:
+    """The state of all logs, with the entries of a `window`.
 
-    Args:
-        view: The moment to show.
-        start: The index at which a fold is open, or None.
-        draw_entry: A function to use in place of `entry_state`.
-        pinned: Indexes to give priority, such as those of violations.
+    Most servers have the same entries, so each is sent once, and a cell has only its number.
     """
     view = with_saved_logs(view)
-    draw_entry = draw_entry or entry_state
-    ranked = ranked_indexes(view, start, pinned)
+    indexes = window(view, last, count)
+    notes = unsettled_notes(view, indexes)
+    if history := view.entry_history:
+        notes += [skipped_note(view, index) for index in indexes if index in history.skipped]
+    numbers: dict[Entry, int] = {}
+    cells = {name: _cells(server.log, indexes, numbers) for name, server in view.servers.items()}
+    return {
+        **log_summary(view, indexes, notes),
+        "first": indexes.start,
+        "last": indexes.stop - 1,
+        "cells": cells,
+        "entries": [entry_state(entry) for entry in numbers],
+    }
+
+
+def window(view: ClusterView, last: Index | None, count: int) -> range:
+    """`count` indexes up to `last`, or the newest ones, moved to lie within the logs."""
     indexes = extent(view)
-    overwritten = overwritten_from(view)
-    fates = marked_fates(view, ranked)
-    sentence = fate_sentence(view, ranked)
+    if last is not None:
+        indexes = indexes[: max(count, last - indexes.start + 1)]
+    return indexes[-count:]
+
+
+def _cells(log: LogView, indexes: range, numbers: dict[Entry, int]) -> list[int | None]:
+    """The number of the log's entry at each index. This adds the new entries to `numbers`."""
+    entries = log.window(indexes.start, indexes.stop - 1)
+    compacted = min(len(indexes), max(0, log.base_index + 1 - indexes.start))
+    missing = len(indexes) - compacted - len(entries)
+    held = [numbers.setdefault(entry, len(numbers)) for entry in entries]
+    return [*repeat(None, compacted), *held, *repeat(None, missing)]
+
+
+def log_summary(view: ClusterView, indexes: range, notes: list[NoteState]) -> LogSummary:
+    """The state without its entries. The counts and the sentence are about these indexes."""
+    whole = extent(view)
+    marked = {
+        index
+        for first, last, _, fate, _ in notes
+        if fate
+        for index in range(max(first, indexes.start), min(last + 1, indexes.stop))
+    }
+    if history := view.entry_history:
+        marked.update(index for index in indexes[-RECENT_ENTRIES:] if index in history.skipped)
+    sentence = fate_sentence(view, sorted(marked))
     servers = view.servers.values()
     leader = view.latest_leader
     commit = max(server.known_committed for server in servers)
-    numbers: dict[Entry, int] = {}
     return {
-        "begin": indexes.start,
-        "end": indexes.stop - 1,
-        "ranked": ranked,
-        "is_scrolled": start is not None,
+        "begin": whole.start,
+        "end": whole.stop - 1,
         "leader": leader.id if leader else "",
         "fate": sentence[0].value if sentence else "",
         "fate_wordings": sentence[1] if sentence else [],
         "is_figure": is_figure(view),
         "source": log_source(view).value,
-        "copies": copies(view, sorted(index for index in ranked if index > commit)),
-        "servers": [
-            row(view, server, ranked, fates, overwritten.get(server.id), numbers)
-            for server in servers
-        ],
-        "entries": [draw_entry(entry) for entry in numbers],
+        "copies": copies(view, range(max(commit + 1, indexes.start), indexes.stop)),
+        "notes": notes,
+        "servers": [row(view, server, whole.stop - 1) for server in servers],
     }
 
 
-def copies(view: ClusterView, indexes: list[Index]) -> list[CopiesState]:
+def copies(view: ClusterView, indexes: range) -> list[CopiesState]:
     """For each index, how many voters have its entry.
 
     Where entries conflict, this counts the latest leader's, or else the most frequent one.
@@ -185,14 +226,7 @@ def copies(view: ClusterView, indexes: list[Index]) -> list[CopiesState]:
     return found
 
 
-def kept_until(server: ServerView) -> Index:
-    """The last index that a server is sure to have. A crash may have lost what was not synced."""
-    if server.alive:
-        return server.log.last_index
-    return min(server.synced_index, server.log.last_index)
-
-
-def evidence(checked: CheckReport, shown: list[Index]) -> dict[ServerId, dict[str, list[str]]]:
+def evidence(checked: CheckReport, shown: Sequence[Index]) -> dict[ServerId, dict[str, list[str]]]:
     """The properties that the entries at `shown` violate, by server and then by index."""
     found: dict[ServerId, dict[str, list[str]]] = {}
     for broken in checked.visible_violations:
@@ -222,9 +256,10 @@ def entries_named(event: Event) -> range:
             return range(0)
 
 
-@lru_cache(maxsize=4 * MAX_ENTRIES)
+@lru_cache(maxsize=MAX_WINDOW)
 def entry_state(entry: Entry) -> EntryState:
     text = entry_text(entry)
+    kind: Literal["command", "configuration", "session", "filler"]
     kind = "filler" if is_filler(entry) else "command"
     if isinstance(entry.command, Configuration):
         text = f"{text}. {CONFIGURATION}"
@@ -232,28 +267,17 @@ def entry_state(entry: Entry) -> EntryState:
     elif isinstance(entry.command, OpenSession):
         text = f"{text}. {SESSION}"
         kind = "session"
-    return (entry.term, *command_lines(entry.command), text, kind)
+    return {
+        "term": entry.term,
+        "cell": cell_text(entry.command),
+        "line": line_text(entry.command),
+        "text": text,
+        "kind": kind,
+    }
 
 
-def row(
-    view: ClusterView,
-    server: ServerView,
-    ranked: list[Index],
-    fates: Mapping[tuple[ServerId, Index], Fate],
-    first_overwritten: Index | None,
-    numbers: dict[Entry, int],
-) -> LogRowState:
-    """One server's row.
-
-    Most servers have the same entries, so each is sent once, and a cell has only its number.
-    This adds the entries that are new to `numbers`.
-    """
-    cells: list[int | None] = []
-    for index in ranked:
-        if holds(server.log, index):
-            cells.append(numbers.setdefault(server.log[index], len(numbers)))
-        else:
-            cells.append(None)
+def row(view: ClusterView, server: ServerView, end: Index) -> LogRowState:
+    """One server's row. The longest log ends at `end`."""
     leader = view.latest_leader
     progress = leader.progress.get(server.id) if leader and leader.id != server.id else None
     source = log_source(view)
@@ -272,16 +296,12 @@ def row(
         "paused": server.paused,
         "place": place(server.id, view.configuration),
         "role": role_name(server.role or Role.FOLLOWER, server.known),
+        "lacks_majority": server.role is Role.LEADER and lacks_majority(view, server),
         "commit": server.known_committed,
         "synced": server.synced_index,
         "snapshot": snapshot_state(server),
         "last": server.log.last_index,
-        "cells": cells,
-        "terms": term_spans(server.log, has_terms=source is not LogSource.APPLIED),
-        "fates": [
-            (index, fate.value) for (name, index), fate in fates.items() if name == server.id
-        ],
-        "overwritten_from": first_overwritten,
+        "end_text": end_text(view, server) if server.log.last_index < end else "",
         "match": progress.match_index if progress else None,
         "next": progress.next_index if progress else None,
         "sending": sending,

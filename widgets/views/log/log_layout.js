@@ -1,229 +1,336 @@
-// Fits the logs into a box: the height of a row, the columns, and the texts of their cells.
-// Sizes are in pixels at the lab's smallest size; --rl-px scales them.
+// Fits the logs into a box. While the whole log fits, the cells have its commands. Otherwise they
+// have only its terms, and a list has the commands. Sizes are in pixels at the lab's smallest size;
+// --rl-px scales them.
 
 import { PLACES } from "../../text/ring.js";
-import { LOG } from "../../text/views.js";
-import { fitColumns } from "./log_columns.js";
 
 /** @import { TextFitter } from "../../js/text_fitter.js" */
-/** @import { Column } from "./log_columns.js" */
 /** @typedef {{ width: number, height: number, text: TextFitter }} Box */
-/** @typedef {{ servers: string[], index: number }} Highlight */
+/** @typedef {{ index: number, width: number }} Column */
+/**
+ * A line of the list. It has no entry if only snapshots cover its index.
+ * @typedef {{ index: number, entry?: EntryState, holders: string[], fate: string, note: string }}
+ *   Line
+ */
 
 export const TEXT_PX = 11;
-const HEAD_PX = 19;
+export const BOLD = 600;
+export const LINE_PX = 16;
+/** Longer values are cut at their end. */
+const MAX_VALUE_ROWS = 3;
+const HEAD_PX = 16;
 const FOOT_PX = 16;
-const TALLEST_ROW_PX = 30;
+const SLIDER_PX = 12;
+const WANTED_LINES = 4;
+const LOWEST_ROW_PX = 12;
+const TERM_ROW_PX = 20;
+const COMMAND_ROW_PX = 30;
 const TWO_LINES_PX = 26;
 const NARROW_BOX_PX = 300;
-const NAME_PX = 42;
+const NAME_PX = 44;
 const NAME_BEFORE_NOTE_PX = 24;
+const LEGEND_BUTTON_PX = 13;
 const GAP_PX = 4;
-const PADDING_PX = 15;
-const NARROW_FOLD_PX = 22;
-const FOLD_PX = 36;
-const NARROWEST_TERM_PX = 17;
+const CELL_PADDING_PX = 9;
+const NARROWEST_PX = 18;
 const ROOMY_PX = 54;
-const CRAMPED_PX = 66;
-const SHORTEST_VALUE_PX = 56;
-const SHORTEST_TEXT_PX = 28;
-const READABLE_PX = 96;
-const WIDEST_PX = 190;
-/** The newest, and both sides of a difference. */
-const FEWEST_ENTRIES = 3;
+/** What a break within a word can waste. */
+const WIDEST_LETTER_PX = 12;
+/** How many columns follow the last index of the list. */
+const COLUMNS_AHEAD = 5;
 
 /** @param {number} first @param {number} last */
-export function rangeText(first, last) {
-  return first === last ? `${first}` : `${first}–${last}`;
+function range(first, last) {
+  return Array.from({ length: Math.max(0, last - first + 1) }, (_, place) => first + place);
+}
+
+/** @param {number[]} numbers */
+function sum(numbers) {
+  return numbers.reduce((total, number) => total + number, 0);
+}
+
+/**
+ * The indexes that fit into the room: `anchor`, then those before it, then those after it.
+ * @param {number} anchor @param {number} lowest @param {number} highest
+ * @param {(index: number) => number} sizeOf @param {number} room
+ */
+function fill(anchor, lowest, highest, sizeOf, room) {
+  if (lowest > highest) return [];
+  let first = Math.max(lowest, Math.min(anchor, highest));
+  let last = first;
+  let used = sizeOf(first);
+  while (first > lowest && used + sizeOf(first - 1) <= room) {
+    first -= 1;
+    used += sizeOf(first);
+  }
+  while (last < highest && used + sizeOf(last + 1) <= room) {
+    last += 1;
+    used += sizeOf(last);
+  }
+  return range(first, last);
 }
 
 export class LogLayout {
   /**
    * @param {LogState} state @param {Box} box
-   * @param {{ ranked: number[], title: string, showsProgress: boolean, highlighted?: Highlight }} wanted
+   * @param {{ title: string, showsProgress: boolean, cursor: number, keepsList: boolean }} wanted
+   *   `cursor` is the index that the list ends with.
    */
-  constructor(state, box, { ranked, title, showsProgress, highlighted }) {
-    this.highlighted = highlighted;
+  constructor(state, box, { title, showsProgress, cursor, keepsList }) {
     this.state = state;
+    this.box = box;
     this.text = box.text;
-    const rows = state.servers.length;
-    this.rowHeight = Math.min(TALLEST_ROW_PX, (box.height - HEAD_PX - FOOT_PX) / rows);
-    this.footHeight = box.height - HEAD_PX - rows * this.rowHeight;
-    this.isTall = this.rowHeight >= TWO_LINES_PX;
-    this.isNarrow = box.width < NARROW_BOX_PX;
+    /** The column before the first entry stands for all that every log has compacted. */
+    this.lowest = state.first === state.begin ? Math.max(1, state.begin - 1) : state.first;
+    this.rowHeight = Math.min(COMMAND_ROW_PX, this.heightOfRows(FOOT_PX));
     this.fixed = this.fixedWidths(title, showsProgress);
-    this.room = Object.values(this.fixed).reduce((rest, width) => rest - width, box.width);
-    /** Whether a command gets only the width of its key. */
-    this.isCramped = false;
-    this.allTexts = state.entries.flatMap(([, key, value]) => [key, value]);
     /** Whether a cell has its key above its value. */
     this.isStacked = false;
-    /** @type {(Column | string)[]} */
-    this.columns = [...Object.keys(this.fixed), ...this.arrange(ranked)];
+    const columns = keepsList && state.end >= state.begin ? null : this.commandColumns();
+    this.hasList = columns === null;
+    this.listRows = 0;
+    /** Only one index in this many has a label. */
+    this.labelStep = 1;
+    if (this.hasList) {
+      this.shareHeight();
+      this.fixed = this.fixedWidths(title, showsProgress);
+    }
+    this.columns = columns ?? this.termColumns(cursor + COLUMNS_AHEAD);
   }
 
-  /** Tries cells of one line, then of two, and narrower ones only to show a conflict. @param {number[]} ranked */
-  arrange(ranked) {
-    let columns = this.fit(ranked);
-    if (this.isTall && !columns.every((column) => this.showsAll(column))) {
-      this.isStacked = true;
-      columns = this.fit(ranked);
-    }
-    if (this.hidesConflict(columns, ranked)) {
-      this.isCramped = true;
-      columns = this.fit(ranked);
-    }
-    this.widen(columns);
-    return columns;
+  get isTall() {
+    return this.rowHeight >= TWO_LINES_PX;
   }
+
+  /** The width for the columns of indexes. */
+  get room() {
+    return this.box.width - sum(Object.values(this.fixed));
+  }
+
+  get footHeight() {
+    return this.box.height - HEAD_PX - this.state.servers.length * this.rowHeight;
+  }
+
+  /** How many indexes the kernel must send to fill the box. */
+  get capacity() {
+    const columns = Math.floor((this.box.width - NAME_PX) / NARROWEST_PX);
+    return Math.max(1, columns, Math.floor(this.box.height / LINE_PX));
+  }
+
+  /** Whether the kernel has sent all that could be shown. */
+  get isWindowFull() {
+    const { begin, end, first, last } = this.state;
+    return last - first + 1 >= Math.min(this.capacity, end - begin + 1);
+  }
+
+  /** The height of a row, if this much is left below the rows. @param {number} below */
+  heightOfRows(below) {
+    return (this.box.height - HEAD_PX - below) / this.state.servers.length;
+  }
+
+  /** The list gets the lines that it wants while the rows can be read, and always one. */
+  shareHeight() {
+    const rowsWith = (/** @type {number} */ lines) =>
+      this.heightOfRows(SLIDER_PX + lines * LINE_PX);
+    let lines = WANTED_LINES;
+    while (lines > 1 && rowsWith(lines) < LOWEST_ROW_PX) lines -= 1;
+    while (rowsWith(lines + 1) >= TERM_ROW_PX) lines += 1;
+    this.listRows = lines;
+    this.rowHeight = Math.min(TERM_ROW_PX, rowsWith(lines));
+  }
+
+  // ---- columns
 
   /**
-   * The widths of the columns before the entries, by name.
+   * The widths of the columns before the indexes, by name.
    * @param {string} title @param {boolean} showsProgress
    */
   fixedWidths(title, showsProgress) {
     const { state, text } = this;
     const names = state.servers.map((server) => this.nameWidth(server));
-    const titleWidth = (text.measure(title, 600) * 12) / TEXT_PX + GAP_PX;
-    const widest = (/** @type {string[]} */ ...labels) =>
-      Math.max(...labels.map((label) => text.measure(label))) + 2 * GAP_PX;
+    const titleWidth = (text.measure(title, BOLD) * 12) / TEXT_PX + LEGEND_BUTTON_PX;
     /** @type {Record<string, number>} */
     const widths = { name: Math.max(NAME_PX, titleWidth, ...names) };
-    if (showsProgress) widths.notes = widest("match next", `${state.end}  ${state.end + 1}`);
-    if (state.servers.some((server) => server.snapshot))
-      widths.snapshot = widest("snapshot", `to ${state.end}`);
+    if (showsProgress) {
+      const labels = ["match next", `${state.end}  ${state.end + 1}`];
+      widths.notes = Math.max(...labels.map((label) => text.measure(label))) + 2 * GAP_PX;
+    }
     return widths;
   }
 
   /** @param {LogRowState} server */
   nameWidth(server) {
-    const note = this.text.measure(this.note(server));
+    const note = this.text.measure(this.serverNote(server));
     // a crash must not move the columns
     if (this.isTall) return Math.max(note, this.text.measure("halted")) + GAP_PX;
     return note && note + GAP_PX + (server.role === "leader" ? NAME_PX : NAME_BEFORE_NOTE_PX);
   }
 
   /** What is special about a server, if there is room to say it. @param {LogRowState} server */
-  note({ alive, halted, paused, place }) {
+  serverNote({ alive, halted, paused, place }) {
     if (!alive && this.isTall) return halted ? "halted" : "down";
-    if (!alive || this.isNarrow) return "";
+    if (!alive || this.box.width < NARROW_BOX_PX) return "";
     return paused ? "paused" : PLACES[place];
   }
 
-  /** @param {number[]} ranked */
-  fit(ranked) {
-    return fitColumns(
-      ranked,
-      this.state,
-      (index) => this.columnWidth(index),
-      (first, last) => this.foldWidth(first, last),
-      this.room,
-    );
-  }
-
-  /**
-   * Whether the logs differ at an important index, and no column shows such a difference.
-   * @param {Column[]} columns @param {number[]} ranked
-   */
-  hidesConflict(columns, ranked) {
-    const differs = (/** @type {number} */ index) =>
-      new Set(this.entriesAt(index).map(([term]) => term)).size > 1;
-    const isShown = columns.some(({ isFold, first }) => !isFold && differs(first));
-    return !isShown && ranked.slice(0, FEWEST_ENTRIES).some(differs);
-  }
-
-  /** @param {Column} column */
-  showsAll({ isFold, first, width }) {
-    return !isFold && this.entriesAt(first).every((entry) => this.entryWidth(entry) <= width);
-  }
-
-  /** Shares the spare room among the columns that can use it. @param {Column[]} columns */
-  widen(columns) {
-    let spare = columns.reduce((rest, { width }) => rest - width, this.room);
-    const wishes = columns
-      .filter(({ isFold }) => !isFold)
-      .map((column) => ({ column, more: this.bestWidth(column.first) - column.width }))
-      .filter(({ more }) => more > 0)
-      .sort((one, other) => one.more - other.more);
-    for (const [place, { column, more }] of wishes.entries()) {
-      const given = Math.min(more, Math.floor(spare / (wishes.length - place)));
-      column.width += given;
-      spare -= given;
+  /** All columns with their commands, on one line or else on two; null if they don't fit. */
+  commandColumns() {
+    const { begin, end, first, last } = this.state;
+    if (first > begin || last < end) return null;
+    for (const isStacked of this.isTall ? [false, true] : [false]) {
+      this.isStacked = isStacked;
+      const indexes = range(this.lowest, end);
+      const columns = indexes.map((index) => ({ index, width: this.commandWidth(index) }));
+      const spare = this.room - sum(columns.map(({ width }) => width));
+      if (spare >= 0) return widened(columns, spare);
     }
+    this.isStacked = false;
+    return null;
   }
 
   /** @param {number} index */
-  bestWidth(index) {
-    return Math.max(ROOMY_PX, ...this.entriesAt(index).map((entry) => this.entryWidth(entry)));
+  commandWidth(index) {
+    if (index < this.state.begin) return this.snapshotWidth;
+    const widths = this.linesAt(index).map(({ entry }) => (entry ? this.entryWidth(entry) : 0));
+    return Math.max(NARROWEST_PX, this.text.measure(`${index}`) + GAP_PX, ...widths);
   }
 
-  /** @param {number} first @param {number} last */
-  foldWidth(first, last) {
-    if (this.room < FEWEST_ENTRIES * CRAMPED_PX) return NARROW_FOLD_PX;
-    return Math.max(FOLD_PX, this.text.measure(rangeText(first, last)) + GAP_PX);
-  }
-
-  /** @param {number} index */
-  columnWidth(index) {
-    const widths = this.entriesAt(index).map((entry) =>
-      Math.min(this.entryWidth(entry), this.widthLimit(entry)),
-    );
-    return Math.max(this.text.measure(`${index}`) + GAP_PX, ...widths);
-  }
-
-  /** @param {EntryState} entry */
-  widthLimit(entry) {
-    const [term, key, , about, kind] = entry;
-    if (kind !== "command" || !this.isCramped) return WIDEST_PX;
-    return Math.min(READABLE_PX, this.entryWidth([term, key, "", about, kind]));
+  get snapshotWidth() {
+    return this.text.measure("snapshot") + CELL_PADDING_PX;
   }
 
   /** The width in which all of an entry can be read. @param {EntryState} entry */
   entryWidth(entry) {
-    const term = this.text.measure(`${entry[0]}`);
-    if (this.isBare(entry)) return Math.max(NARROWEST_TERM_PX, term + 2 * GAP_PX + 2);
-    const key = this.text.measure(entry[1]);
-    const value = this.text.measure(entry[2], 600);
-    const lines = this.isStacked || !value ? Math.max(key, value) : key + GAP_PX + value;
-    return PADDING_PX + term + Math.max(SHORTEST_TEXT_PX, lines);
+    const term = this.text.measure(`${entry.term}`);
+    if (this.isFiller(entry)) return term + CELL_PADDING_PX;
+    const [start, end] = this.cellParts(entry);
+    const startWidth = term + GAP_PX / 2 + this.text.measure(start);
+    const endWidth = this.text.measure(end, entry.kind === "command" ? BOLD : undefined);
+    const width = this.isStacked ? Math.max(startWidth, endWidth) : startWidth + endWidth;
+    return width + CELL_PADDING_PX;
   }
 
-  /** Whether an entry shows its term alone. @param {EntryState} entry */
-  isBare(entry) {
-    return this.state.is_figure && entry[4] === "filler";
+  /** Whether an entry of a figure shows its term alone. @param {EntryState} entry */
+  isFiller(entry) {
+    return this.state.is_figure && entry.kind === "filler";
+  }
+
+  /** The two parts of a cell's command. A single one stands below the term. @param {EntryState} entry */
+  cellParts(entry) {
+    if (this.isFiller(entry)) return ["", ""];
+    const [start, end] = entry.cell;
+    if (!this.isStacked) return [start, end];
+    return end ? [start.trimEnd(), end] : ["", start];
+  }
+
+  /** Columns of equal width, up to `anchor` if possible. @param {number} anchor */
+  termColumns(anchor) {
+    const { state, text } = this;
+    const numbers = new Set(Object.values(state.cells).flat());
+    const terms = [...numbers].map((number) => state.entries[number ?? -1]?.term ?? 0);
+    const width = Math.max(NARROWEST_PX, text.measure(`${Math.max(0, ...terms)}`) + 2 * GAP_PX);
+    const widthOf = (/** @type {number} */ index) =>
+      index < state.begin ? this.snapshotWidth : width;
+    const labelWidth = text.measure(`${state.end}`) + 2 * GAP_PX;
+    this.labelStep = Math.ceil(labelWidth / width);
+    const overhang = Math.max(0, labelWidth - 2 * GAP_PX - width) / 2;
+    const indexes = fill(anchor, this.lowest, state.last, widthOf, this.room - overhang);
+    return indexes.map((index) => ({ index, width: widthOf(index) }));
+  }
+
+  // ---- the list
+
+  /** The widths of a line's index and term, each with the gap after it. */
+  get lineHead() {
+    const terms = this.columns.flatMap(({ index }) => this.linesAt(index));
+    const term = Math.max(0, ...terms.map(({ entry }) => entry?.term ?? 0));
+    return {
+      index: this.text.measure(`${this.state.end}`) + GAP_PX,
+      term: this.text.measure(`term ${term}`) + 2.5 * GAP_PX,
+    };
   }
 
   /**
-   * The key and the value of a cell. Only a user's data is shortened.
-   * @param {EntryState} entry @param {number} width
+   * The lines that fit, up to those of `anchor` if possible.
+   * @param {number} anchor @param {number} width What a line has for its command and its note.
    */
-  lines(entry, width) {
-    const { text, allTexts } = this;
-    const [term, key, value, , kind] = entry;
-    const room = width - PADDING_PX - text.measure(`${term}`);
-    if (this.isBare(entry) || room < SHORTEST_TEXT_PX) return ["", ""];
-    if (this.entryWidth(entry) <= width) return [key, value];
-    if (kind !== "command") return [this.choose([LOG.shortLabels[kind] ?? ""], room), ""];
-    if (this.isStacked || !value)
-      return [text.fit(key, room, allTexts), text.fit(value, room, allTexts, 600)];
-    const rest = room - GAP_PX - text.measure(key);
-    if (rest < SHORTEST_VALUE_PX) return [text.fit(key, room, allTexts), ""];
-    return [key, text.fit(value, rest, allTexts, 600)];
+  lines(anchor, width) {
+    const { first, last } = this.state;
+    const rowsAt = (/** @type {number} */ index) =>
+      sum(this.linesAt(index).map((line) => this.rowsOf(line, width)));
+    return fill(anchor, first, last, rowsAt, this.listRows).flatMap((index) => this.linesAt(index));
+  }
+
+  /**
+   * The rows that a line takes. Its key, value and note each go to the next row if they don't fit.
+   * @param {Line} line @param {number} width
+   */
+  rowsOf({ entry, note }, width) {
+    const { text } = this;
+    const [start, value] = entry?.line ?? ["", ""];
+    const parts = [
+      text.measure(start),
+      Math.min(text.measure(value, BOLD), this.longestValue(width)),
+      note ? text.measure(note) + GAP_PX : 0,
+    ];
+    let rows = 0;
+    let free = 0;
+    for (const part of parts.filter(Boolean)) {
+      if (part <= free) free -= part;
+      else {
+        rows += part <= width ? 1 : Math.ceil(part / (width - WIDEST_LETTER_PX));
+        free = width - part;
+      }
+    }
+    return Math.max(1, rows);
+  }
+
+  /** @param {number} width */
+  longestValue(width) {
+    return Math.min(MAX_VALUE_ROWS, this.listRows) * (width - WIDEST_LETTER_PX);
+  }
+
+  // ---- the state
+
+  /** One line for each distinct entry, the latest term first. @param {number} index @returns {Line[]} */
+  linesAt(index) {
+    /** @type {Map<EntryState, Line>} */
+    const lines = new Map();
+    for (const server of this.state.servers) {
+      const entry = this.entryAt(index, server);
+      if (!entry) continue;
+      const line = lines.get(entry) ?? { index, entry, holders: [], ...this.noteAt(index, server) };
+      line.holders.push(server.id);
+      lines.set(entry, line);
+    }
+    if (!lines.size) return [{ index, holders: [], fate: "", note: "" }];
+    return [...lines].sort(([one], [other]) => other.term - one.term).map(([, line]) => line);
+  }
+
+  /** @param {number} index @param {LogRowState} server @returns {EntryState | undefined} */
+  entryAt(index, server) {
+    const { entries, cells, first } = this.state;
+    return entries[cells[server.id][index - first] ?? -1];
+  }
+
+  /** @param {number} index @param {LogRowState} server */
+  noteAt(index, server) {
+    const found = this.state.notes.find(
+      ([first, last, holders]) => first <= index && index <= last && holders.includes(server.id),
+    );
+    return { fate: found?.[3] ?? "", note: found?.[4] ?? "" };
   }
 
   /** The first wording that fits, or "". @param {string[]} wordings @param {number} width */
   choose(wordings, width) {
     return wordings.find((wording) => this.text.measure(wording) <= width) ?? "";
   }
+}
 
-  /** @param {number} index @param {LogRowState} server @returns {EntryState | undefined} */
-  entryAt(index, server) {
-    return this.state.entries[server.cells[this.state.ranked.indexOf(index)] ?? -1];
-  }
-
-  /** @param {number} index */
-  entriesAt(index) {
-    const entries = new Set(this.state.servers.map((server) => this.entryAt(index, server)));
-    return [...entries].filter((entry) => entry !== undefined);
-  }
+/** Shares the spare room among the narrow columns. @param {Column[]} columns @param {number} spare */
+function widened(columns, spare) {
+  const narrow = columns.filter(({ width }) => width < ROOMY_PX);
+  const share = Math.floor(spare / narrow.length);
+  for (const column of narrow) column.width = Math.min(ROOMY_PX, column.width + share);
+  return columns;
 }

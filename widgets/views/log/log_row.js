@@ -1,17 +1,21 @@
-// One server's row of the logs: its name and state, its snapshot, its entries and its folds.
+// One server's row of the logs: its name and state, its snapshot and its entries.
 
 import { html, reconcile, setAttributes, termClass } from "../../js/nodes.js";
 import { ENTRY, LOG } from "../../text/views.js";
 
-/** @import { Column } from "./log_columns.js" */
-/** @import { LogLayout } from "./log_layout.js" */
+/** @import { Column, LogLayout } from "./log_layout.js" */
+/** @typedef {{ servers: string[], index: number }} Highlight */
+/** @typedef {{ highlighted?: Highlight, pointed: number | null }} Marks */
+/**
+ * An entry's cell is its index. The others have a name.
+ * @typedef {number | "name" | "notes" | "snapshot" | "end"} Cell
+ */
 
-const FOLD_PADDING_PX = 6;
+const BLOCK_PADDING_PX = 7;
 
-/** @param {Column | string} column */
-export function columnKey(column) {
-  if (typeof column === "string") return column;
-  return column.isFold ? `fold ${column.first}` : column.first;
+/** @param {number} pixels */
+export function scaled(pixels) {
+  return `calc(${pixels} * var(--rl-px))`;
 }
 
 /**
@@ -29,39 +33,49 @@ function buttonRole(box, label) {
 }
 
 /** @param {(string | boolean | undefined)[]} names */
-function classes(...names) {
+export function classes(...names) {
   return names.filter(Boolean).join(" ");
 }
 
-/** @param {Element} row @param {LogRowState} server @param {LogLayout} layout */
-export function updateLogRow(row, server, layout) {
-  const violated = layout.state.violated?.includes(server.id);
+/** @param {Element} row @param {LogRowState} server @param {LogLayout} layout @param {Marks} marks */
+export function updateLogRow(row, server, layout, marks) {
+  const { columns, fixed, state } = layout;
+  const violated = state.violated?.includes(server.id);
   setAttributes(row, { class: classes(!server.alive && "rl-crashed", violated && "rl-violated") });
-  reconcile(row, layout.columns, columnKey, makeCell, (cell, column) => {
-    if (typeof column !== "string")
-      (column.isFold ? updateFold : updateEntry)(cell, column, server, layout);
-    else if (column === "name") updateName(cell, server, layout.note(server));
-    else if (column === "notes") updateNotes(cell, server);
-    else if (column === "snapshot") updateSnapshot(cell, server, layout);
+  const covered = columns.filter(({ index }) => index <= (server.snapshot?.index ?? 0));
+  const cells = /** @type {Cell[]} */ (Object.keys(fixed));
+  const endsBefore = columns.length > 0 && columns[0].index > Math.max(1, server.last);
+  if (endsBefore) cells.push("end");
+  else {
+    if (covered.length) cells.push("snapshot");
+    cells.push(...columns.slice(covered.length).map(({ index }) => index));
+  }
+  reconcile(row, cells, String, makeCell, (node, cell) => {
+    if (cell === "name") updateName(node, server, layout.serverNote(server));
+    else if (cell === "notes") updateNotes(node, server);
+    else if (cell === "snapshot") updateSnapshot(node, server, covered, layout);
+    else if (cell === "end") updateEnd(node, server, layout);
+    else updateEntry(node, cell, server, layout, marks);
   });
 }
 
-/** @param {Column | string} column */
-function makeCell(column) {
-  if (column === "name") return html("th", { scope: "row" }, html("b"), " ", html("small"));
-  if (column === "notes")
-    return html("td", { class: "rl-notes" }, html("small"), " ", html("small"));
-  if (typeof column === "string") return html("td", {}, html("div"));
-  if (column.isFold) return html("td", {}, html("div", {}, html("div"), html("span")));
-  const box = html("div", {}, html("i"), html("span"), html("b"));
-  return html("td", { "data-index": column.first }, box);
+/** @param {Cell} cell */
+function makeCell(cell) {
+  if (cell === "name") return html("th", { scope: "row" }, html("b"), " ", html("small"));
+  if (cell === "notes") return html("td", { class: "rl-notes" }, html("small"), " ", html("small"));
+  if (typeof cell === "string") return html("td", {}, html("div"));
+  return html("td", { "data-index": cell }, html("div", {}, html("i"), html("span"), html("b")));
 }
 
 /** @param {Element} cell @param {LogRowState} server @param {string} note */
-function updateName(cell, { id, alive, halted, role, sent }, note) {
+function updateName(cell, { id, alive, halted, role, lacks_majority, sent }, note) {
   const [name, small] = cell.children;
-  setAttributes(cell, { title: alive ? sent || null : halted || "crashed" });
-  setAttributes(name, { text: id, class: alive && role === "leader" ? "rl-lead" : null });
+  const about = lacks_majority ? LOG.lacksMajority : sent;
+  setAttributes(cell, { title: alive ? about || null : halted || "crashed" });
+  setAttributes(name, {
+    text: id,
+    class: classes(alive && role === "leader" && "rl-lead", lacks_majority && "rl-hollow"),
+  });
   setAttributes(small, { text: note });
 }
 
@@ -73,93 +87,94 @@ function updateNotes(cell, { sending, sent, match, next }) {
     setAttributes(cell.children[place], { text: sending && line });
 }
 
-/** @param {Element} cell @param {LogRowState} server @param {LogLayout} layout */
-function updateSnapshot(cell, { id, alive, commit, snapshot }, { columns }) {
-  const [box] = cell.children;
-  const hasColumn = columns.some((column) => columnKey(column) === commit);
-  setAttributes(cell, { "data-commit": alive && commit === snapshot?.index && !hasColumn });
-  setAttributes(box, { hidden: !snapshot });
+/** @param {Column[]} columns */
+function blockWidth(columns) {
+  return columns.reduce((total, { width }) => total + width, -BLOCK_PADDING_PX);
+}
+
+/** @param {Element} cell @param {LogRowState} server @param {Column[]} covered @param {LogLayout} layout */
+function updateSnapshot(cell, { id, alive, commit, snapshot }, covered, layout) {
   if (!snapshot) return;
+  const [box] = cell.children;
+  const endsInView = covered.at(-1)?.index === snapshot.index;
+  setAttributes(cell, {
+    colspan: covered.length,
+    "data-commit": alive && endsInView && commit === snapshot.index,
+  });
   setAttributes(box, {
     ...buttonRole(box, `${id}: snapshot to ${snapshot.index}`),
     class: `rl-entry rl-block ${termClass(snapshot.term)}`,
-    text: `to ${snapshot.index}`,
+    text: layout.choose(LOG.snapshot(snapshot.index), blockWidth(covered)),
     title: snapshot.text,
     "data-snapshot": snapshot.index,
   });
 }
 
-/** @param {Element} cell @param {Column} column @param {LogRowState} server @param {LogLayout} layout */
-function updateFold(cell, column, server, layout) {
+/** A log that ends left of the columns. @param {Element} cell @param {LogRowState} server @param {LogLayout} layout */
+function updateEnd(cell, { id, last, end_text }, layout) {
   const [box] = cell.children;
-  const first = Math.max(column.first, (server.snapshot?.index ?? 0) + 1);
-  const last = Math.min(column.last, server.last);
-  const isHeld = first <= last;
-  const endsEarly = last < column.last;
-  const hasCommitMark =
-    server.alive && !endsEarly && first <= server.commit && server.commit < last;
-  const committed = (server.commit - first + 1) / (last - first + 1);
-  setAttributes(cell, {
-    "data-first": first,
-    "data-last": last,
-    "data-commit": server.alive && isHeld && last === server.commit,
-  });
+  const wordings = [end_text, end_text.split(/[,:]/)[0], `${last}`].map((text) => `◂ ${text}`);
+  setAttributes(cell, { colspan: layout.columns.length });
   setAttributes(box, {
-    ...buttonRole(box, isHeld && `entries ${first} to ${last} of ${server.id}`),
-    class: isHeld ? `rl-fold ${foldClass(last, server)}` : emptyClass(column.first, server),
-    style: hasCommitMark && `--committed: ${committed.toFixed(2)}`,
-    title: isHeld && LOG.fold(first, last, server.commit),
+    ...buttonRole(box, `${id}: ${end_text}`),
+    class: "rl-entry rl-ended",
+    text: layout.choose(wordings, blockWidth(layout.columns)),
+    title: end_text,
+    "data-end": last,
   });
-  const labels = endsEarly ? [`to ${last}`, "…"] : ["…"];
-  setAttributes(box.children[1], {
-    text: isHeld && !hasCommitMark ? layout.choose(labels, column.width - FOLD_PADDING_PX) : "",
-  });
-  reconcile(
-    box.children[0],
-    server.terms.filter(([from, to]) => isHeld && from <= last && to >= first),
-    ([from]) => from,
-    () => html("span"),
-    (stripe, [from, to, term]) => {
-      const count = Math.min(to, last) - Math.max(from, first) + 1;
-      setAttributes(stripe, { class: termClass(term), style: `flex: ${count}` });
-    },
-  );
 }
 
-/** @param {Element} cell @param {Column} column @param {LogRowState} server @param {LogLayout} layout */
-function updateEntry(cell, { first: index, width }, server, layout) {
-  const [box] = cell.children;
+/** @type {WeakMap<Element, unknown[]>} What each entry's cell was last drawn from. */
+const drawnFrom = new WeakMap();
+
+/**
+ * Most cells stay as they are from one state to the next, and there are many of them.
+ * @param {Element} cell @param {number} index @param {LogRowState} server
+ * @param {LogLayout} layout @param {Marks} marks
+ */
+function updateEntry(cell, index, server, layout, { highlighted, pointed }) {
   const entry = layout.entryAt(index, server);
-  const { servers = [], index: told = 0 } = layout.highlighted ?? {};
+  const { servers = [], index: told = 0 } = highlighted ?? {};
   const isTold = entry && index === told && (!servers[0] || servers.includes(server.id));
-  setAttributes(cell, {
+  const [start, end] = entry && !layout.hasList ? layout.cellParts(entry) : ["", ""];
+  const facts = {
+    fate: layout.noteAt(index, server).fate,
+    status: entryNote(index, server),
+    broken: layout.state.evidence?.[server.id]?.[index]?.join(", ") ?? "",
+    asks: Boolean(layout.state.can_ask),
+  };
+  const marks = {
     class: isTold ? "rl-highlighted" : null,
     "data-commit": server.alive && index === server.commit,
-  });
+    "data-pointed": index === pointed,
+  };
+  const inputs = [entry?.text, start, end, ...Object.values(facts), ...Object.values(marks)];
+  if (drawnFrom.get(cell)?.every((input, place) => input === inputs[place])) return;
+  drawnFrom.set(cell, inputs);
+
+  const [box] = cell.children;
   const { label, ...attributes } = entry
-    ? entryAttributes(entry, index, server, layout)
-    : { class: emptyClass(index, server), title: null, label: "" };
+    ? entryAttributes(entry, index, server, facts)
+    : { class: "rl-entry rl-none", title: null, label: "" };
+  setAttributes(cell, marks);
   setAttributes(box, { ...attributes, ...buttonRole(box, label || false) });
-  const [key, value] = entry ? layout.lines(entry, width) : [];
-  setAttributes(box, { "data-bare": !key && !value });
-  const texts = [entry && `${entry[0] || "?"}`, key, value];
-  for (const [place, node] of [...box.children].entries())
-    setAttributes(node, { text: texts[place] ?? "" });
+  setAttributes(box, { "data-bare": !start && !end });
+  const texts = [entry ? `${entry.term || "?"}` : "", start, end];
+  for (const [place, text] of texts.entries()) setAttributes(box.children[place], { text });
 }
 
-/** @param {EntryState} entry @param {number} index @param {LogRowState} server @param {LogLayout} layout */
-function entryAttributes([term, , , text, kind], index, server, layout) {
-  const broken = layout.state.evidence?.[server.id]?.[index];
-  const evidence = broken ? `, part of a violation: ${broken.join(", ")}` : "";
-  const asks = layout.state.can_ask && index > server.commit;
-  const fate = fateAt(index, server);
-  const note = fate
-    ? `${entryNote(index, server)}, ${ENTRY.fates[fate]}`
-    : entryNote(index, server);
-  const marks = [`rl-is-${kind}`, evidence && "rl-shows"];
+/**
+ * @param {EntryState} entry @param {number} index @param {LogRowState} server
+ * @param {{ fate: string, status: string, broken: string, asks: boolean }} facts
+ */
+function entryAttributes({ term, text, kind }, index, server, { fate, status, broken, asks }) {
+  const evidence = broken && `, part of a violation: ${broken}`;
+  const isOpen = index > server.commit;
+  const note = fate ? `${status}, ${ENTRY.fates[fate]}` : status;
+  const marks = [isOpen && "rl-open", fateClass(fate), `rl-is-${kind}`, evidence && "rl-shows"];
   return {
-    class: classes("rl-entry", termClass(term), stateClass(index, server), ...marks),
-    title: `${index}: ${text} (${note})${evidence}${asks ? " — click: why?" : ""}`,
+    class: classes("rl-entry", termClass(term), ...marks),
+    title: `${index}: ${text} (${note})${evidence}${asks && isOpen ? " — click: why?" : ""}`,
     label: `entry ${index} of ${server.id} is ${note}: ${text}${evidence}`,
   };
 }
@@ -174,28 +189,7 @@ function entryNote(index, server) {
   return server.alive ? ENTRY.unsynced : ENTRY.mayBeLost;
 }
 
-/** The marked fate of an entry, or "". @param {number} index @param {LogRowState} server */
-function fateAt(index, { fates }) {
-  return fates.find(([marked]) => marked === index)?.[1] ?? "";
-}
-
 /** @param {string} fate */
 export function fateClass(fate) {
   return fate && `rl-fate-${fate.split(" ").at(-1)}`;
-}
-
-/** @param {number} index @param {LogRowState} server */
-function stateClass(index, server) {
-  return classes(index > server.commit && "rl-open", fateClass(fateAt(index, server)));
-}
-
-/** @param {number} last @param {LogRowState} server */
-function foldClass(last, { commit, overwritten_from }) {
-  const isOverwritten = overwritten_from !== null && last >= overwritten_from;
-  return classes(last > commit && "rl-open", isOverwritten && "rl-fate-overwritten");
-}
-
-/** @param {number} index @param {LogRowState} server */
-function emptyClass(index, { snapshot }) {
-  return `rl-entry ${snapshot && index <= snapshot.index ? "rl-compacted" : "rl-none"}`;
 }

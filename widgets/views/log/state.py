@@ -8,12 +8,24 @@ from typing import Literal, NotRequired, TypeAlias, TypedDict
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from widgets.views.ring.state import RoleName, ServerPlace
 
-EntryState: TypeAlias = tuple[Term, str, str, str, str]
-"""An entry: its term, the two lines of its cell, the full text, and its kind.
 
-The kind is "command" if the lines are a user's data, which may be shortened. Otherwise it is
-"configuration", "session" or "filler".
-"""
+class EntryState(TypedDict):
+    """An entry, wherever it is.
+
+    Attributes:
+        cell, line: Its command in a cell and in the list, each in two parts.
+        text: All that is known of it.
+    """
+
+    term: Term
+    cell: tuple[str, str]
+    line: tuple[str, str]
+    text: str
+    kind: Literal["command", "configuration", "session", "filler"]
+
+
+NoteState: TypeAlias = tuple[Index, Index, list[ServerId], str, str]
+"""A note on entries: their first and last index, their holders, their fate or "", and the text."""
 
 
 class SnapshotState(TypedDict):
@@ -28,11 +40,9 @@ class LogRowState(TypedDict):
     """One server's log, up to index `last`.
 
     Attributes:
+        lacks_majority: Whether it is a leader that can't commit.
         commit: Its commit index; of a crashed server, the one that it had.
-        cells: For each ranked index, a position in the list of entries, or None.
-        terms: The first index, last index and term of each colour in its folds.
-        fates: The ranked indexes whose entries have a marked fate, each with that fate.
-        overwritten_from: The index from which its entries will be overwritten.
+        end_text: What the row says while its log ends left of the columns.
         match, next: The latest leader's matchIndex and nextIndex for it.
         sending, sent: How the leader replicates to it, in a word and in sentences.
     """
@@ -43,14 +53,12 @@ class LogRowState(TypedDict):
     paused: bool
     place: ServerPlace
     role: RoleName
+    lacks_majority: bool
     commit: Index
     synced: Index
     snapshot: SnapshotState | None
     last: Index
-    cells: list[int | None]
-    terms: list[tuple[Index, Index, Term]]
-    fates: list[tuple[Index, str]]
-    overwritten_from: Index | None
+    end_text: str
     match: Index | None
     next: Index | None
     sending: str
@@ -66,33 +74,51 @@ class CopiesState(TypedDict):
     voters: int
 
 
-class LogState(TypedDict):
-    """All logs at the indexes `ranked`, of which the first is the most important.
+class LogSummary(TypedDict):
+    """All logs, without their entries.
 
     Attributes:
         begin, end: The first and the last index over all logs.
-        is_scrolled: Whether a fold is open.
         leader: The latest leader, or "".
         is_figure: Whether fillers show their term alone.
         fate: The fate that matters most, or "".
         fate_wordings: Increasingly short sentences about it.
         source: Whether the rows show the logs that the servers report, the logs that they have
             saved, or the entries that they have applied.
-        copies: The number of replicas of each ranked index that is not known to be committed.
+        copies: The number of replicas of each index that is not known to be committed.
+        notes: Of several that cover an entry, the first one applies.
     """
 
     begin: Index
     end: Index
-    ranked: list[Index]
-    is_scrolled: bool
     leader: ServerId
     fate: str
     fate_wordings: list[str]
     is_figure: bool
     source: Literal["reported", "saved", "applied"]
     copies: list[CopiesState]
+    notes: list[NoteState]
     servers: list[LogRowState]
+
+
+class LogState(LogSummary):
+    """All logs, with their entries in the window that the browser has asked for.
+
+    Attributes:
+        first, last: The indexes of the window.
+        cells: For each server and each index of the window, a position in `entries`, or None.
+        discontinuity: Counts the jumps in time and between runs.
+        returns: Counts how often the logs have returned to the newest entry by themselves.
+        violated_index: The index of the latest violation that has one, or 0.
+    """
+
+    first: Index
+    last: Index
+    cells: dict[ServerId, list[int | None]]
     entries: list[EntryState]
+    discontinuity: NotRequired[int]
+    returns: NotRequired[int]
     can_ask: NotRequired[bool]
     violated: NotRequired[list[ServerId]]
+    violated_index: NotRequired[Index]
     evidence: NotRequired[dict[ServerId, dict[str, list[str]]]]

@@ -55,7 +55,7 @@ def server_state(
         "votes": votes(view, server) if is_campaigning(server) else [],
         "tally": vote_tally(server),
         "lease": lease_span(server) if view.config.leader_guard else None,
-        "lacks_majority": leads and _lacks_majority(view, server),
+        "lacks_majority": leads and lacks_majority(view, server),
         "transfer": server.transfer.target if server.transfer else None,
         "followed": progress_state(view, server),
         "clock_rate": server.clock_rate,
@@ -216,6 +216,6 @@ def quorum_state(name: QuorumName, group: Quorum, verb: str) -> QuorumState:
     }
 
 
-def _lacks_majority(view: ClusterView, leader: ServerView) -> bool:
+def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
     """Whether a running leader can't commit. With a replaced `is_quorum`, that is unknown."""
     return view.uses("is_quorum") and not leader.paused and not can_commit(view, leader)

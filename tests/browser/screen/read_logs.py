@@ -1,0 +1,130 @@
+"""Compares the logs that inspector.js has read, window by window, with the view of a run."""
+
+import re
+from collections.abc import Iterator
+from typing import Any, TypeAlias
+
+from raftcore.checks.fates import Fate, entry_fate
+from raftcore.statemachine.command_text import format_command
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.commands import Call, KeyCommand, Set
+from raftcore.vocabulary.messages import Entry
+
+Reading: TypeAlias = dict[str, Any]
+
+SHORTEST_CUT_COMMAND = 60
+
+
+def log_differences(logs: Reading, view: ClusterView) -> Iterator[str]:
+    for window in logs["windows"]:
+        yield from _window(window, view)
+    if logs["isWhole"]:
+        yield from _missing_indexes(logs["windows"], view)
+
+
+def _held(server: ServerView) -> range:
+    return range(server.log.base_index + 1, server.log.last_index + 1)
+
+
+def _missing_indexes(windows: list[Reading], view: ClusterView) -> Iterator[str]:
+    held = {index for server in view.servers.values() for index in _held(server)}
+    columns = {head["index"] for window in windows for head in window["heads"]}
+    lines = {line["index"] for window in windows for line in window["lines"]}
+    if held - columns:
+        yield f"log: there are no columns for {sorted(held - columns)}"
+    if lines and held - lines:
+        yield f"log: there are no lines for {sorted(held - lines)}"
+
+
+def _window(window: Reading, view: ClusterView) -> Iterator[str]:
+    rows = window["rows"]
+    columns = [head["index"] for head in window["heads"]]
+    if rows.keys() != view.servers.keys():
+        yield f"log: there are rows for {list(rows)}"
+        return
+    if columns and columns != list(range(columns[0], columns[-1] + 1)):
+        yield f"log: the columns are {columns}"
+    for head in window["heads"]:
+        if head["label"].removeprefix("to ") not in ("", str(head["index"])):
+            yield f"log: column {head['index']} has the label {head['label']}"
+    for name, row in rows.items():
+        server = view.servers[name]
+        yield from _row(row["cells"], server, columns, has_list=bool(window["lines"]))
+        # The cell before the bar is empty if a wrong rule has deleted committed entries.
+        has_bar = server.alive and server.commit_index in columns
+        if row["bars"] != ([server.commit_index] if has_bar else []):
+            yield f"commit: {name} is at {server.commit_index}, and has bars after {row['bars']}"
+    for index in {line["index"] for line in window["lines"]}:
+        yield from _lines([it for it in window["lines"] if it["index"] == index], index, view)
+
+
+def _row(
+    cells: list[Reading], server: ServerView, columns: list[int], *, has_list: bool
+) -> Iterator[str]:
+    """Each index is in the snapshot's block, or in a cell. Or the row says where the log ends."""
+    log = server.log
+    if columns and columns[0] > max(1, log.last_index):
+        text = " ".join(cell.get("end", "") for cell in cells)
+        if not re.search(rf"\b{log.last_index or 'empty'}\b", text):
+            yield f"log: {server.id} ends at {log.last_index}, and says {text!r}"
+        return
+    compacted = [index for index in columns if index <= log.base_index]
+    blocks = [cell for cell in cells if "snapshot" in cell]
+    if blocks != ([{"columns": compacted, "snapshot": log.base_index}] if compacted else []):
+        yield f"log: the snapshot of {server.id} ends at {log.base_index}, and is {blocks}"
+    entries = [cell for cell in cells if "term" in cell]
+    if [cell["columns"] for cell in entries] != [[it] for it in columns if it in _held(server)]:
+        yield f"log: {server.id} has entries in the wrong columns"
+        return
+    for cell in entries:
+        yield from _cell(cell, server, has_list=has_list)
+
+
+def _cell(cell: Reading, server: ServerView, *, has_list: bool) -> Iterator[str]:
+    [index] = cell["columns"]
+    entry = server.log[index]
+    if cell["term"] != str(entry.term or "?"):
+        yield f"log: entry {index} of {server.id} shows term {cell['term']}, not {entry.term}"
+    if cell["isUncommitted"] != (index > max(server.commit_index, server.lost_commit_index)):
+        yield f"commit: entry {index} of {server.id} has the wrong outline"
+    command = entry.command
+    is_made_up = not entry.client_id and not cell["command"]
+    if has_list or is_made_up or not isinstance(command, Set):
+        return
+    if _bare(cell["command"]) != _bare(f"{command.key}={command.value}"):
+        yield f"log: entry {index} of {server.id} shows {cell['command']}"
+
+
+def _bare(text: str) -> str:
+    return re.sub(r'["\s]', "", text)
+
+
+def _lines(lines: list[Reading], index: int, view: ClusterView) -> Iterator[str]:
+    """Each distinct entry has a line, with a note unless it is simply committed."""
+    holders: dict[Entry, list[ServerView]] = {}
+    for server in view.servers.values():
+        if index in _held(server):
+            holders.setdefault(server.log[index], []).append(server)
+    if len(lines) != max(1, len(holders)):
+        yield f"log: index {index} has {len(lines)} lines for {len(holders)} entries"
+    for entry, servers in holders.items():
+        line = next((line for line in lines if _is_line_of(line, entry)), None)
+        if line is None:
+            yield f"log: no line shows entry {index} of {servers[0].id}"
+            continue
+        fate = entry_fate(view, servers[0].id, index)
+        is_committed = fate is Fate.COMMITTED or any(it.known_committed >= index for it in servers)
+        is_false = "overwritten" in line["note"] and fate is not Fate.WILL_BE_OVERWRITTEN
+        if is_false or not (is_committed or line["note"]):
+            yield f"log: entry {index} of {servers[0].id} has the note {line['note']!r}"
+
+
+def _is_line_of(line: Reading, entry: Entry) -> bool:
+    if line["term"] != f"term {entry.term or '?'}":
+        return False
+    if not isinstance(entry.command, KeyCommand | Call):
+        return True
+    shown = line["command"]
+    command = format_command(entry.command)
+    is_cut = shown.endswith("…") and len(command) >= SHORTEST_CUT_COMMAND
+    return command.startswith(shown[:-1]) if is_cut else shown == command

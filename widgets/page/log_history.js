@@ -1,0 +1,50 @@
+// Answers the logs' request for a window, as the kernel does in a lab. log_history.py packs them.
+
+/**
+ * @typedef {object} LogTables
+ * @property {EntryState[]} entries
+ * @property {number[]} link_steps For each link, the distance to the one before it.
+ * @property {number[]} link_entries For each link, a position in `entries`.
+ * @property {NoteState[]} skipped
+ */
+/**
+ * A moment: the last link of each server's log, and how many entries have been skipped.
+ * @typedef {LogSummary & { tips: number[], skipped: number }} PackedLogs
+ */
+/** @typedef {{ last: number | null, count: number }} LogWindow `last` is null for the newest. */
+
+/** @param {LogTables} tables @param {PackedLogs} logs @param {LogWindow} asked @returns {LogState} */
+export function logState(tables, logs, asked) {
+  const last = Math.min(logs.end, Math.max(asked.last ?? logs.end, logs.begin + asked.count - 1));
+  const first = Math.max(logs.begin, last - asked.count + 1);
+  const rows = logs.servers.map((server, place) => [
+    server.id,
+    cellsOf(tables, server, logs.tips[place], first, last),
+  ]);
+  const skipped = tables.skipped
+    .slice(0, logs.skipped)
+    .filter(([index]) => first <= index && index <= last);
+  return {
+    ...logs,
+    first,
+    last,
+    cells: Object.fromEntries(rows),
+    entries: tables.entries,
+    notes: [...logs.notes, ...skipped],
+  };
+}
+
+/**
+ * @param {LogTables} tables @param {LogRowState} server @param {number} tip
+ * @param {number} first @param {number} last
+ */
+function cellsOf({ link_steps, link_entries }, server, tip, first, last) {
+  const cells = new Array(last - first + 1).fill(null);
+  const lowest = Math.max(first, (server.snapshot?.index ?? 0) + 1);
+  let link = tip;
+  for (let index = server.last; index >= lowest; index -= 1) {
+    if (index <= last) cells[index - first] = link_entries[link];
+    link -= link_steps[link];
+  }
+  return cells;
+}

@@ -1,4 +1,4 @@
-// Measures and shortens texts without a layout of the page. Widths are in pixels at the lab's
+// Measures and cuts texts without a layout of the page. Widths are in pixels at the lab's
 // smallest size; --rl-px scales them.
 
 import { html } from "./nodes.js";
@@ -26,18 +26,29 @@ export class TextFitter {
     return width;
   }
 
-  /** The text, cut at its end if it is too wide. @param {string} text @param {number} width */
+  /**
+   * The text, or as much of its beginning as fits with an ellipsis.
+   * @param {string} text @param {number} width
+   */
   fit(text, width, weight = 400) {
-    if (this.measure(text, weight) <= width) return text;
-    const letters = [...text];
-    const cut = (/** @type {number} */ count) => `${letters.slice(0, count).join("")}…`;
-    let fitting = 0;
-    let tooMany = letters.length;
-    while (tooMany - fitting > 1) {
-      const middle = (fitting + tooMany) >> 1;
-      if (this.measure(cut(middle), weight) <= width) fitting = middle;
-      else tooMany = middle;
-    }
-    return cut(fitting);
+    return clip(text, (it) => this.measure(it, weight) <= width);
   }
+}
+
+/**
+ * The text, cut at its end if it does not fit.
+ * @param {string} text @param {(text: string) => boolean} fits
+ */
+export function clip(text, fits) {
+  if (fits(text)) return text;
+  const letters = [...text]; // so that no emoji is split
+  const cutTo = (/** @type {number} */ length) => `${letters.slice(0, length).join("")}…`;
+  let fitting = 0;
+  let tooLong = letters.length;
+  while (tooLong - fitting > 1) {
+    const middle = Math.floor((fitting + tooLong) / 2);
+    if (fits(cutTo(middle))) fitting = middle;
+    else tooLong = middle;
+  }
+  return cutTo(fitting);
 }

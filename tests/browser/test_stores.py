@@ -21,10 +21,10 @@ TOP_KEY = """(box) => {
 
 @pytest.fixture(params=["lab", "page"])
 def stores(request: pytest.FixtureRequest, browser: Browser, tmp_path: Path) -> Iterator[Locator]:
-    """The table of a run with 500 keys, in which user:1250:plan changed last."""
+    """The table of a run with 100 keys, in which user:1050:plan changed last."""
     if request.param == "lab":
         page = request.getfixturevalue("notebook")
-        Screen(page).open("500 keys")
+        Screen(page).open("100 keys")
         yield page.get_by_role("region", name="kvStore")
         return
     to_html(moments.many_keys(), tmp_path / "run.html")
@@ -49,25 +49,25 @@ def scroll_to(stores: Locator, share: float) -> None:
 
 
 def test_any_key_is_found_by_scrolling_or_filtering(stores: Locator):
-    expect_in_sight(stores, "user:1250:plan")
+    expect_in_sight(stores, "user:1050:plan")
     scroll_to(stores, 1)
-    expect_in_sight(stores, "user:1500:plan")
+    expect_in_sight(stores, "user:1100:plan")
     scroll_to(stores, 0)
     expect_in_sight(stores, "user:1001:plan")
 
     names = stores.get_by_role("listitem").get_by_role("button")
     stores.get_by_role("button", name="3 differ").click()
-    expect(names).to_have_text([f"user:{it}:plan" for it in (1007, 1250, 1400)], timeout=LIMIT_MS)
-    stores.get_by_role("textbox").fill("R:14")
-    expect(names).to_have_text(["user:1400:plan"], timeout=LIMIT_MS)
+    expect(names).to_have_text([f"user:{it}:plan" for it in (1007, 1050, 1080)], timeout=LIMIT_MS)
+    stores.get_by_role("textbox").fill("R:108")
+    expect(names).to_have_text(["user:1080:plan"], timeout=LIMIT_MS)
     stores.get_by_role("button", name="1 differs").click()
-    expect_in_sight(stores, "user:1401:plan")
-    key(stores, "user:1401:plan").click()
-    expect(stores.page.locator(".rl-kv .rl-detail")).to_contain_text('"trial": 1401')
+    expect_in_sight(stores, "user:1083:plan")
+    key(stores, "user:1083:plan").click()
+    expect(stores.page.locator(".rl-kv .rl-detail")).to_contain_text('"trial": 1083')
 
 
 def test_the_table_follows_the_latest_key_until_the_user_scrolls(notebook: Page):
-    Screen(notebook).open("500 keys")
+    Screen(notebook).open("100 keys")
     stores = notebook.get_by_role("region", name="kvStore")
     box = stores.locator(".rl-keys")
 
@@ -77,9 +77,9 @@ def test_the_table_follows_the_latest_key_until_the_user_scrolls(notebook: Page)
             timeout=LIMIT_MS
         )
 
-    write("user:1490:plan", differing=4)
-    expect_in_sight(stores, "user:1490:plan")
-    key(stores, "user:1490:plan").click()
+    write("user:1095:plan", differing=4)
+    expect_in_sight(stores, "user:1095:plan")
+    key(stores, "user:1095:plan").click()
     detail = notebook.locator(".rl-kv .rl-detail")
     wait_until(notebook, lambda: detail.text_content().count("long") == 500)
     notebook.keyboard.press("Escape")

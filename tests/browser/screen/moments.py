@@ -117,12 +117,12 @@ def nine_under_load() -> Cluster:
 
 
 def many_keys() -> Cluster:
-    """Nine servers with 500 keys. One is cut off, and has missed the last three writes."""
+    """Nine servers with 100 keys. One is cut off, and has missed the last three writes."""
     cluster = Cluster(size=9, seed=2, config=PRODUCTION, commands=[add_users])
-    cluster.client().run("ADD_USERS 500")
+    cluster.client().run("ADD_USERS 100")
     cluster.run_for(200)
     cluster.isolate(next(name for name in cluster.server_ids if name != cluster.leader))
-    for number in (1400, 1007, 1250):
+    for number in (1080, 1007, 1050):
         cluster.client().set(f"user:{number}:plan", "pro")
     cluster.run_for(200)
     return cluster

@@ -178,7 +178,7 @@ STORES = {
     "twenty keys": _cluster(screen_runs.two_leaders),
     "similar values": _cluster(screen_runs.nine_servers),
     "odd values": _cluster(screen_runs.odd_values),
-    "500 keys": _cluster(moments.many_keys),
+    "100 keys": _cluster(moments.many_keys),
 }
 GROUPS = {
     "stores": STORES,

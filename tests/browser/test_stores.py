@@ -9,13 +9,17 @@ from playwright.sync_api import Browser, Locator, Page, expect
 from browser.lab_page import LIMIT_MS, wait_until
 from browser.notebook_page import put
 from browser.screen import moments
-from browser.screen.screen import Screen
+from browser.screen.screen import LAPTOP, LARGE, Screen, Size
 from widgets import to_html
 
 TOP_KEY = """(box) => {
     const { left, top } = box.getBoundingClientRect();
     const line = document.elementFromPoint(left + 20, top + 8).closest("[data-key]");
     return line && [line.dataset.key, Math.round(line.getBoundingClientRect().top)];
+}"""
+LINES = """(box) => {
+    const row = box.querySelector("[role=listitem]");
+    return Math.floor(box.clientHeight / row.getBoundingClientRect().height);
 }"""
 
 
@@ -89,3 +93,19 @@ def test_the_table_follows_the_latest_key_until_the_user_scrolls(notebook: Page)
     top = box.evaluate(TOP_KEY)
     write("a key above all others", differing=5)
     assert box.evaluate(TOP_KEY) == top
+
+
+def lines_docked_and_maximised(notebook: Page, size: Size) -> list[int]:
+    screen = Screen(notebook, size)
+    screen.open("5 servers")
+    lines = []
+    for _ in range(2):
+        lines.append(notebook.locator(".rl-kv .rl-keys").evaluate(LINES))
+        screen.toggle_maximised()
+    put(notebook, "stage.lab.remove()")
+    return lines
+
+
+def test_a_larger_or_maximised_lab_has_room_for_no_fewer_keys(notebook: Page):
+    docked, maximised = lines_docked_and_maximised(notebook, LAPTOP)
+    assert min(maximised, *lines_docked_and_maximised(notebook, LARGE)) >= docked

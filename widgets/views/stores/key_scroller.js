@@ -108,6 +108,11 @@ export class KeyScroller {
     return key === undefined ? undefined : this.nodes()[this.keys.indexOf(key)];
   }
 
+  /** @param {HTMLElement} row */
+  keyOf(row) {
+    return this.keys[this.nodes().indexOf(row)];
+  }
+
   nodes() {
     return /** @type {HTMLElement[]} */ ([...this.rows.children]);
   }

@@ -28,6 +28,9 @@ class KvTable {
   animation = 0;
   /** What each key's lines were drawn from. @type {WeakMap<Element, string>} */
   drawn = new WeakMap();
+  /** @type {Map<string, number>} */
+  nodeIds = new Map();
+  nextNodeId = 0;
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
@@ -165,11 +168,13 @@ class KvTable {
   drawKeys() {
     const { keys, first, latest, total, differing, request } = this.state;
     const servers = this.state.servers.map(({ id }) => id);
+    const names = keys.map(({ key }) => key);
+    this.assignNodes(names);
     reconcile(
       this.scroller.rows,
       keys,
-      (row) => row.key,
-      (row) => this.makeRow(row.key),
+      (row) => this.nodeIds.get(row.key),
+      () => this.makeRow(),
       (node, row) => {
         const source = JSON.stringify([row, servers]);
         if (this.drawn.get(node) !== source) drawKey(node, row, servers);
@@ -177,13 +182,28 @@ class KvTable {
         setAttributes(node, { "data-latest": row.key === latest });
       },
     );
-    const names = keys.map(({ key }) => key);
     this.scroller.setWindow(names, first, request.only_differing ? differing : total);
   }
 
-  /** @param {string} key */
-  makeRow(key) {
+  /**
+   * A key keeps its node while it is in the window. If the whole window moves, as it does with each
+   * write to a large store, the new keys take over the nodes, which is faster than making new ones.
+   * @param {string[]} names
+   */
+  assignNodes(names) {
+    const before = this.nodeIds;
+    const hasMoved = !names.some((name) => before.has(name));
+    const free = hasMoved ? [...before.values()] : [];
+    this.nodeIds = new Map();
+    for (const name of names) {
+      this.nodeIds.set(name, before.get(name) ?? free.shift() ?? this.nextNodeId);
+      this.nextNodeId += 1;
+    }
+  }
+
+  makeRow() {
     const open = () => {
+      const key = this.scroller.keyOf(node);
       showDetail(this.detail, node, this.detailOf(key) ?? "");
       this.ask({ opened: key });
     };

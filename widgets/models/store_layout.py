@@ -24,7 +24,7 @@ from widgets.models.shapes import (
     Text,
     first_lines,
 )
-from widgets.models.store_rows import KeyRow, key_row, remarks
+from widgets.models.store_rows import KeyRow, key_row, remark
 from widgets.models.stores import StoreKeys
 
 NO_STORE = "\N{MULTIPLICATION SIGN}"
@@ -159,7 +159,7 @@ class StoreLayout:
                 shapes += self._block_shapes(block, left, top)
                 top += block.lines * space.line_px
             bottom = max(bottom, top + PADDING_PX)
-        sentences = [self._left_out(blocks), *remarks(self._stores)[:1]]
+        sentences = [self._left_out(blocks), remark(self._stores)]
         notes = space.notes([" ".join(sentences).strip() or LEGEND], bottom)
         height = bottom + len(notes) * space.line_px
         return Picture("kvStore", space.width_px, height, [*shapes, *notes])

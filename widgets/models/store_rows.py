@@ -110,27 +110,20 @@ def _formatted(value: str) -> str:
     return msgspec.json.format(value) if _is_list_or_dict(value) else value
 
 
-def remarks(keys: StoreKeys) -> list[str]:
-    """Ways to say which stores are in trouble, the longest first. Empty if none is."""
-    troubles = []
+def remark(keys: StoreKeys) -> str:
+    """Which stores are in trouble, or "" if none is."""
+    sentences = []
     if diverged := keys.servers_in("diverged"):
-        troubles.append(_remarks_on(diverged, f"diverged from {keys.reference.id}", "diverged"))
+        sentences.append(f"{join_with_and(diverged)} diverged from {keys.reference.id}.")
     if stale := keys.servers_in("stale"):
         lags = {keys.standings[name].behind for name in stale}
         entries = counted(max(lags), "entry", "entries")
         lag = entries if len(lags) == 1 else f"up to {entries}"
-        verb = "is" if len(stale) == 1 else "are"
-        troubles.append(_remarks_on(stale, f"{verb} {lag} behind", f"{verb} stale"))
+        sentences.append(f"{_with_verb(stale)} {lag} behind.")
     if down := keys.servers_in("crashed"):
-        verb = "is" if len(down) == 1 else "are"
-        troubles.append(_remarks_on(down, f"{verb} down, with no store", f"{verb} down"))
-    if not troubles:
-        return []
-    of_all = [" ".join(sentences) for sentences in zip(*troubles, strict=True)]
-    return list(dict.fromkeys([*of_all, *troubles[0]]))
+        sentences.append(f"{_with_verb(down)} down, with no store.")
+    return " ".join(sentences)
 
 
-def _remarks_on(names: list[ServerId], long: str, short: str) -> list[str]:
-    listed = join_with_and(names)
-    count = listed if len(names) == 1 else f"{len(names)} servers"
-    return [f"{listed} {long}.", f"{listed} {short}.", f"{count} {short}."]
+def _with_verb(names: list[ServerId]) -> str:
+    return f"{join_with_and(names)} {'is' if len(names) == 1 else 'are'}"

@@ -36,13 +36,6 @@ class Standing(Struct, frozen=True):
     condition: Condition
     behind: int = 0
 
-    @property
-    def text(self) -> str:
-        """What is written beside the server's name: "4 behind", "diverged", "crashed" or ""."""
-        if self.condition in ("diverged", "crashed"):
-            return self.condition
-        return f"{self.behind:,} behind" if self.behind else ""
-
 
 def most_advanced(view: ClusterView) -> ServerView:
     """The running server that has applied most."""

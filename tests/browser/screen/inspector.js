@@ -228,14 +228,17 @@ async function readLogs(logs, scrolls) {
   return { windows, isWhole: true };
 }
 
+function countLines(node) {
+  return Math.round(node.clientHeight / Number.parseFloat(getComputedStyle(node).lineHeight));
+}
+
 function readStoreLine(line) {
   const value = line.querySelector("[data-value]");
-  const linePx = Number.parseFloat(getComputedStyle(value).lineHeight);
   const readDot = ({ dataset }) => ({ has: "has" in dataset, isDown: "down" in dataset });
   return {
     value: value.textContent,
-    height: Math.round(value.clientHeight / linePx),
-    isCut: value.scrollHeight > value.clientHeight + linePx / 2,
+    height: countLines(value),
+    isCut: value.scrollHeight > value.clientHeight + 4 * TOLERANCE_PX,
     dots: readEach(line, "server", readDot),
   };
 }
@@ -283,12 +286,11 @@ async function scrollThroughKeys(stores) {
 
 async function readStores(stores) {
   const frame = stores.querySelector(".rl-keys").getBoundingClientRect();
-  const countInSight = (selector) =>
-    visible(stores, selector).filter((it) => !exceedsHeight(it.getBoundingClientRect(), frame))
-      .length;
+  const inSight = (selector) =>
+    visible(stores, selector).filter((it) => !exceedsHeight(it.getBoundingClientRect(), frame));
   return {
-    keysInSight: countInSight("[role=listitem]"),
-    linesInSight: countInSight("[data-key]"),
+    keysInSight: inSight("[role=listitem]").length,
+    linesInSight: inSight("[data-key]").reduce((sum, line) => sum + countLines(line), 0),
     rows: await scrollThroughKeys(stores),
   };
 }

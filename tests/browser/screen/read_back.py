@@ -51,8 +51,9 @@ def _keys(run: Reading, view: ClusterView) -> Iterator[str]:
         yield f"store: no server has {sorted(invented)}"
     if shown != sorted(actual, key=natural_sort_key):
         yield f"keys: {len(shown)} are listed, which are not the {len(actual)} keys in order"
-    room = MIN_KEYS - 1 if run["isCompared"] else MIN_KEYS
-    if stores["keysInSight"] < min(MIN_KEYS, len(actual)) and stores["linesInSight"] < room:
+    has_less_room = run["isCompared"] or any(len(row["lines"]) > 1 for row in stores["rows"])
+    is_full = stores["linesInSight"] >= (MIN_KEYS - 1 if run["isCompared"] else MIN_KEYS + 1)
+    if stores["keysInSight"] < min(MIN_KEYS, len(actual)) and not (has_less_room and is_full):
         yield f"keys: only {stores['keysInSight']} of {len(actual)} are in sight"
 
 

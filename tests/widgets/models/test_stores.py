@@ -12,7 +12,7 @@ from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from widgets.models.shapes import Space
 from widgets.models.store_layout import StoreLayout
-from widgets.models.store_rows import key_row, remarks
+from widgets.models.store_rows import key_row, remark
 from widgets.models.stores import Standing, StoreKeys, most_advanced
 
 
@@ -97,7 +97,7 @@ def test_a_cut_off_store_stands_out_from_the_usual_lag():
     keys = followed(view)
     assert keys.standings[isolated.id] == Standing("stale", 30)
     assert keys.standings[healthy.id].condition == "behind"
-    assert keys.standings[view.leader].text == ""
+    assert keys.standings[view.leader] == Standing("current")
     first = keys.urgent[1]  # after the key that was changed last
     assert [it["condition"] for it in key_row(first, keys)["values"]] == ["current", "stale"]
     assert isolated.encoded_store.get(first) != healthy.encoded_store.get(first)
@@ -117,7 +117,7 @@ def test_a_difference_that_lag_does_not_explain_is_divergence():
     for name in (healthy.id, view.leader):
         wrong = with_wrong_value(view, name)
         keys = followed(wrong)
-        assert [it for it, one in keys.standings.items() if one.text == "diverged"] == [name]
+        assert keys.servers_in("diverged") == [name]
         assert StoreLayout(keys, Space(400, 11, 1)).keys == ["order-3"]
         assert followed(wrong, "seat").standings == keys.standings
 
@@ -175,7 +175,7 @@ def test_the_store_of_a_removed_server_is_not_called_stale():
     cluster.run_for(1_000)
     keys = StoreKeys()
     keys.follow(cluster.view)
-    assert not remarks(keys)
+    assert not remark(keys)
 
 
 def enqueue(store, job):

@@ -7,7 +7,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.store_rows import key_row, remarks
+from widgets.models.store_rows import key_row, remark
 from widgets.models.stores import StoreKeys, place_of
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
@@ -97,5 +97,5 @@ def stores_summary(view: ClusterView, keys: StoreKeys) -> StoresSummary:
             for name, it in keys.standings.items()
         ],
         "latest": keys.latest,
-        "remark": next(iter(remarks(keys)), ""),
+        "remark": remark(keys),
     }

@@ -91,8 +91,9 @@ class LogGrid {
     body.addEventListener("click", onClick);
     body.addEventListener("keydown", (event) => {
       if (["Enter", " "].includes(event.key)) onClick(event);
-      else this.scrollAtEdge(event);
     });
+    // before the focus moves, so that it finds the next column
+    body.addEventListener("keydown", (event) => this.scrollAtEdge(event), true);
     legend.addEventListener("click", () =>
       showDetail(detail, legend, WORDING[this.state.source].explanation),
     );

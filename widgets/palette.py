@@ -40,7 +40,7 @@ def term_colour(term: Term) -> str:
     return colour
 
 
-def term_tint(term: Term) -> str:
+def term_tint(term: Term, percent: int = TINT_PERCENT) -> str:
     """The pale colour of a term's area. It is translucent, and so suits both themes.
 
     >>> term_tint(1)
@@ -48,4 +48,4 @@ def term_tint(term: Term) -> str:
     """
     colour = term_colour(term)
     red, green, blue = bytes.fromhex(colour.removeprefix("#"))
-    return f"rgba({red},{green},{blue},{TINT_PERCENT / 100})"
+    return f"rgba({red},{green},{blue},{percent / 100})"

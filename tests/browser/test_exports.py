@@ -75,7 +75,7 @@ def test_each_figure_is_drawn_without_a_network_by_the_renderer_that_the_documen
         page.goto((tmp_path / "book.html").as_uri(), wait_until="commit")
         figures = page.locator(".js-plotly-plot")
         expect(figures).to_have_count(3, timeout=LIMIT_MS)
-        for number, words in enumerate(("leader · term 1", "term", "new client")):
+        for number, words in enumerate(("leader · term 1", "term", "no-op")):
             expect(figures.nth(number)).to_contain_text(words, timeout=LIMIT_MS)
         assert corner_of_picture(page) == [255, 255, 255]
 

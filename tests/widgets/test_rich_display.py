@@ -35,7 +35,7 @@ def shown(monkeypatch: pytest.MonkeyPatch) -> Any:
 
 def test_the_picture_has_the_servers_and_the_ends_of_their_logs(shown: Any):
     cluster = Cluster(size=3, seed=7)
-    for value in "abcdefg":
+    for value in "abcdefghijkl":
         cluster.client("C1").set("x", value)
     cluster.crash("S2")
     for last in (cluster, cluster.recording.view, cluster.view):
@@ -47,7 +47,7 @@ def test_the_picture_has_the_servers_and_the_ends_of_their_logs(shown: Any):
             f"{cluster.now_ms:,.0f} ms: {cluster.leader} leads term 1"
         )
         words = list(ET.fromstring(picture["image/svg+xml"]).itertext())
-        assert {"S1", "S2", "S3", "down", "x", "g"} <= set(words)
+        assert {"S1", "S2", "S3", "down", "SET x ", "l"} <= set(words)
         assert "a" not in words
 
 

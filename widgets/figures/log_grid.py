@@ -30,8 +30,8 @@ def log_grid(run: Run, at_ms: float | None = None, *, indexes: range | None = No
     the commands. Hover over a cell for its command.
 
     A cell has the colour of its term. It is filled if the server knows that the entry is committed,
-    and dashed if not. A bar marks the commit index. A leader has an L, which is hollow if it can't
-    commit.
+    and pale and dashed if not. A bar marks the commit index. A leader has an L, which is hollow if
+    it can't commit.
 
     An entry that will be overwritten has a red border, and one that is safe, although no running
     server knows it to be committed, has a thick one. A command that will be overwritten, or was

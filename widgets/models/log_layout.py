@@ -38,6 +38,8 @@ NOTES_EM = 50
 """Where the notes of the list end in a wide picture, so that they stay near their commands."""
 CORNER_SCALE = 0.85
 """The size of the term in a cell's corner, relative to other text."""
+FAINT_PERCENT = 12
+"""The opacity of a cell that has an outline."""
 LONGEST_HOVER = 100
 
 SNAPSHOT = "snapshot"
@@ -73,6 +75,7 @@ class LogLayout:
         self._left = self._status_left + space.measure("halted") + PADDING_PX
         self._right = space.width_px - MARGIN_PX
         self._choose_columns()
+        self._hovers = [_hover(line) for line in self._lines]
         self._row_px = round(2.5 * space.text_px) if self.has_commands else space.line_px + 1
         self.listed: list[LogLine] = []
         self.picture = self._draw()
@@ -226,9 +229,9 @@ class LogLayout:
         elif log.last_index < first or not self.indexes:
             yield self._end(server, top)
             return
-        for line in self._lines:
+        for line, hover in zip(self._lines, self._hovers, strict=True):
             if server.id in line.holders:
-                yield from self._cell(server, line, top)
+                yield from self._cell(server, line, top, f"{server.id}, {hover}")
         is_in_view = first - 1 <= server.commit_index < self.indexes.stop
         if server.alive and server.commit_index and is_in_view:
             left = self._edge_after(server.commit_index) - BAR_PX
@@ -256,12 +259,12 @@ class LogLayout:
     def _first_fitting(self, labels: list[str], width: float) -> str:
         return next((it for it in labels if self._space.measure(it) <= width), labels[-1])
 
-    def _cell(self, server: ServerView, line: LogLine, top: float) -> Iterator[Shape]:
+    def _cell(self, server: ServerView, line: LogLine, top: float, hover: str) -> Iterator[Shape]:
         left = self._edge_after(line.index - 1) + 1
         width = self._edge_after(line.index) - left - 1
         outline = _outline(server, line)
-        fill = "none" if outline else term_tint(line.entry.term)
-        yield Box(left, top + 1, width, self._row_px - 2, fill, outline, _hover(server, line))
+        fill = term_tint(line.entry.term, FAINT_PERCENT) if outline else term_tint(line.entry.term)
+        yield Box(left, top + 1, width, self._row_px - 2, fill, outline, hover)
         size = self._space.text_px
         term = _term_text(line.entry)
         middle = top + self._row_px / 2
@@ -359,8 +362,9 @@ def _outline(server: ServerView, line: LogLine) -> str:
     return "uncommitted" if line.index > server.known_committed else ""
 
 
-def _hover(server: ServerView, line: LogLine) -> str:
+def _hover(line: LogLine) -> str:
+    """What hovering over a cell shows after the name of its server."""
     start, value = line_text(line.entry.command)
-    place = f"{server.id}, index {line.index:,}, term {line.entry.term or 'unknown'}"
     command = one_line(start + clip(value, LONGEST_HOVER))
-    return f"{place}\n{command}\n{line.note}".rstrip()
+    term = line.entry.term or "unknown"
+    return f"index {line.index:,}, term {term}\n{command}\n{line.note}".rstrip()

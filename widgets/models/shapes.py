@@ -12,7 +12,7 @@ from typing import Literal, TypeAlias
 from msgspec import Struct
 
 Colour: TypeAlias = str
-"""A CSS colour, or "none", "ink", "soft", "bad", "line" or "paper", which depend on the theme."""
+"""A CSS colour, or "ink", "soft", "bad", "line" or "paper", which depend on the theme."""
 
 Anchor: TypeAlias = Literal["start", "middle", "end"]
 
@@ -50,7 +50,7 @@ class Outline(Struct, frozen=True):
 OUTLINES = {
     "uncommitted": Outline("soft", 1, is_dashed=True),
     "will be overwritten": Outline("bad", 1.5, is_dashed=True),
-    "safe": Outline("soft", 2),
+    "safe": Outline("soft", 1.8),
     "skipped": Outline("soft", 1),
 }
 

@@ -16,7 +16,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from widgets.figures.panels import PanelFigure
 from widgets.figures.shapes_panel import ShapesPanel
-from widgets.models.log_layout import LogLayout
+from widgets.models.log_layout import FAINT_PERCENT, LogLayout
 from widgets.models.logs import extent, holds
 from widgets.models.shapes import Box, Picture, Space, Text
 from widgets.models.store_layout import NO_STORE, StoreLayout
@@ -24,7 +24,9 @@ from widgets.models.stores import StoreKeys
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
 from widgets.text.cluster_status import can_commit
+from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
+from widgets.views.svg import INK
 
 KEYS = [
     "x",
@@ -116,7 +118,9 @@ def check_rows(layout: LogLayout, view: ClusterView) -> None:
                 assert inside == str(term)
             elif isinstance(command, Set):
                 assert inside == f"{term}{command.key}={command.value}"
-            assert cell.fill == ("none" if cell.outline else term_tint(term))
+            assert cell.fill == (
+                term_tint(term, FAINT_PERCENT) if cell.outline else term_tint(term)
+            )
             assert cell.outline or index <= server.known_committed
             assert cell.outline != "uncommitted" or index > server.known_committed
             has_bar = any(0 <= bar - cell.left - cell.width < 2 for bar in bars)
@@ -206,6 +210,18 @@ def test_the_shapes_of_the_stores_agree_with_the_run_and_are_legible(seed):
             assert stores.latest in layout.keys
             others = set(layout.keys) - {stores.latest, *stores.differing}
             assert not others or set(stores.differing) <= set(layout.keys)
+
+
+def test_the_ring_has_a_hollow_l_for_the_same_leaders_as_the_logs():
+    counts = set()
+    for view in moments(0):
+        hollow = [
+            disc for disc in LogLayout(view, Space(560, 11, 8)).picture.discs if not disc.is_filled
+        ]
+        texts = ET.fromstring(ring_svg(view)).findall(f"{{*}}text[@fill='{INK}']")
+        assert [text.text for text in texts].count("L") == len(hollow)
+        counts.add(len(hollow))
+    assert counts >= {0, 1}
 
 
 class Given(ShapesPanel):

@@ -11,7 +11,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from widgets.palette import term_colour, term_tint
-from widgets.text.cluster_status import chances
+from widgets.text.cluster_status import can_commit, chances
 from widgets.text.quorums import current_quorums
 from widgets.views.ring.servers import groups_of, place, sides
 from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
@@ -47,7 +47,7 @@ def ring_svg(view: ClusterView) -> str:
     is_mixed = len({server.node for server in view.servers.values()}) > 1
     can_win = chances(view)
     discs = [
-        disc(server, *seats[server.id], configuration, is_mixed, can_win.get(server.id))
+        disc(view, server, seats[server.id], configuration, is_mixed, can_win.get(server.id))
         for server in view.servers.values()
     ]
     names = ("Old configuration", "New configuration") if configuration.is_joint else ("Voters",)
@@ -165,9 +165,9 @@ def half_link(link: Link, healthy: Link, start: Point, end: Point) -> str:
 
 
 def disc(
+    view: ClusterView,
     server: ServerView,
-    x: float,
-    y: float,
+    seat: Point,
     configuration: Configuration,
     is_mixed: bool,
     can_win: bool | None,
@@ -177,6 +177,7 @@ def disc(
     If the cluster `is_mixed` from several Rafts, a note names this server's. Another says whether
     it `can_win` an election, unless that is None.
     """
+    x, y = seat
     colour = term_colour(server.current_term)
     is_voter = place(server.id, configuration) == "voter"
     notes = ["paused"] if server.alive and server.paused else []
@@ -211,6 +212,8 @@ def disc(
     ]
     if server.role is not Role.FOLLOWER:
         initial = server.role.value[0].upper()
-        shapes.append(circle(x + 25, y - 27, 10, fill=INK))
-        shapes.append(text(x + 25, y - 23, initial, bold=True, fill=PANEL))
+        is_hollow = server.role is Role.LEADER and not can_commit(view, server)
+        ground, ink = (PANEL, INK) if is_hollow else (INK, PANEL)
+        shapes.append(circle(x + 25, y - 27, 10, fill=ground, stroke=INK))
+        shapes.append(text(x + 25, y - 23, initial, bold=True, fill=ink))
     return "".join(shapes)

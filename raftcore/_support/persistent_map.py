@@ -9,12 +9,13 @@ from collections.abc import ItemsView, Iterable, Iterator, Mapping, ValuesView
 from collections.abc import Set as AbstractSet
 from itertools import chain, compress, islice
 from operator import is_not
-from typing import Any, Self, TypeAlias, TypeVar
+from typing import Any, Self, TypeAlias, TypeVar, overload
 
 from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, rounded_repr, short_repr
 
 K = TypeVar("K")
 V = TypeVar("V")
+T = TypeVar("T")
 
 _BITS = 5
 _WIDTH = 1 << _BITS
@@ -58,7 +59,11 @@ class Map(Mapping[K, V]):
     def __getitem__(self, key: K) -> V:
         return self._leaf(key)[key]
 
-    def get(self, key: K, default: Any = None) -> Any:
+    @overload
+    def get(self, key: K, /) -> V | None: ...
+    @overload
+    def get(self, key: K, /, default: V | T) -> V | T: ...
+    def get(self, key: K, /, default: object = None) -> object:
         """The key's value, or the default. Mapping's own version is slow for a missing key."""
         return self._leaf(key).get(key, default)
 

@@ -22,6 +22,10 @@ IS_ON_TOP = """(node) => {
     return [[left + 4, top + 4], [right - 4, bottom - 4]]
         .every(([x, y]) => node.contains(document.elementFromPoint(x, y)));
 }"""
+ARE_UNCOVERED = """(discs) => discs.every((disc) => {
+    const { x, y, width, height } = disc.getBoundingClientRect();
+    return !document.elementFromPoint(x + width / 2, y + height / 2).closest(".rl-menu");
+})"""
 
 
 def test_menus_and_the_legend_are_not_clipped_and_a_link_between_sides_is_restored(notebook: Page):
@@ -90,7 +94,7 @@ def test_the_ring_shows_who_can_win_and_the_logs_why(notebook: Page):
     expect(notebook.locator(".rl-log .rl-fate-open:not([role])")).to_be_visible(timeout=LIMIT_MS)
 
 
-def test_no_menu_of_a_server_covers_the_logs(notebook: Page):
+def test_no_menu_of_a_server_covers_the_logs_or_a_server(notebook: Page):
     notebook.set_viewport_size({"width": LAPTOP.width, "height": LAPTOP.height})
     lab = opened(
         notebook,
@@ -104,4 +108,5 @@ def test_no_menu_of_a_server_covers_the_logs(notebook: Page):
         assert menu
         assert logs
         assert menu["y"] + menu["height"] <= logs["y"], name
+        assert lab.locator(".rl-ring .server .disc").evaluate_all(ARE_UNCOVERED), name
         lab.keyboard.press("Escape")

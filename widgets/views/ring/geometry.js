@@ -139,19 +139,26 @@ const GAP = 8;
 const ANCHOR_COST = 20;
 
 /**
- * Where a panel of this size goes: at one side of the anchor, within the room, where it covers
- * least of the obstacles.
+ * Where a panel of this size goes: at one side of the anchor or else of all obstacles, within the
+ * room, where it covers least of the obstacles.
  * @param {Box} anchor @param {Size} size @param {Box} room @param {Box[]} obstacles @returns {Box}
  */
 export function placeBeside(anchor, size, room, obstacles) {
   const alignments = [0.5, 0, 1];
   const lefts = alignments.map((share) => anchor.left + share * (anchor.width - size.width));
   const tops = alignments.map((share) => anchor.top + share * (anchor.height - size.height));
+  const all = [anchor, ...obstacles];
+  const leftOfAll = Math.min(...all.map(({ left }) => left)) - GAP - size.width;
+  const rightOfAll = Math.max(...all.map(({ left, width }) => left + width)) + GAP;
+  const isOnTheLeft =
+    anchor.left - leftOfAll - size.width < rightOfAll - anchor.left - anchor.width;
+  const farLefts = isOnTheLeft ? [leftOfAll, rightOfAll] : [rightOfAll, leftOfAll];
   const places = [
     ...tops.map((top) => ({ left: anchor.left + anchor.width + GAP, top })),
     ...lefts.map((left) => ({ left, top: anchor.top + anchor.height + GAP })),
     ...tops.map((top) => ({ left: anchor.left - GAP - size.width, top })),
     ...lefts.map((left) => ({ left, top: anchor.top - GAP - size.height })),
+    ...farLefts.map((left) => ({ left, top: tops[0] })),
   ].map((corner) => movedInto({ ...corner, ...size }, room));
   const costs = places.map((place) =>
     obstacles.reduce((sum, one) => sum + overlap(place, one), ANCHOR_COST * overlap(place, anchor)),

@@ -1030,7 +1030,7 @@ interface StoresState {
   first: number;
   total: number;
   differing: number;
-  left_out?: number;
+  left_out: number;
 }
 
 /** The moment shown, the run's end, and the length of time to show.

@@ -87,6 +87,7 @@ def stores_state(view: ClusterView, keys: StoreKeys, request: KeysRequest) -> St
         "first": first,
         "total": len(keys.all),
         "differing": len(keys.differing),
+        "left_out": 0,
     }
 
 

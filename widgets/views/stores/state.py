@@ -1,6 +1,6 @@
 """What the browser gets to draw the stores."""
 
-from typing import NotRequired, TypedDict
+from typing import TypedDict
 
 from raftcore.vocabulary.basic_types import Index, ServerId
 from widgets.models.store_rows import KeyRow
@@ -62,4 +62,4 @@ class StoresState(StoresSummary):
     first: int
     total: int
     differing: int
-    left_out: NotRequired[int]
+    left_out: int

@@ -18,6 +18,8 @@ export class KeyScroller {
   topOffset = 0;
   /** The scroll position that was last seen. Any other one is the user's doing. */
   position = 0;
+  /** Whether the user last scrolled to the very end, which moves when its rows arrive. */
+  isAtEnd = false;
 
   /** @param {HTMLElement} footer @param {() => void} onUserScroll */
   constructor(footer, onUserScroll) {
@@ -25,6 +27,7 @@ export class KeyScroller {
     const onscroll = () => {
       if (Math.abs(this.box.scrollTop - this.position) < 1) return;
       this.noteTop();
+      this.isAtEnd = this.position + this.box.clientHeight >= this.box.scrollHeight - 1;
       onUserScroll();
     };
     this.box = html("div", { class: "rl-keys", onscroll }, this.rows, footer);

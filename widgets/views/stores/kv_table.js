@@ -124,6 +124,7 @@ class KvTable {
     const { scroller, state, request } = this;
     const isKept = scroller.restoreTop();
     if (!isKept) scroller.scrollToPlace(request.around ?? state.first);
+    if (request.around !== null && scroller.isAtEnd) scroller.scrollTo(scroller.box.scrollHeight);
     if (request.around === null && state.latest !== null) scroller.reveal(state.latest);
     if (!this.isAnswered || state.keys.length === scroller.length) return;
     // The box may have grown, or new keys may have pushed the rows in view to the window's end.

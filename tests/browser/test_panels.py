@@ -168,7 +168,7 @@ def test_the_logs_scroll_by_click_wheel_and_keys(notebook: Page):
         notebook.keyboard.press("ArrowRight")
         expect(entry(index)).to_be_focused()
 
-    button(notebook, "legend").click()
+    button(notebook, "log-legend").click()
     expect(notebook.locator(".rl-log .rl-detail")).to_contain_text("commit index")
     notebook.keyboard.press("Escape")
     button(notebook, "follow").click()

@@ -51,7 +51,11 @@ class LogGrid {
     this.foot = html("small");
     this.list = html("ol", { "aria-label": LOG.list });
     this.title = html("b");
-    this.legend = button("?", { "data-do": "legend", "aria-label": LOG.legend, title: LOG.legend });
+    this.legend = button("?", {
+      "data-do": "log-legend",
+      "aria-label": LOG.legend,
+      title: LOG.legend,
+    });
     this.follow = button(LOG.follow, {
       "data-do": "follow",
       onclick: () => this.scroll.scrollTo(Infinity),

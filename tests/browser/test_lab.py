@@ -47,13 +47,13 @@ def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     expect(lab.locator(".rl-log")).to_contain_text("colour")
 
     submit(lab, "<b>x</b>", "<img src=x onerror=alert(1)>")  # markup is shown as text
-    expect(held(lab, "<b>x</b>")).to_contain_text("<img", timeout=LIMIT_MS)
+    expect(held(lab, "<b>x</b>").first).to_contain_text("<img", timeout=LIMIT_MS)
     assert lab.locator(".rl-lab img").count() == 0
 
     requests, wide = lab.locator(".rl-requests"), "W" * 60
     height = requests.evaluate("node => node.offsetHeight")
     submit(lab, wide, wide)
-    expect(requests.locator("div").first).to_contain_text("W → ok", timeout=LIMIT_MS)
+    expect(requests.locator("div").first).to_contain_text("W… → ok", timeout=LIMIT_MS)
     assert requests.evaluate("node => node.offsetHeight") == height
     requests.locator("span").first.click()
     expect(lab.locator(".rl-detail:visible")).to_contain_text(f"SET {wide} {wide}")

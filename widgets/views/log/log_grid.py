@@ -141,7 +141,8 @@ def log_state(view: ClusterView, last: Index | None = None, count: int = FIRST_W
     numbers: dict[Entry, int] = {}
     cells = {name: _cells(server.log, indexes, numbers) for name, server in view.servers.items()}
     return {
-        **log_summary(view, indexes, notes),
+        # mypy asks for the keys that are not required
+        **log_summary(view, indexes, notes),  # type: ignore[typeddict-item]
         "first": indexes.start,
         "last": indexes.stop - 1,
         "cells": cells,

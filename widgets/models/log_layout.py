@@ -24,7 +24,7 @@ from widgets.models.logs import (
 )
 from widgets.models.shapes import MARGIN_PX, Box, Disc, Picture, Shape, Space, Text, one_line
 from widgets.palette import term_tint
-from widgets.text.cluster_status import can_commit
+from widgets.text.cluster_status import lacks_majority
 from widgets.text.commands import cell_text, line_text
 from widgets.text.format import clip
 
@@ -44,13 +44,21 @@ LONGEST_HOVER = 100
 
 SNAPSHOT = "snapshot"
 STRUCK = (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED)
+DASHES = {
+    LogSource.REPORTED: "dashed: not known to be committed",
+    LogSource.SAVED: "dashed: saved, but not applied",
+}
 LEGENDS = {
-    "uncommitted": "dashed: not known to be committed",
     "will be overwritten": "red: will be overwritten",
     "safe": "thick border: safe",
     "skipped": "thin border: skipped as a repeat",
 }
-"""What each outline means."""
+"""What the other outlines mean."""
+TITLES = {
+    LogSource.REPORTED: "Logs",
+    LogSource.SAVED: "Saved logs",
+    LogSource.APPLIED: "Applied entries",
+}
 
 
 class LogLayout:
@@ -68,7 +76,8 @@ class LogLayout:
         self._chosen = chosen
         self._held = extent(view)
         self._is_figure = is_figure(view)
-        self._is_applied = log_source(view) is LogSource.APPLIED
+        self._source = log_source(view)
+        self._bar_name = "commit index" if self._source is LogSource.REPORTED else "last applied"
         servers = view.servers.values()
         self._latest_term = max(max(it.current_term, it.log.end[0]) for it in servers)
         self._status_left = MARGIN_PX + max(space.measure("", it.id) for it in servers) + PADDING_PX
@@ -162,8 +171,7 @@ class LogLayout:
             top += rows * space.line_px
         notes = space.notes([self._left_out(self.listed), legend], top + PADDING_PX)
         height = top + PADDING_PX + len(notes) * space.line_px
-        title = "Applied entries" if self._is_applied else "Logs"
-        return Picture(title, space.width_px, height, [*shapes, *notes])
+        return Picture(TITLES[self._source], space.width_px, height, [*shapes, *notes])
 
     def _headings(self) -> Iterator[Text]:
         """The number of each index, or of every few if the numbers are wider than the columns."""
@@ -180,7 +188,9 @@ class LogLayout:
     def _left_out(self, listed: list[LogLine]) -> str:
         """Which indexes have no column, and which commands are not in the list."""
         if self._chosen and not self.indexes:
-            return f"No log holds an entry at {_indexes_text(self._chosen)}."
+            is_compacted = self._chosen.start < self._held.start
+            why = ": snapshots have replaced them" if is_compacted else ""
+            return f"No log holds entries at {_indexes_text(self._chosen)}{why}."
         before = range(self._held.start, self.indexes.start)
         after = range(self.indexes.stop, self._held.stop)
         parts = [_indexes_text(indexes) for indexes in (before, after) if indexes]
@@ -191,15 +201,16 @@ class LogLayout:
         return f"Not shown: {join_with_and(parts)}." if parts else ""
 
     def _legend(self, shapes: list[Shape]) -> str:
-        if self._is_applied or not self.indexes:
+        if not self.indexes:
             return ""
         outlines = {shape.outline for shape in shapes if isinstance(shape, Box)}
-        # The dashes are always explained, so that the height does not change with each entry.
-        outlines.add("uncommitted")
         number = "Small number" if self.has_commands else "Number"
-        parts = [f"{number}: term", "bar: commit index"]
+        parts = [f"{number}: term", f"bar: {self._bar_name}"]
+        # The dashes are always explained, so that the height does not change with each entry.
+        if self._source in DASHES:
+            parts.append(DASHES[self._source])
         parts += [legend for outline, legend in LEGENDS.items() if outline in outlines]
-        if not all(can_commit(self._view, leader) for leader in self._view.leaders):
+        if any(lacks_majority(self._view, leader) for leader in self._view.leaders):
             parts.append("hollow L: a leader that can't commit")
         return " · ".join(parts)
 
@@ -212,7 +223,7 @@ class LogLayout:
             status = "halted" if server.halted else "down"
             yield Text(self._status_left, y, size, status, colour="soft")
         elif server.role is Role.LEADER:
-            is_able = can_commit(self._view, server)
+            is_able = not lacks_majority(self._view, server)
             radius = 0.6 * size
             x = self._status_left + radius
             yield Disc(x, y, radius, "ink", is_filled=is_able)
@@ -235,7 +246,7 @@ class LogLayout:
         is_in_view = first - 1 <= server.commit_index < self.indexes.stop
         if server.alive and server.commit_index and is_in_view:
             left = self._edge_after(server.commit_index) - BAR_PX
-            hover = f"{server.id}'s commit index is {server.commit_index:,}"
+            hover = f"{server.id}'s {self._bar_name} is {server.commit_index:,}"
             yield Box(left, top + 1, BAR_PX, self._row_px - 2, "ink", hover=hover)
 
     def _snapshot(self, server: ServerView, top: float, width: float) -> Iterator[Shape]:

@@ -74,6 +74,8 @@ def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: 
         return ""
     # Without the history, a server may have committed it and then restarted.
     status = "not committed" if view.entry_history else "not known to be committed"
+    if any(server.log.base_index >= index for server in view.servers.values()):
+        return status  # a snapshot may hold the same entry, so its copies can't be counted
     voters = view.configuration.all_voters
     copies = sum(server.id in voters and index <= kept_until(server) for server in holders)
     return f"{status}: on {copies} of {len(voters)}"

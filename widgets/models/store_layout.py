@@ -66,6 +66,9 @@ class StoreLayout:
     ) -> None:
         self._stores = stores
         self._space = space
+        is_any_running = len(stores.servers_in("crashed")) < len(stores.standings)
+        if not is_any_running:  # the values are unknown, not absent
+            chosen = None
         self._chosen = chosen
         self._set_columns()
         self._lines = max(space.lines_beside((1 + NOTE_LINES) * space.line_px + PADDING_PX), 1)

@@ -116,6 +116,11 @@ def _in_time(view: ClusterView, leader: ServerView) -> str:
     return " in time" if has_poor_links(view, [leader]) else ""
 
 
+def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
+    """Whether a running leader can't commit. With a replaced `is_quorum`, that is unknown."""
+    return view.uses("is_quorum") and not leader.paused and not can_commit(view, leader)
+
+
 def can_commit(view: ClusterView, leader: ServerView) -> bool:
     """Whether a quorum can hear this leader, answer it, and is in no later term."""
     reached = reachable_voters(view, leader, leader.configuration)

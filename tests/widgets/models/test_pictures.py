@@ -9,20 +9,23 @@ from re import sub
 from xml.etree import ElementTree as ET
 
 import pytest
+from helpers.opaque_raft import OpaqueRaft
 from helpers.seeds import seeds
 
-from raftcore import Cluster, Config
+from raftcore import Cluster, Config, Rules
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from widgets.figures.panels import PanelFigure
 from widgets.figures.shapes_panel import ShapesPanel
 from widgets.models.log_layout import FAINT_PERCENT, LogLayout
+from widgets.models.log_lines import log_lines
 from widgets.models.logs import extent, holds
 from widgets.models.shapes import Box, Picture, Space, Text
 from widgets.models.store_layout import NO_STORE, StoreLayout
 from widgets.models.stores import StoreKeys
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
+from widgets.play.pane import without_fates
 from widgets.text.cluster_status import can_commit
 from widgets.views.ring.ring_svg import ring_svg
 from widgets.views.shapes_svg import shapes_svg
@@ -222,6 +225,56 @@ def test_the_ring_has_a_hollow_l_for_the_same_leaders_as_the_logs():
         assert [text.text for text in texts].count("L") == len(hollow)
         counts.add(len(hollow))
     assert counts >= {0, 1}
+
+
+def test_a_leader_that_commits_by_its_own_quorum_is_not_hollow():
+    def is_quorum(configuration, agreeing):
+        return len(set(agreeing)) >= 2
+
+    cluster = Cluster(size=5, rules=Rules(is_quorum=is_quorum))
+    cluster.client().set("x", 1)
+    for name in cluster.followers[:3]:
+        cluster.crash(name)
+    cluster.client().set("x", 2)
+
+    picture = LogLayout(cluster.view, Space(560, 11, 8)).picture
+    assert [disc.is_filled for disc in picture.discs] == [True]
+
+
+def test_the_bar_of_a_raft_that_hides_its_log_is_explained_as_last_applied():
+    cluster = Cluster(size=3, node=OpaqueRaft)
+    cluster.client().set("x", 1)
+
+    text = written(LogLayout(cluster.view, Space(560, 11, 8)).picture.texts)
+    assert "lastapplied" in text
+    assert "commitindex" not in text
+
+
+def test_a_chosen_key_is_not_called_absent_while_all_servers_are_down():
+    cluster = Cluster(size=3)
+    cluster.client().set("x", 1)
+    for name in cluster.server_ids:
+        cluster.crash(name)
+
+    assert StoreLayout(followed(cluster.view), Space(560, 11, 8), ["x"]).keys == []
+
+
+def test_copies_are_not_counted_where_a_snapshot_may_hold_one():
+    cluster = Cluster(size=3)
+    cluster.client().set("x", 1)
+    cluster.run_for(200)
+    lagging, _ = cluster.followers
+    cluster.crash(lagging)
+    cluster.take_snapshot(cluster.leader)
+    cluster.take_snapshot(cluster.followers[0])
+    cluster.run_for(200)
+    cluster.isolate(lagging)
+    cluster.restart(lagging)
+    view = without_fates(cluster.view)
+
+    notes = [line.note for line in log_lines(view, extent(view))]
+    assert notes
+    assert not any("1 of 3" in note for note in notes)
 
 
 class Given(ShapesPanel):

@@ -44,6 +44,7 @@ from widgets.models.logs import (
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.run_checker import CheckReport
+from widgets.text.cluster_status import lacks_majority
 from widgets.text.commands import cell_text, entry_text, line_text
 from widgets.text.labels import role_name
 from widgets.text.tooltips import CONFIGURATION, REPLICATION, SESSION, SNAPSHOT
@@ -59,7 +60,7 @@ from widgets.views.log.state import (
     NoteState,
     SnapshotState,
 )
-from widgets.views.ring.servers import lacks_majority, place
+from widgets.views.ring.servers import place
 
 FRAMES_PER_UPDATE = 2
 FIRST_WINDOW = 20

@@ -11,7 +11,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from widgets.palette import term_colour, term_tint
-from widgets.text.cluster_status import can_commit, chances
+from widgets.text.cluster_status import chances, lacks_majority
 from widgets.text.quorums import current_quorums
 from widgets.views.ring.servers import groups_of, place, sides
 from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
@@ -212,7 +212,7 @@ def disc(
     ]
     if server.role is not Role.FOLLOWER:
         initial = server.role.value[0].upper()
-        is_hollow = server.role is Role.LEADER and not can_commit(view, server)
+        is_hollow = server.role is Role.LEADER and lacks_majority(view, server)
         ground, ink = (PANEL, INK) if is_hollow else (INK, PANEL)
         shapes.append(circle(x + 25, y - 27, 10, fill=ground, stroke=INK))
         shapes.append(text(x + 25, y - 23, initial, bold=True, fill=ink))

@@ -6,7 +6,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import RequestVoteReply
-from widgets.text.cluster_status import can_commit
+from widgets.text.cluster_status import lacks_majority
 from widgets.text.faults import disk_fault_texts
 from widgets.text.labels import role_name
 from widgets.text.quorums import Quorum, current_quorums, quorums, tally
@@ -214,8 +214,3 @@ def quorum_state(name: QuorumName, group: Quorum, verb: str) -> QuorumState:
         "tally": f"{tally([group])} {verb}",
         "text": group.text(verb),
     }
-
-
-def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
-    """Whether a running leader can't commit. With a replaced `is_quorum`, that is unknown."""
-    return view.uses("is_quorum") and not leader.paused and not can_commit(view, leader)

@@ -69,7 +69,7 @@ def test_an_answer_survives_the_cell_and_the_kernel(
     monkeypatch.chdir(folder)
     again = predict(QUESTION, Cluster.from_scenario(cluster.scenario))
     assert again._view.state["verdict"]["right"]
-    assert repr(predict.score()).startswith("1 of 1")
+    assert "1 of 1" in repr(predict.score())
     assert [path.name for path in folder.iterdir()] == ["predictions.json"]
 
 

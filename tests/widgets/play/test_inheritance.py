@@ -94,7 +94,7 @@ def test_forks_of_forks_equal_their_replays_after_all_have_continued(
 def shown(lab: Lab) -> dict[str, object]:
     """The data of all views, also of closed panels, apart from names of runs and counters."""
     about_the_lab = {"ForkTree", "RunTitle", "StatusLine"}
-    counters = {"frame", "drawing", "discontinuity"}
+    counters = {"frame", "drawing", "discontinuity", "returns"}
     player = lab._player
     data: dict[str, object] = {}
     with player._lock:

@@ -414,3 +414,28 @@ def test_a_page_whose_scripts_are_blocked_says_what_to_do(browser: Browser, tmp_
         page = context.new_page()
         page.goto(viewer.as_uri())
         assert "Trust HTML" in page.frame_locator("iframe").locator("main").inner_text()
+
+
+def test_the_wheel_and_the_arrows_scroll_the_list_wherever_the_pointer_is(open_page):
+    cluster = Cluster(size=5, seed=7)
+    for number in range(27):
+        cluster.client("C1").set(f"order:{number}", number)
+    page = open_page(cluster)
+    page.keyboard.press("End")
+    newest = page.locator("[data-line='29']")
+    newest.hover()
+    page.mouse.wheel(0, -120)
+    expect(newest).to_be_hidden()
+
+    slider = page.get_by_role("slider", name="scroll through the logs")
+    position = int(slider.input_value())
+    time_ms = clock_ms(page)
+    page.locator(f"[data-line='{position}']").click()
+    page.keyboard.press("Escape")
+    for key, steps in (("Left", 1), ("Up", 2), ("Down", 1), ("Right", 0)):
+        page.keyboard.press(f"Arrow{key}")
+        expect(slider).to_have_value(str(position - steps))
+        assert clock_ms(page) == time_ms
+
+    slider.press("Home")
+    expect(slider).to_have_css("outline-style", "none")  # it would cross the first line

@@ -159,7 +159,8 @@ def test_the_logs_scroll_by_click_wheel_and_keys(notebook: Page):
     notebook.mouse.move(0, 0)
     notebook.locator("[data-line='4']").hover()
     expect(notebook.locator("th[data-pointed]")).to_have_attribute("data-column", "4")
-    notebook.mouse.wheel(0, 3_000)
+    for _ in range(60):
+        notebook.mouse.wheel(0, 120)
     expect(entry(12)).to_be_hidden(timeout=LIMIT_MS)
 
     notebook.get_by_role("slider", name="scroll through the logs").press("Home")

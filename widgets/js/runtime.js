@@ -98,6 +98,7 @@ function letEnterChangeInputs(root) {
 /** @param {EventTarget | null} node @param {string} key */
 export function handlesKeysItself(node, key) {
   if (!(node instanceof Element)) return false;
+  if (node.matches("[data-takes-arrows]")) return key.startsWith("Arrow");
   if (node.matches("input[type=range]")) return /^(?:Arrow|Home|End|Page)/.test(key);
   if (node.matches("input:not([type=checkbox]), select, textarea")) return true;
   return key === " " && node.matches("button, summary, input, [role=button]");

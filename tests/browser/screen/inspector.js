@@ -200,13 +200,13 @@ function readLogWindow(logs) {
     cells: visible(row, "td > [role=button]").map((box) => readLogCell(box, heads)),
     bars: visible(row, "[data-commit]").map(lastIndex),
   });
-  const lines = visible(logs, "[data-line]").map(readLogLine);
+  const lines = visible(logs, "[data-line]:not([data-partial])").map(readLogLine);
   return { heads, rows: readEach(logs, "log", readRow), lines };
 }
 
 /** Moves the slider, and waits until the list has that index. */
 async function scrollLogs(logs, slider, index) {
-  const hasArrived = () => logs.querySelector(`[data-line="${index}"]`);
+  const hasArrived = () => logs.querySelector(`[data-line="${index}"]:not([data-partial])`);
   slider.value = index;
   slider.dispatchEvent(new Event("input"));
   if (!hasArrived()) await paintUntil(hasArrived);
@@ -222,7 +222,9 @@ async function readLogs(logs, scrolls) {
   while (index >= Number(slider.min)) {
     await scrollLogs(logs, slider, index);
     windows.push(readLogWindow(logs));
-    index = Math.min(index, windows.at(-1).lines[0].index) - 1;
+    const read = windows.at(-1).lines.map((line) => line.index);
+    do index -= 1;
+    while (read.includes(index));
   }
   await scrollLogs(logs, slider, start);
   return { windows, isWhole: true };

@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { clip } from "../../../widgets/js/text_fitter.js";
 import { LogLayout } from "../../../widgets/views/log/log_layout.js";
+import { LogLines } from "../../../widgets/views/log/log_lines.js";
 
 /** @type {any} A monospaced font. */
-const text = { measure: (words) => 6 * words.length };
+const text = {
+  measure: (words) => 6 * words.length,
+  fit: (words, width) => clip(words, (it) => 6 * it.length <= width),
+};
 
 /** Equal logs, all of which the kernel has sent. @returns {any} */
 function layoutOf({ cell, kind = "command", end, size = 5, width, height = 170, ...wanted }) {
@@ -36,7 +41,7 @@ test("the logs fit every box, and the cursor has a column and a line", () => {
           assert.ok(used <= layout.room && layout.rowHeight >= 12);
           assert.ok(layout.columns.some(({ index }) => index === cursor));
           if (layout.hasList)
-            assert.ok(layout.lines(cursor, 200).some((it) => it.index === cursor));
+            assert.ok(new LogLines(layout).around(cursor).some((it) => it.index === cursor));
           else assert.equal(layout.columns.length, end);
         }
 });
@@ -61,4 +66,80 @@ test("commands are in the cells only if all of them fit, and if there was no lis
   assert.ok(!layoutOf(short).hasList);
   assert.ok(layoutOf({ ...short, end: 15 }).hasList);
   assert.ok(layoutOf({ ...short, keepsList: true }).hasList);
+});
+
+const LONG = "The customer agrees to pay within thirty days. ".repeat(14);
+
+/** A log of these values. At `conflict`, S4 and S5 have an entry of an older term. */
+function listOf(values, width, conflict = 0, height = 170) {
+  const cell = ["x=", "1"];
+  const layout = layoutOf({ cell, end: values.length, width, height, keepsList: true });
+  const { state } = layout;
+  state.entries = values.map((value) => ({ term: 6, line: ["SET city ", value] }));
+  state.entries.push({ term: 2, line: ["SET city ", "Berlin"] });
+  for (const id of Object.keys(state.cells)) state.cells[id] = [...values.keys()];
+  if (conflict) {
+    for (const id of ["S4", "S5"]) state.cells[id][conflict - 1] = values.length;
+    state.notes = [[conflict, conflict, ["S4", "S5"], "", "S4 S5: will be overwritten"]];
+  }
+  return new LogLines(layout);
+}
+
+function* mixedLists() {
+  const kinds = ["1", LONG, "a value of a few short words", "x".repeat(45), "2", "3", LONG];
+  const values = Array.from({ length: 30 }, (_, place) => kinds[place % kinds.length]);
+  for (let width = 230; width < 700; width += 41)
+    for (const height of [140, 170, 260])
+      for (const conflict of [0, 12, 27, 30]) yield listOf(values, width, conflict, height);
+}
+
+test("the list leaves no row blank, and no row is wider than the list", () => {
+  for (const list of mixedLists())
+    for (let cursor = 1; cursor <= 30; cursor++) {
+      const lines = list.around(cursor);
+      const rows = lines.reduce((sum, line) => sum + line.rows, 0);
+      const isOneIndex = lines.every(({ index }) => index === cursor);
+      assert.ok(isOneIndex ? rows >= list.layout.listRows : rows === list.layout.listRows);
+      for (const row of lines.flatMap(({ parts }) => parts.flat()))
+        assert.ok(text.measure(row) <= list.width);
+    }
+});
+
+test("newer ordinary entries do not push a conflict out of the list", () => {
+  for (let end = 5; end <= 11; end++)
+    for (let width = 260; width < 500; width += 7) {
+      const lines = listOf(Array(end).fill("1"), width, 5).around(end);
+      assert.equal(lines.filter((line) => line.index === 5 && !line.isPartial).length, 2);
+      assert.equal(lines.at(-1)?.index, end);
+    }
+});
+
+test("notches of the wheel show every line, in both directions", () => {
+  for (const list of mixedLists())
+    for (const [from, to] of [
+      [30, 1],
+      [1, 30],
+    ]) {
+      const seen = new Set(list.wholeIndexes(from));
+      for (let cursor = from; cursor !== to; ) {
+        cursor = list.reach(cursor, cursor + Math.max(-6, Math.min(6, to - cursor)));
+        for (const index of list.wholeIndexes(cursor)) seen.add(index);
+      }
+      assert.equal(seen.size, 30);
+    }
+});
+
+test("a long value leaves half of the list, breaks between words and ends in an ellipsis", () => {
+  for (let width = 260; width < 700; width += 7) {
+    const list = listOf(Array(9).fill(LONG), width);
+    const { rows, parts } = list.around(9).at(-1) ?? assert.fail();
+    assert.ok(rows <= list.layout.listRows / 2);
+    assert.match(parts[1].join("|"), /^([^|]* \|)*[^|]*…$/);
+  }
+});
+
+test("the first label of an index stays clear of the title", () => {
+  const layout = layoutOf({ cell: ["x=", "1"], end: 12000, width: 300 });
+  const overhang = (text.measure("12000") - layout.columns[0].width) / 2;
+  assert.ok(layout.fixed.name - overhang >= layout.fixedWidths("Logs", false).name);
 });

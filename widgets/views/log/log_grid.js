@@ -8,6 +8,7 @@ import { shareTabStop } from "../../js/tab_stop.js";
 import { TextFitter } from "../../js/text_fitter.js";
 import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
 import { LogLayout, TEXT_PX } from "./log_layout.js";
+import { LogLines } from "./log_lines.js";
 import { updateList } from "./log_list.js";
 import { fateClass, scaled, updateLogRow } from "./log_row.js";
 import { LogScroll } from "./log_scroll.js";
@@ -47,7 +48,10 @@ class LogGrid {
     this.body = html("tbody");
     this.detail = makeDetail();
     this.refreshTabStop = shareTabStop(this.body, "[role=button]");
-    this.scroll = new LogScroll(root, send, () => this.draw());
+    this.scroll = new LogScroll(root, send, () => {
+      this.pointed = null; // or else the list would stay with it
+      this.draw();
+    });
     this.foot = html("small");
     this.list = html("ol", { "aria-label": LOG.list });
     this.title = html("b");
@@ -210,9 +214,11 @@ class LogGrid {
     const isInView = layout.columns.some(({ index }) => index === this.pointed);
     const pointed = layout.hasList && isInView ? this.pointed : null;
     this.drawTable(layout, { highlighted, pointed });
-    updateList(this.list, layout, scroll.cursor, pointed);
+    const lines = new LogLines(layout);
+    updateList(this.list, lines, scroll.cursor, pointed);
     this.drawFoot(layout);
-    scroll.update(layout);
+    scroll.update(lines);
+    setAttributes(this.root, { "data-takes-arrows": layout.hasList });
     this.refreshTabStop();
   }
 

@@ -16,8 +16,6 @@ import { PLACES } from "../../text/ring.js";
 export const TEXT_PX = 11;
 export const BOLD = 600;
 export const LINE_PX = 16;
-/** Longer values are cut at their end. */
-const MAX_VALUE_ROWS = 3;
 const HEAD_PX = 16;
 const FOOT_PX = 16;
 const SLIDER_PX = 12;
@@ -34,8 +32,6 @@ const GAP_PX = 4;
 const CELL_PADDING_PX = 9;
 const NARROWEST_PX = 18;
 const ROOMY_PX = 54;
-/** What a break within a word can waste. */
-const WIDEST_LETTER_PX = 12;
 /** How many columns follow the last index of the list. */
 const COLUMNS_AHEAD = 5;
 
@@ -234,6 +230,7 @@ export class LogLayout {
     const labelWidth = text.measure(`${state.end}`) + 2 * GAP_PX;
     this.labelStep = Math.ceil(labelWidth / width);
     const overhang = Math.max(0, labelWidth - 2 * GAP_PX - width) / 2;
+    this.fixed.name += overhang; // the first label must not reach the title
     const indexes = fill(anchor, this.lowest, state.last, widthOf, this.room - overhang);
     return indexes.map((index) => ({ index, width: widthOf(index) }));
   }
@@ -248,46 +245,6 @@ export class LogLayout {
       index: this.text.measure(`${this.state.end}`) + GAP_PX,
       term: this.text.measure(`term ${term}`) + 2.5 * GAP_PX,
     };
-  }
-
-  /**
-   * The lines that fit, up to those of `anchor` if possible.
-   * @param {number} anchor @param {number} width What a line has for its command and its note.
-   */
-  lines(anchor, width) {
-    const { first, last } = this.state;
-    const rowsAt = (/** @type {number} */ index) =>
-      sum(this.linesAt(index).map((line) => this.rowsOf(line, width)));
-    return fill(anchor, first, last, rowsAt, this.listRows).flatMap((index) => this.linesAt(index));
-  }
-
-  /**
-   * The rows that a line takes. Its key, value and note each go to the next row if they don't fit.
-   * @param {Line} line @param {number} width
-   */
-  rowsOf({ entry, note }, width) {
-    const { text } = this;
-    const [start, value] = entry?.line ?? ["", ""];
-    const parts = [
-      text.measure(start),
-      Math.min(text.measure(value, BOLD), this.longestValue(width)),
-      note ? text.measure(note) + GAP_PX : 0,
-    ];
-    let rows = 0;
-    let free = 0;
-    for (const part of parts.filter(Boolean)) {
-      if (part <= free) free -= part;
-      else {
-        rows += part <= width ? 1 : Math.ceil(part / (width - WIDEST_LETTER_PX));
-        free = width - part;
-      }
-    }
-    return Math.max(1, rows);
-  }
-
-  /** @param {number} width */
-  longestValue(width) {
-    return Math.min(MAX_VALUE_ROWS, this.listRows) * (width - WIDEST_LETTER_PX);
   }
 
   // ---- the state

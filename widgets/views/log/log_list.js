@@ -2,28 +2,28 @@
 
 import { html, reconcile, setAttributes, termClass } from "../../js/nodes.js";
 import { LOG } from "../../text/views.js";
-import { BOLD, LINE_PX } from "./log_layout.js";
+import { LINE_PX } from "./log_layout.js";
 import { classes, fateClass, scaled } from "./log_row.js";
 
-/** @import { Line, LogLayout } from "./log_layout.js" */
+/** @import { Line } from "./log_layout.js" */
+/** @import { FittedLine, LogLines } from "./log_lines.js" */
 
 /**
- * @param {Element} list @param {LogLayout} layout
+ * @param {Element} list @param {LogLines} source
  * @param {number} cursor The index to end with.
  * @param {number | null} pointed An index to mark, and to show in any case.
  */
-export function updateList(list, layout, cursor, pointed) {
-  const head = layout.lineHead;
-  const width = layout.box.width - head.index - head.term;
-  let lines = layout.hasList ? layout.lines(cursor, width) : [];
+export function updateList(list, source, cursor, pointed) {
+  const { head, layout } = source;
+  let lines = layout.hasList ? source.around(cursor) : [];
   if (layout.hasList && pointed !== null && !lines.some(({ index }) => index === pointed))
-    lines = layout.lines(pointed, width);
+    lines = source.around(pointed);
   const sizes = { index: head.index, term: head.term, list: layout.listRows * LINE_PX };
   const style = Object.entries(sizes).map(([name, size]) => `--${name}-size: ${scaled(size)}`);
   setAttributes(list, { style: style.join(";") });
   reconcile(list, lines, lineKey, makeLine, (node, line) => {
     setAttributes(node, { "data-pointed": line.index === pointed });
-    updateLine(node, line, layout, width);
+    updateLine(node, line);
   });
 }
 
@@ -38,15 +38,26 @@ function makeLine({ index }) {
   return html("li", { "data-line": index }, html("small", {}, `${index}`), html("i"), command);
 }
 
-/** @param {Element} node @param {Line} line @param {LogLayout} layout @param {number} width */
-function updateLine(node, { index, entry, holders, fate, note }, layout, width) {
+/** @param {Element} node @param {FittedLine} line */
+function updateLine(node, { index, entry, holders, fate, parts, rows, isPartial = false }) {
   const [, term, command] = node.children;
-  const [start, value] = entry?.line ?? [LOG.compacted, ""];
   setAttributes(node, {
     class: classes(entry && termClass(entry.term), fateClass(fate)),
     title: entry ? LOG.line(index, entry.text, holders) : null,
+    style: `height: ${scaled(rows * LINE_PX)}`,
+    "data-partial": isPartial,
   });
   setAttributes(term, { text: entry ? `term ${entry.term || "?"}` : "" });
-  const texts = [start, layout.text.fit(value, layout.longestValue(width), BOLD), note];
-  for (const [place, text] of texts.entries()) setAttributes(command.children[place], { text });
+  for (const [place, texts] of parts.entries()) setRows(command.children[place], texts);
+}
+
+/** @type {WeakMap<Element, string>} */
+const drawnRows = new WeakMap();
+
+/** @param {Element} node @param {string[]} rows */
+function setRows(node, rows) {
+  const joined = rows.join("\n");
+  if (drawnRows.get(node) === joined) return;
+  drawnRows.set(node, joined);
+  node.replaceChildren(...rows.flatMap((row) => [html("br"), row]).slice(1));
 }

@@ -5,11 +5,13 @@ import { html, setAttributes } from "../../js/nodes.js";
 import { LOG } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-/** @import { LogLayout } from "./log_layout.js" */
+/** @import { LogLines } from "./log_lines.js" */
 
 /** How far a wheel or a finger moves for one index. */
 const STEP_PX = 18;
 const NARROWEST_THUMB = 0.1;
+/** @type {Record<string, number>} */
+const KEY_STEPS = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1 };
 
 export class LogScroll {
   /** @type {number | null} Null while the logs follow the newest entry. */
@@ -20,6 +22,8 @@ export class LogScroll {
   movedPx = 0;
   begin = 1;
   end = 0;
+  /** @type {LogLines | undefined} */
+  lines;
 
   /** @param {HTMLElement} area @param {Send} send @param {() => void} draw */
   constructor(area, send, draw) {
@@ -28,6 +32,7 @@ export class LogScroll {
     this.slider = html("input", { type: "range", "aria-label": LOG.scroll });
     this.slider.addEventListener("input", () => this.scrollTo(this.slider.valueAsNumber));
     area.addEventListener("wheel", (event) => this.onWheel(event), { passive: false });
+    area.addEventListener("keydown", (event) => this.onKey(event));
     let fingerX = 0;
     area.addEventListener("pointerdown", (event) => {
       fingerX = event.clientX;
@@ -49,6 +54,16 @@ export class LogScroll {
     this.draw();
   }
 
+  /** The slider and the cells have their own use for the arrows. @param {KeyboardEvent} event */
+  onKey(event) {
+    const step = KEY_STEPS[event.key];
+    const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey;
+    if (!step || !isPlain || !this.lines?.layout.hasList) return;
+    if (event.target !== event.currentTarget) return;
+    event.preventDefault();
+    this.scrollTo(this.cursor + step);
+  }
+
   /** At either end, the wheel scrolls the page. @param {WheelEvent} event */
   onWheel(event) {
     const { deltaX, deltaY, deltaMode, ctrlKey } = event;
@@ -67,11 +82,15 @@ export class LogScroll {
     this.movedPx += pixels;
     const steps = Math.trunc(this.movedPx / STEP_PX);
     this.movedPx -= steps * STEP_PX;
-    if (steps) this.scrollTo(this.cursor + steps);
+    const target = Math.max(this.begin, Math.min(this.cursor + steps, this.end));
+    if (target === this.cursor || !this.lines?.layout.hasList) return;
+    this.scrollTo(this.lines.reach(this.cursor, target));
   }
 
-  /** Moves the slider, and asks for the entries around the position. @param {LogLayout} layout */
-  update({ columns, capacity }) {
+  /** Moves the slider, and asks for the entries around the position. @param {LogLines} lines */
+  update(lines) {
+    this.lines = lines;
+    const { columns, capacity } = lines.layout;
     const share = Math.min(0.9, columns.length / (this.end - this.begin + 1));
     const thumb = Math.round(100 * Math.max(NARROWEST_THUMB, share));
     setAttributes(this.slider, { min: this.begin, max: this.end, style: `--thumb: ${thumb}%` });

@@ -10,12 +10,28 @@ from browser.lab_page import LIMIT_MS, wait_until
 from browser.notebook_page import put
 from browser.screen import moments
 from browser.screen.screen import LAPTOP, LARGE, Screen, Size
+from raftcore import Cluster
 from widgets import to_html
 
 TOP_KEY = """(box) => {
     const { left, top } = box.getBoundingClientRect();
     const line = document.elementFromPoint(left + 20, top + 8).closest("[data-key]");
     return line && [line.dataset.key, Math.round(line.getBoundingClientRect().top)];
+}"""
+HOLDS_PLACEHOLDER = """(input) => {
+    input.value = input.placeholder;
+    input.nextElementSibling.style.display = "block";
+    return input.scrollWidth <= input.clientWidth;
+}"""
+LINE_ENDS = """(key) => {
+    const texts = [...key.childNodes].filter((node) => node.data);
+    const letters = texts.flatMap((node) => [...node.data].map((letter, place) => {
+        const range = new Range();
+        range.setStart(node, place);
+        range.setEnd(node, place + 1);
+        return { letter, top: range.getBoundingClientRect().top };
+    }));
+    return letters.filter((it, place) => letters[place + 1]?.top > it.top).map((it) => it.letter);
 }"""
 LINES = """(box) => {
     const row = box.querySelector("[role=listitem]");
@@ -108,4 +124,27 @@ def lines_docked_and_maximised(notebook: Page, size: Size) -> list[int]:
 
 def test_a_larger_or_maximised_lab_has_room_for_no_fewer_keys(notebook: Page):
     docked, maximised = lines_docked_and_maximised(notebook, LAPTOP)
-    assert min(maximised, *lines_docked_and_maximised(notebook, LARGE)) >= docked
+    large, large_maximised = lines_docked_and_maximised(notebook, LARGE)
+    assert min(maximised, large) >= docked
+    assert large_maximised >= large
+
+
+def test_a_narrow_table_has_a_whole_placeholder_and_wraps_keys_at_separators(
+    browser: Browser, tmp_path: Path
+):
+    name = "tenant/20260417/20260418:20260419-20260420/20260421:20260422"
+    cluster = Cluster(size=5)
+    cluster.client().set(name, 1)
+    cluster.run_for(200)
+    to_html(cluster.recording, tmp_path / "run.html")
+    with browser.new_page() as page:
+        page.goto((tmp_path / "run.html").as_uri())
+        expect(page.locator(".rl-kv [data-store=S1]")).to_be_visible(timeout=LIMIT_MS)
+        page.keyboard.press("End")
+        stores = page.get_by_role("region", name="kvStore")
+        stores.evaluate("(region) => { region.style.width = '195px' }")
+        expect(stores.get_by_role("textbox")).to_have_attribute("placeholder", "Filter")
+        assert stores.get_by_role("textbox").evaluate(HOLDS_PLACEHOLDER)
+        ends = key(stores, name).evaluate(LINE_ENDS)
+        assert ends
+        assert set(ends) <= set("/:-")

@@ -960,12 +960,12 @@ interface StatusState {
 Attributes:
     label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
     detail: What a click shows, or None if the key is absent.
-    condition: "current" for the reference's value, or else the worst of the stores that have
-        it. Any other than "current" is written before the value. */
+    condition: "current" for the reference's value, or else what is true of every store that
+        has it. Any other than "current" is written before the value. */
 interface StoreValue {
   label: string;
   detail: string | null;
-  condition: "current" | "behind" | "stale" | "diverged" | "crashed";
+  condition: "current" | "behind" | "stale" | "diverged" | "different";
 }
 
 /** A key in all stores.
@@ -1007,7 +1007,7 @@ interface KeysRequest {
 /** What does not depend on the scroll position.
 
 Attributes:
-    latest: The key that changed last.
+    latest: The key that changed last. While a lab plays, it is up to a second old.
     remark: Which stores are in trouble, or "". */
 interface StoresSummary {
   servers: StoreHeading[];

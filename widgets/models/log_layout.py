@@ -22,7 +22,17 @@ from widgets.models.logs import (
     log_source,
     with_saved_logs,
 )
-from widgets.models.shapes import MARGIN_PX, Box, Disc, Picture, Shape, Space, Text, one_line
+from widgets.models.shapes import (
+    MARGIN_PX,
+    VALUE_LINES,
+    Box,
+    Disc,
+    Picture,
+    Shape,
+    Space,
+    Text,
+    one_line,
+)
 from widgets.palette import term_tint
 from widgets.text.cluster_status import lacks_majority
 from widgets.text.commands import cell_text, line_text
@@ -87,6 +97,7 @@ class LogLayout:
         self._hovers = [_hover(line) for line in self._lines]
         self._row_px = round(2.5 * space.text_px) if self.has_commands else space.line_px + 1
         self.listed: list[LogLine] = []
+        self._value_lines = VALUE_LINES
         self.picture = self._draw()
 
     # ---- columns
@@ -298,7 +309,13 @@ class LogLayout:
         space = self._space
         fewest = self._listable[:1] if self._chosen else self._listable[-1:]
         notes_px = space.line_px * len(space.notes([self._left_out(fewest), legend], 0))
-        return self._list(space.lines_beside(top + GAP_PX + PADDING_PX + notes_px))
+        room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
+        items = self._list(room)
+        if self._chosen or len(items) == len(self._listable):
+            return items
+        # Room is short, so a key and its value get at most half of it.
+        self._value_lines = min(max(room // 2 - 1, 1), VALUE_LINES)
+        return self._list(room)
 
     def _list(self, room: int) -> list[tuple[LogLine, int]]:
         """The lines of the indexes that fit into `room` rows, each with its number of rows."""
@@ -342,7 +359,14 @@ class LogLayout:
         _, term_right = self._item_edges()
         left = term_right + GAP_PX
         start, value = line_text(line.entry.command)
-        texts = space.flow(start, value, (left, self._right), top, is_struck=line.fate in STRUCK)
+        texts = space.flow(
+            start,
+            value,
+            (left, self._right),
+            top,
+            value_lines=self._value_lines,
+            is_struck=line.fate in STRUCK,
+        )
         last = texts[-1]
         end = last.x + space.measure(last.words, last.strong)
         needed = end + GAP_PX + space.measure(line.note)

@@ -7,6 +7,7 @@ text, so widths are estimated for a wide font. In other fonts a text ends earlie
 import re
 from collections.abc import Iterator
 from functools import lru_cache
+from itertools import accumulate
 from typing import Literal, TypeAlias
 
 from msgspec import Struct
@@ -20,7 +21,7 @@ MARGIN_PX = 5
 """The space to the left and right of a picture's content."""
 
 VALUE_LINES = 3
-"""A value that needs more lines is cut at its end."""
+"""A value that needs more lines is cut at its end. Where room is short, it gets fewer."""
 
 LINE_EM = 1.45
 BOLD_FACTOR = 1.16
@@ -36,7 +37,7 @@ WIDTHS_EM = {
 }
 """Upper limits for the widths of characters in DejaVu Sans, which is wider than most fonts."""
 
-_WORDS = re.compile(r"[^ /]*[ /]|[^ /]+")
+_WORDS = re.compile(r".*?(?:[ /]|(?<=\w)[:_-])|.+")
 
 
 class Outline(Struct, frozen=True):
@@ -147,9 +148,20 @@ class Space(Struct, frozen=True):
         return self.text_px * (_width_em(words) + BOLD_FACTOR * _width_em(strong))
 
     def wrap(self, text: str, width_px: float, *, is_bold: bool = False) -> list[str]:
-        """The whole text in lines, which end after a space or a slash where that is possible."""
+        """The whole text in lines, which end after a space or one of / : _ - if possible."""
         width_em = width_px / self.text_px / (BOLD_FACTOR if is_bold else 1)
         return list(_wrapped(text, width_em))
+
+    def cut(self, text: str, width_px: float, count: int, *, is_bold: bool = False) -> list[str]:
+        """At most `count` lines. If the text needs more, the last is full and ends with "…"."""
+        lines = self.wrap(text, width_px, is_bold=is_bold)
+        if len(lines) <= count:
+            return lines
+        free_em = width_px / self.text_px / (BOLD_FACTOR if is_bold else 1) - _width_em("…")
+        rest = "".join(lines[count - 1 : count + 1])
+        ends_em = accumulate(map(_width_em, rest))
+        length = sum(end <= free_em for end in ends_em)
+        return [*lines[: count - 1], rest[:length] + "…"]
 
     def flow(
         self,
@@ -158,6 +170,7 @@ class Space(Struct, frozen=True):
         span: tuple[float, float],
         top: float,
         *,
+        value_lines: int,
         is_struck: bool = False,
     ) -> list[Text]:
         """A whole key between two edges, and a bold value after it or on the next lines."""
@@ -166,7 +179,7 @@ class Space(Struct, frozen=True):
             lines = [(left, one_line(key), one_line(value))]
         else:
             indented = left + self.text_px
-            values = first_lines(self.wrap(value, right - indented, is_bold=True), VALUE_LINES)
+            values = self.cut(value, right - indented, value_lines, is_bold=True)
             lines = [(left, words, "") for words in self.wrap(key.rstrip(), right - left) or [""]]
             lines += [(indented, "", strong) for strong in values]
         return [
@@ -221,15 +234,3 @@ def one_line(text: str) -> str:
         return text
     spaced = re.sub(r"\s", " ", text)
     return "".join(it if it.isprintable() else "\N{REPLACEMENT CHARACTER}" for it in spaced)
-
-
-def first_lines(lines: list[str], count: int) -> list[str]:
-    """At most this many lines. If there are more, the last one ends with an ellipsis.
-
-    >>> first_lines(["one ", "two ", "three"], 2)
-    ['one ', 't…']
-    """
-    if len(lines) <= count:
-        return lines
-    *whole, last = lines[:count]
-    return [*whole, last[:-3] + "…"]  # an ellipsis is as wide as three narrow letters

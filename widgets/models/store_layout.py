@@ -22,7 +22,6 @@ from widgets.models.shapes import (
     Shape,
     Space,
     Text,
-    first_lines,
 )
 from widgets.models.store_rows import KeyRow, key_row, remark
 from widgets.models.stores import StoreKeys
@@ -111,13 +110,19 @@ class StoreLayout:
         capacity = self._lines * self._tables
         blocks: list[Block] = []
         ordered: list[Block] = []
+        lacks_differing = False
         for key in islice(_unique(self._candidates()), capacity):
+            differs = self._stores.differs(key)
+            if lacks_differing and not differs and not self._chosen:
+                continue  # equal keys would suggest that all differences are shown
             block = self._block(key)
             insort(ordered, block, key=_order)
             fits = block.lines <= self._lines and len(self._in_tables(ordered)) <= self._tables
             if blocks and not fits:
-                break
-            blocks.append(block)
+                ordered.remove(block)
+                lacks_differing = lacks_differing or differs
+            else:
+                blocks.append(block)
         return blocks
 
     def _in_tables(self, blocks: list[Block]) -> list[list[Block]]:
@@ -133,17 +138,29 @@ class StoreLayout:
         return tables
 
     def _block(self, key: str) -> Block:
-        space = self._space
+        """A key's block. Its values get fewer lines if it would take most of the others' room."""
         row = key_row(key, self._stores)
+        block = self._block_with(row, VALUE_LINES)
+        is_narrow = self._text_px < NARROW_TEXT_EM * self._space.text_px  # a line says too little
+        if self._chosen or is_narrow or len(self._stores.all) == 1:
+            return block
+        for value_lines in reversed(range(1, VALUE_LINES)):
+            if 2 * block.lines > self._lines * self._tables:
+                block = self._block_with(row, value_lines)
+        return block
+
+    def _block_with(self, row: KeyRow, value_lines: int) -> Block:
+        space = self._space
+        key = row["key"]
         current, *others = row["values"]
         right = self._text_px - PADDING_PX
-        texts = [space.flow(f"{key} ", current["label"], (0, right), 0)]
+        texts = [space.flow(f"{key} ", current["label"], (0, right), 0, value_lines=value_lines)]
         y = texts[0][-1].y
         for value in others:
             colour = "bad" if value["condition"] == "diverged" else "soft"
-            lines = space.wrap(f"{value['condition']}: {value['label']}", right - space.text_px)
+            label = f"{value['condition']}: {value['label']}"
             texts.append([])
-            for words in first_lines(lines, VALUE_LINES):
+            for words in space.cut(label, right - space.text_px, value_lines):
                 y += space.line_px
                 texts[-1].append(Text(space.text_px, y, space.text_px, words, colour=colour))
         return Block(row, texts, sum(map(len, texts)))

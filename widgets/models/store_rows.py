@@ -5,12 +5,11 @@ The lab, the plots and the static pictures all draw these rows and remarks.
 
 from collections.abc import Iterable
 from functools import lru_cache
-from typing import TypedDict
+from typing import Literal, TypeAlias, TypedDict
 
 import msgspec
 
 from raftcore.checks.format import counted, join_with_and
-from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.values import decode_value
 from widgets.models.stores import Condition, StoreKeys
 from widgets.text.format import LONGEST_DETAIL, clip
@@ -19,6 +18,8 @@ ABSENT = "not set"
 LONGEST_LABEL = 400
 """Enough for three lines of a wide table."""
 
+ValueCondition: TypeAlias = Literal["current", "behind", "stale", "diverged", "different"]
+
 
 class StoreValue(TypedDict):
     """A value that a key has in at least one store.
@@ -26,13 +27,13 @@ class StoreValue(TypedDict):
     Attributes:
         label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
         detail: What a click shows, or None if the key is absent.
-        condition: "current" for the reference's value, or else the worst of the stores that have
-            it. Any other than "current" is written before the value.
+        condition: "current" for the reference's value, or else what is true of every store that
+            has it. Any other than "current" is written before the value.
     """
 
     label: str
     detail: str | None
-    condition: Condition
+    condition: ValueCondition
 
 
 class KeyRow(TypedDict):
@@ -60,7 +61,7 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
             {
                 "label": _label(value),
                 "detail": _detail(value, is_opened=is_opened),
-                "condition": "current" if value == current else _worst(conditions),
+                "condition": "current" if value == current else _shared(conditions),
             }
         )
     return {
@@ -70,11 +71,14 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
     }
 
 
-def _worst(conditions: Iterable[Condition]) -> Condition:
+def _shared(conditions: Iterable[Condition]) -> ValueCondition:
+    """The most exact word that is true of all these stores. A stale store is also behind."""
     found = set(conditions)
-    if "diverged" in found:
+    if found == {"diverged"}:
         return "diverged"
-    return "stale" if "stale" in found else "behind"
+    if found == {"stale"}:
+        return "stale"
+    return "behind" if found <= {"behind", "stale"} else "different"
 
 
 @lru_cache(maxsize=512)  # every frame shows the same values, which may be long
@@ -117,13 +121,11 @@ def remark(keys: StoreKeys) -> str:
         sentences.append(f"{join_with_and(diverged)} diverged from {keys.reference.id}.")
     if stale := keys.servers_in("stale"):
         lags = {keys.standings[name].behind for name in stale}
-        entries = counted(max(lags), "entry", "entries")
+        entries = counted(max(lags), "committed entry", "committed entries")
         lag = entries if len(lags) == 1 else f"up to {entries}"
-        sentences.append(f"{_with_verb(stale)} {lag} behind.")
+        verb = "has" if len(stale) == 1 else "have"
+        sentences.append(f"{join_with_and(stale)} {verb} yet to apply {lag}.")
     if down := keys.servers_in("crashed"):
-        sentences.append(f"{_with_verb(down)} down, with no store.")
+        verb = "is" if len(down) == 1 else "are"
+        sentences.append(f"{join_with_and(down)} {verb} down, with no store.")
     return " ".join(sentences)
-
-
-def _with_verb(names: list[ServerId]) -> str:
-    return f"{join_with_and(names)} {'is' if len(names) == 1 else 'are'}"

@@ -104,6 +104,8 @@ export const STORES = {
   aboutFilter: "Filter the keys",
   /** @param {number} count */
   differing: (count) => `${count.toLocaleString("en")} ${count === 1 ? "differs" : "differ"}`,
+  /** @param {number} count */
+  differingInShort: (count) => `${count.toLocaleString("en")} ≠`,
   /** @param {number} count @param {number} total */
   aboutDiffering: (count, total) =>
     "Show only the keys that differ between servers " +

@@ -22,6 +22,7 @@ from widgets.models.log_lines import log_lines
 from widgets.models.logs import extent, holds
 from widgets.models.shapes import Box, Picture, Space, Text
 from widgets.models.store_layout import NO_STORE, StoreLayout
+from widgets.models.store_rows import key_row, remark
 from widgets.models.stores import StoreKeys
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
@@ -309,3 +310,53 @@ def test_both_painters_paint_every_shape(seed):
             assert len(boxes.x or ()) == len(picture.boxes)
             assert sum((trace.x or ()).count(None) for trace in outlines) == outlined
             assert len(discs.x or ()) == len(picture.discs)
+
+
+def test_the_word_before_a_value_is_true_of_every_server_that_has_it():
+    cluster = Cluster(size=5, seed=3)
+    cluster.start_workload(rate=150, keys=40)
+    cluster.run_for(600)
+    cluster.isolate(cluster.followers[0])
+    true_of = {"behind": {"behind", "stale"}, "stale": {"stale"}}
+    mixed = 0
+    for _ in range(30):
+        cluster.run_for(10)
+        stores = followed(cluster.view)
+        for row in (key_row(key, stores) for key in stores.differing):
+            for number, value in enumerate(row["values"][1:], start=1):
+                cells = zip(stores.standings.values(), row["cells"], strict=True)
+                conditions = {it.condition for it, held in cells if held == number}
+                assert conditions <= true_of[value["condition"]]
+                mixed += len(conditions) > 1
+    assert mixed
+
+
+def test_a_long_value_leaves_room_for_other_keys_and_commands():
+    cluster = Cluster(size=5)
+    client = cluster.client()
+    for key in KEYS[:4]:
+        client.set(key, 1)
+    client.set("terms", "pay in thirty days " * 30)
+    cluster.run_for(200)
+    cluster.isolate(cluster.followers[0])
+    client.set("terms", "pay in sixty days " * 30)
+    cluster.run_for(200)
+
+    assert len(StoreLayout(followed(cluster.view), Space(410, 11, 7)).keys) == 5
+    assert len(LogLayout(cluster.view, Space(410, 11, 4)).listed) > 1
+    assert "apply 1 committed entry" in remark(followed(cluster.view))  # not the log's lag
+
+
+def test_a_key_that_does_not_fit_does_not_keep_out_smaller_ones():
+    cluster = Cluster(size=3)
+    for key in ("a", "long/" * 50, "b"):
+        cluster.client().set(key, 1)
+    cluster.run_for(200)
+
+    assert StoreLayout(followed(cluster.view), Space(410, 11, 4)).keys == ["a", "b"]
+
+
+@pytest.mark.parametrize("separator", "/:-_")
+def test_a_key_wraps_after_its_separators(separator):
+    lines = Space(410, 11, 8).wrap(f"20260417{separator}" * 6, 100)
+    assert lines == [f"20260417{separator}"] * 6

@@ -37,7 +37,8 @@ function drawLine(line, row, number, servers) {
   const value = row.values[number];
   const holders = servers.filter((_, place) => row.cells[place] === number);
   setAttributes(line, { "data-key": row.key, class: `rl-${value.condition}` });
-  setAttributes(name, { text: number === 0 ? row.key : value.condition });
+  if (number === 0) writeKey(name, row.key);
+  else setAttributes(name, { text: value.condition });
   setAttributes(text, { text: value.label, "data-absent": value.detail === null });
   setAttributes(dots, { title: STORES.holders(holders) });
   row.cells.forEach((held, place) => {
@@ -46,4 +47,11 @@ function drawLine(line, row, number, servers) {
       "data-down": held === null,
     });
   });
+}
+
+/** Lets a long key wrap after its separators. @param {Element} node @param {string} key */
+function writeKey(node, key) {
+  if (node.textContent === key) return;
+  const parts = key.split(/(?<=[/:_-])/);
+  node.replaceChildren(...parts.flatMap((part) => [html("wbr", {}), part]).slice(1));
 }

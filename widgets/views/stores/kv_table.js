@@ -17,7 +17,10 @@ const BOXES_AHEAD = 3;
 const TITLE_AND_FILTER_PX = 150;
 const NAMED_COLUMN_PX = 17;
 const NUMBERED_COLUMN_PX = 11;
-const LONG_PLACEHOLDER_PX = 50;
+const LONG_PLACEHOLDER_PX = 90;
+/** What the head needs besides the servers and the text of its button, and a letter of that. */
+const NARROWEST_HEAD_PX = 102;
+const LETTER_PX = 6;
 
 class KvTable {
   /** @type {StoresState} */
@@ -147,8 +150,11 @@ class KvTable {
       placeholder: hasRoom ? STORES.filterKeys(total) : STORES.filter,
       title: STORES.filterKeys(total),
     });
+    const label = STORES.differing(differing);
+    const labelRoom = this.width - NARROWEST_HEAD_PX - servers.length * column;
     setAttributes(this.differing, {
-      text: STORES.differing(differing),
+      text: label.length * LETTER_PX <= labelRoom ? label : STORES.differingInShort(differing),
+      "aria-label": label,
       title: STORES.aboutDiffering(differing, total),
       "aria-pressed": String(only_differing),
     });

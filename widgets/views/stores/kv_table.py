@@ -1,5 +1,7 @@
 """The key-value stores: a row for each key, and a column of dots for each server."""
 
+from time import monotonic
+
 import msgspec
 
 from raftcore.trace.run import Run
@@ -16,6 +18,8 @@ from widgets.views.stores.state import KeysRequest, StoresState, StoresSummary
 from widgets.views.stores.stores_svg import stores_svg
 
 MAX_REACH = 200
+READING_S = 1.0
+"""While a lab plays, the table stays this long at a key before it follows a newer one."""
 FIRST_REQUEST: KeysRequest = {
     "number": 0,
     "text": "",
@@ -41,6 +45,8 @@ class KvTable(View):
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._keys = StoreKeys()
         self._request = FIRST_REQUEST
+        self._followed: str | None = None
+        self._held_until_s = 0.0
         super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
@@ -56,32 +62,44 @@ class KvTable(View):
 
     def return_to_newest(self) -> None:
         self._request = {**self._request, "around": None}
+        self._held_until_s = 0.0
 
     def view_state(self, frame: Frame) -> StoresState:
         if self._keys.text != self._request["text"]:
             self._keys = StoreKeys(self._request["text"])
-        return stores_state(frame.view, self._keys, self._request)
+        is_held = frame.lab.playing and monotonic() < self._held_until_s
+        held = self._followed if is_held else None
+        state = stores_state(frame.view, self._keys, self._request, held)
+        if state["latest"] != self._followed:
+            self._followed = state["latest"]
+            self._held_until_s = monotonic() + READING_S
+        return state
 
     def static_svg(self, view: ClusterView) -> str:
         return stores_svg(view)
 
 
-def stores_state(view: ClusterView, keys: StoreKeys, request: KeysRequest) -> StoresState:
+def stores_state(
+    view: ClusterView, keys: StoreKeys, request: KeysRequest, held: str | None = None
+) -> StoresState:
     """Bring `keys` up to date, and describe those that were requested.
 
-    page/store_history.js does the same for an exported page.
+    The key `held` is followed in place of the latest one, if it exists. page/store_history.js
+    describes the keys for an exported page.
     """
     keys.follow(view)
+    followed = held if held is not None and keys.has(held) else keys.latest
     listed = keys.differing if request["only_differing"] else keys.all
     around = request["around"]
     if around is None:
-        around = place_of(listed, keys.latest or "")
+        around = place_of(listed, followed or "")
     reach = min(request["reach"], MAX_REACH)
     count = 2 * reach + 1
     first = max(0, min(around - reach, len(listed) - count))
     window = listed[first : first + count]
     return {
         **stores_summary(view, keys),
+        "latest": followed,
         "request": request,
         "keys": [key_row(key, keys, is_opened=key == request["opened"]) for key in window],
         "first": first,

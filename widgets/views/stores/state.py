@@ -39,7 +39,7 @@ class StoresSummary(TypedDict):
     """What does not depend on the scroll position.
 
     Attributes:
-        latest: The key that changed last.
+        latest: The key that changed last. While a lab plays, it is up to a second old.
         remark: Which stores are in trouble, or "".
     """
 

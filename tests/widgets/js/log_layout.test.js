@@ -143,3 +143,12 @@ test("the first label of an index stays clear of the title", () => {
   const overhang = (text.measure("12000") - layout.columns[0].width) / 2;
   assert.ok(layout.fixed.name - overhang >= layout.fixedWidths("Logs", false).name);
 });
+
+test("a value that is struck through needs no room for bold letters", () => {
+  const list = listOf(["1"], 300, 1);
+  list.layout.text = { ...text, measure: (words, weight) => (weight ? 7 : 6) * words.length };
+  const line = { ...list.layout.linesAt(1)[1], fate: "will be overwritten" };
+  const width = text.measure(`SET city Berlin ${line.note}`);
+  assert.equal(list.fit(line, width).rows, 1);
+  assert.equal(list.fit({ ...line, fate: "" }, width).rows, 2);
+});

@@ -19,6 +19,8 @@ const MAX_COMMAND_ROWS = 3;
 const SHORTEST_VALUE_PX = 60;
 const NOTE_GAP_PX = 2;
 const SCROLL_BAR_PX = 11;
+/** The fates whose values log_grid.css does not make bold. */
+const STRUCK_THROUGH = /overwritten|skipped/;
 
 export class LogLines {
   /** @param {LogLayout} layout */
@@ -114,8 +116,9 @@ export class LogLines {
     const fewest = width - used < SHORTEST_VALUE_PX ? 2 : 1;
     const isLong = start.length + value.length >= LONG_COMMAND;
     const most = isLong ? Math.max(fewest, share - starts.length + 1) : Infinity;
-    const values = this.wrap(value, used, width, most, BOLD);
-    const end = text.measure(values.at(-1) ?? "", BOLD) + (values.length > 1 ? 0 : used);
+    const weight = STRUCK_THROUGH.test(line.fate) ? undefined : BOLD;
+    const values = this.wrap(value, used, width, most, weight);
+    const end = text.measure(values.at(-1) ?? "", weight) + (values.length > 1 ? 0 : used);
     const notes = this.wrap(line.note, 0, width, Infinity);
     const sharesRow = !line.note || end + NOTE_GAP_PX + text.measure(line.note) <= width;
     const rows = starts.length + values.length - 1 + (sharesRow ? 0 : notes.length);

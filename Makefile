@@ -43,7 +43,7 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: help setup same-python lab go-nodes test test-all test-rest test-slow test-browser test-go test-site test-lowest test-newest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
+.PHONY: help setup usable-venv lab go-nodes test test-all test-rest test-slow test-browser test-go test-site test-lowest test-newest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
 
 help:
 	@echo 'make lab      open your copy of the labs, my-labs, in JupyterLab (PORT=8890, OPTIONS=--no-browser)'
@@ -74,11 +74,11 @@ setup: $(READY)
 	@echo "Installed in .venv, with $$($(HERE)/python --version). Next: make lab"
 
 # Each stamp file is remade when a file that it depends on is newer.
-$(READY): pyproject.toml constraints.txt | same-python
-	@test -x $(HERE)/python || command -v '$(PYTHON)' >/dev/null || \
-	    { echo '$(PYTHON) was not found. Install Python 3.11 or newer, or name one: make setup PYTHON=/path/to/python3' >&2; exit 1; }
+$(READY): pyproject.toml constraints.txt | usable-venv
+	@test -x $(HERE)/python || '$(PYTHON)' -c '' 2>/dev/null || \
+	    { echo '$(PYTHON) was not found, or does not run. Install Python 3.11 or newer, or name one: make $(MAKECMDGOALS) PYTHON=/path/to/python3' >&2; exit 1; }
 	@test -x $(HERE)/python || '$(PYTHON)' -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
-	    { echo "$(PYTHON) is $$('$(PYTHON)' --version 2>&1), and the lab needs 3.11 or newer. Name a newer one: make setup PYTHON=python3.12" >&2; exit 1; }
+	    { echo "$(PYTHON) is $$('$(PYTHON)' --version 2>&1), and the lab needs 3.11 or newer. Name a newer one: make $(MAKECMDGOALS) PYTHON=python3.12" >&2; exit 1; }
 	@test -x $(HERE)/python || '$(PYTHON)' -c 'import venv, ensurepip' 2>/dev/null || \
 	    { echo '$(PYTHON) comes without venv or ensurepip. On Debian and Ubuntu: apt install python3-venv' >&2; exit 1; }
 	@echo 'Installing the lab in .venv. This takes a minute or two, once …'
@@ -91,11 +91,13 @@ $(READY): pyproject.toml constraints.txt | same-python
 	$(call install,. --only-binary :all:); \
 	touch $@
 
-# Without this, a PYTHON that the user names would be ignored once .venv exists.
-same-python:
-ifneq ($(origin PYTHON),file)
-	@test ! -x $(HERE)/python || command -v '$(PYTHON)' >/dev/null || \
-	    { echo '$(PYTHON) was not found. Leave PYTHON out to use the Python of .venv.' >&2; exit 1; }
+# Without this, a .venv whose Python is gone would look ready, and a PYTHON that the user names would be ignored.
+usable-venv:
+	@test ! -d .venv || test -x $(HERE)/python || \
+	    { echo 'The Python that made .venv is gone. Run this, and try again: rm -rf .venv' >&2; exit 1; }
+ifeq ($(origin PYTHON),command line)
+	@test ! -x $(HERE)/python || '$(PYTHON)' -c '' 2>/dev/null || \
+	    { echo '$(PYTHON) was not found, or does not run. Leave PYTHON out to use the Python of .venv.' >&2; exit 1; }
 	@test ! -x $(HERE)/python || test "$$($(HERE)/python --version)" = "$$('$(PYTHON)' --version 2>&1)" || \
 	    { echo ".venv has $$($(HERE)/python --version), but PYTHON=$(PYTHON) is $$('$(PYTHON)' --version 2>&1). To use it, first run: rm -rf .venv" >&2; exit 1; }
 endif

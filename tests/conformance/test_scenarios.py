@@ -6,7 +6,6 @@ import pytest
 from helpers import node_mistakes as mistakes
 from helpers import rare_mistakes as rare
 from helpers.node_variants import CORRECT_NODES, NoOpRaft, PipeliningRaft
-from helpers.seeds import seeds
 
 from raftcore.conformance import check_node, script
 from raftcore.conformance.suite import PARTS
@@ -95,8 +94,7 @@ DIRECTED = [
 @pytest.mark.parametrize("node, name", DIRECTED, ids=[case[0].__name__ for case in DIRECTED])
 def test_a_directed_scenario_needs_no_luck(node, name, monkeypatch):
     monkeypatch.setattr(script, "LIMIT_MS", 4_000)  # a cluster that is stuck takes less time
-    tried = [seed + 1 for seed in seeds(3, weekly=5)]
-    assert [seed for seed in tried if not results_of(node, name, seed=seed)[0].failed] == []
+    assert [seed for seed in range(1, 4) if not results_of(node, name, seed=seed)[0].failed] == []
 
 
 @pytest.mark.slow

@@ -102,6 +102,25 @@ def test_naming_another_python_than_that_of_the_environment_says_what_to_remove(
         assert fact in refused.stdout
 
 
+def test_an_environment_whose_python_is_gone_says_what_to_remove(source):
+    make(source, "setup", python(source, 12))
+    (source / ".venv" / "bin" / "python").unlink()
+
+    refused = make(source, "setup")
+
+    assert refused.returncode != 0
+    assert "rm -rf .venv" in refused.stdout
+
+
+def test_a_python_that_does_not_run_is_not_a_reason_to_remove_the_environment(source):
+    make(source, "setup", python(source, 12))
+
+    refused = make(source, "setup", f"PYTHON={shutil.which('false')}")
+
+    assert refused.returncode != 0
+    assert "rm -rf" not in refused.stdout
+
+
 def test_the_python_needs_to_be_named_only_once(source):
     named = python(source, 12)
     make(source, "setup", named)

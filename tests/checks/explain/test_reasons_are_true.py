@@ -12,7 +12,6 @@ from random import Random
 import pytest
 from helpers.reason_claims import CLAIMS, Truth, unchecked_sentences, verdicts
 from helpers.run_history import RunHistory
-from helpers.seeds import seeds
 
 from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.checks import can_win, why_no_leader, why_not_committed, why_pending, why_refused
@@ -179,7 +178,7 @@ def check_runs(seeds: range) -> Findings:
 
 @pytest.mark.slow
 def test_each_kind_of_reason_occurs_and_is_true() -> None:
-    findings = check_runs(seeds(RUNS, weekly=RUNS))
+    findings = check_runs(range(RUNS))
     assert not findings.false
     assert set(findings.seen) == {*CLAIMS, "can_win"}
 

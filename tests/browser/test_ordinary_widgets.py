@@ -117,7 +117,7 @@ def test_the_dashboard_of_lab_15_controls_its_cluster(notebook: Page):
     leader(notebook, other_than=first)
     notebook.locator(".widget-button", has_text="Submit").click()
     logs = notebook.locator(".rl-live-plot").nth(1)
-    expect(logs).to_contain_text("visits1", timeout=3 * LIMIT_MS)
+    expect(logs).to_contain_text("visits=1", timeout=3 * LIMIT_MS)
     hidden_px = notebook.locator(".widget-vbox").last.evaluate(
         "box => box.scrollHeight - box.clientHeight"
     )

@@ -30,7 +30,7 @@ def test_a_command_goes_to_the_leader_on_the_screen_or_to_the_clients_guess(note
     assert leader(notebook, other_than="S2") == "S1"
     submit(notebook, "x", "2")
     for choice in ("client's guess", "to S1 (leader)"):
-        notebook.get_by_label("through").select_option(label=choice)
+        notebook.get_by_label("through", exact=True).select_option(label=choice)
         submit(notebook, "x", "3")
     servers = printed(notebook, "*[it.through for it in cluster.scenario.actions[-3:]]")
     assert servers == "S1 None S1"

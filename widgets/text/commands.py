@@ -157,7 +157,7 @@ def line_text(command: Command | Configuration | None) -> tuple[str, str]:
             return "new client", ""
         case None | Configuration():
             return command_text(command), ""
-        case Get() | Delete():
+        case Get() | Delete() | Call(arguments=()):
             return format_command(command), ""
         case Call():
             start = f"{command.name} "

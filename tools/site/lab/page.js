@@ -22,8 +22,8 @@ const HEAD_START_MS = 3000;
 /** After this time without a byte, the page says what it is waiting for. */
 const STALL_S = 8;
 
-/** What views send without a person's click. */
-const AUTOMATIC = ["OpenView", "CloseView", "ConfirmFrame"];
+/** What views send without a person's click, such as when they learn their size. */
+const AUTOMATIC = ["OpenView", "CloseView", "ConfirmFrame", "ScrollLog", "ShowKeys"];
 
 const TEXT = {
   recorded: "This is a recording, until Python has started.",

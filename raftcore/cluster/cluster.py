@@ -395,12 +395,13 @@ class Cluster(ActionMethods):
 
     @property
     def servers(self) -> Servers:
-        """The state of each server now, by name: `cluster.servers["S1"].kv_store`.
+        """The live, read-only servers, by name: `cluster.servers["S1"].kv_store`.
 
         Raises:
             ControlError: The cluster keeps no trace.
         """
-        return Servers(self.view)
+        _ = self.trace  # raises if there is none
+        return Servers(self)
 
     @property
     def violations(self) -> tuple[Violation, ...]:

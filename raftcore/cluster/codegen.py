@@ -15,7 +15,7 @@ from msgspec import NODEFAULT
 from msgspec.structs import asdict, fields
 
 from raftcore.cluster.client_calls import result_of
-from raftcore.cluster.servers import ServerState
+from raftcore.cluster.servers import ClusterState, ServerState
 from raftcore.custom_rules.rule_code import (
     Reference,
     RuleNames,
@@ -258,7 +258,7 @@ def _assertions(view: ClusterView) -> Iterator[str]:
         believed = {server.id: server.current_term for server in view.leaders}
         yield "leaders = [server for server in cluster.servers.values() if server.role == 'leader']"
         yield f"assert {{server.id: server.term for server in leaders}} == {believed}"
-    yield from _log_assertions(ServerState(view, best_informed.id))
+    yield from _log_assertions(ClusterState(view).servers[best_informed.id])
 
 
 def _log_assertions(server: ServerState) -> Iterator[str]:

@@ -13,6 +13,7 @@ from raftcore.vocabulary.basic_types import ClientId, Index, Term
 from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.errors import EntryNotFound, WrongTypeError
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.read_only import ReadOnly, read_only
 from raftcore.vocabulary.values import decode_value
 
 if TYPE_CHECKING:
@@ -86,10 +87,11 @@ class LogEntry:
 
 
 @public_class
-class ServerLog:
+class ServerLog(ReadOnly):
     """A server's log at one moment. As in the paper, `log[1]` is the first entry.
 
-    `log[-1]` is the last entry, and `log[2:5]` is a list of the entries 2, 3 and 4. A snapshot
+    `log[-1]` is the last entry, and `log[2:5]` is a list of the entries 2, 3 and 4. A slice
+    leaves out its end, so the committed entries are `log[: commit_index + 1]`. A snapshot
     replaces the first entries (§7), and `len` and iteration cover only the remaining ones.
 
     Two logs are equal if they end with the same index and term, and agree on all entries that both
@@ -98,9 +100,15 @@ class ServerLog:
 
     __slots__ = ("_indexes", "_log")
 
+    _log: LogView
+    _indexes: range
+
     def __init__(self, log: LogView) -> None:
-        self._log = log
-        self._indexes = range(log.base_index + 1, log.last_index + 1)
+        object.__setattr__(self, "_log", log)
+        object.__setattr__(self, "_indexes", range(log.base_index + 1, log.last_index + 1))
+
+    def __reduce__(self) -> tuple[type[Self], tuple[LogView]]:
+        return type(self), (self._log,)
 
     def __len__(self) -> int:
         return len(self._indexes)
@@ -187,14 +195,14 @@ class ServerLog:
         row = entry_fields(entry)
         arguments = None
         if isinstance(entry.command, Call):
-            arguments = list(map(decode_value, entry.command.arguments))
+            arguments = read_only(list(map(decode_value, entry.command.arguments)))
         return LogEntry(
             index=index,
             term=row.term,
             command=row.command,
             operation=row.operation,
             key=row.key,
-            value=None if row.value is None else decode_value(row.value),
+            value=None if row.value is None else read_only(decode_value(row.value)),
             function=row.function,
             arguments=arguments,
             configuration=row.configuration,

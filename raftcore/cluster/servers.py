@@ -1,27 +1,41 @@
 """The servers as users see them, with the names and values of the table `run.servers`.
 
-Each object wraps an immutable view, and computes an attribute only when it is read.
+They hold no state. Each attribute is read from the current view of their source, so a cluster's
+servers follow it, even into another run.
 """
 
 from collections.abc import Iterator, Mapping
-from typing import Any
+from typing import Any, Protocol
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore._support.small_tables import html_table, text_table
 from raftcore.cluster.server_log import ServerLog
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Index, ServerId, Term
 from raftcore.vocabulary.errors import ServerNotFound
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.read_only import ReadOnly, ReadOnlyDict, read_only
+from raftcore.vocabulary.server_names import NamedServer, plain_name
 from raftcore.vocabulary.values import decode_value
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
 
 
+class ViewSource(Protocol):
+    """A cluster, a lab's playhead, or a `ClusterState`, which stays at one moment."""
+
+    @property
+    def view(self) -> ClusterView:
+        """Its state now."""
+
+
 @public_class
-class ServerState:
-    """One server at one moment. Get it again from `cluster.servers` after time has passed.
+class ServerState(ReadOnly, NamedServer):
+    """A live, read-only server. Each attribute is current when you read it.
+
+    You can pass it wherever a server's name is expected, and it is equal to its name. Two servers
+    are equal if they have the same name and state. `copy.copy(server)` keeps the present moment.
 
     Its attributes are the state columns of `run.servers`, and the variables of Figure 2. What
     another Raft does not report is None.
@@ -29,43 +43,66 @@ class ServerState:
     Examples:
         >>> from raftcore import Cluster
         >>> cluster = Cluster(size=3)
-        >>> leader = cluster.run_until_elected()
-        >>> cluster.servers[leader].role
+        >>> leader = cluster.servers[cluster.run_until_elected()]
+        >>> leader.role
         'leader'
+        >>> cluster.crash(leader)
+        >>> leader.role
+        'down'
     """
 
-    __slots__ = ("_server", "_view")
+    __slots__ = ("_source",)
 
-    def __init__(self, view: ClusterView, name: ServerId) -> None:
-        self._view = view
-        self._server = view.servers[name]
+    _source: ViewSource
+
+    def __init__(self, owner: ViewSource, name: ServerId) -> None:
+        object.__setattr__(self, "_source", owner)
+        object.__setattr__(self, "_id", name)
 
     def __repr__(self) -> str:
+        view = self._source.view
+        if self.id not in view.servers:
+            return f"<ServerState id={self.id!r}, not in this run>"
+        now = ServerState(ClusterState(view), self.id)
         names = ["id", "role", "term", "last_index", "commit_index", "kv_store"]
-        if self.paused:
+        if now.paused:
             names.append("paused")
-        if self.halted:
+        if now.halted:
             names.append("halted")
-        return summary(self, *names)
+        return summary(now, *names)
 
     def __eq__(self, other: object) -> bool:
+        if isinstance(other, str):
+            return self.id == other
         if not isinstance(other, ServerState):
             return NotImplemented
+        if self.id != other.id:
+            return False
+        if self._source is other._source:
+            return True
         if self._server.encoded_store != other._server.encoded_store:
             return False
         return all(getattr(self, name) == getattr(other, name) for name in _COMPARED)
 
     def __hash__(self) -> int:
-        return hash((self.id, self.term))
+        return hash(self.id)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return ServerState, (ClusterState(self._source.view), self.id)
 
     @property
-    def _reports_state(self) -> bool:
-        return self._server.known >= Facts.FIGURE_2
+    def _server(self) -> ServerView:
+        """Its state now. Read it once for an attribute, since another thread may be running."""
+        return self._server_in(self._source.view)
 
-    @property
-    def id(self) -> ServerId:
-        """Its name, such as "S1"."""
-        return self._server.id
+    def _server_in(self, view: ClusterView) -> ServerView:
+        try:
+            return view.servers[self._id]
+        except KeyError:
+            raise ServerNotFound(
+                f"the current run has no server {self.id}; its servers are "
+                f"{', '.join(view.servers)}"
+            ) from None
 
     @property
     def alive(self) -> bool:
@@ -89,15 +126,17 @@ class ServerState:
         It is a plain string, so compare it with a `Role` by `==`, not `is`.
         It is None for a Raft that reports only that it does not lead.
         """
-        if not self.alive:
+        server = self._server
+        if not server.alive:
             return "down"
-        role = self._server.role
-        return str(role) if role is LEADER or self._reports_state else None
+        return str(server.role) if server.role is LEADER or _reports_state(server) else None
 
     @property
     def member(self) -> bool:
         """Whether it is a voter or a learner in the configuration of the latest leader."""
-        deciding = self._view.servers[self._view.last_elected or self.id]
+        view = self._source.view
+        server = self._server_in(view)
+        deciding = view.servers[view.last_elected or server.id]
         return self.id in deciding.configuration.members
 
     @property
@@ -113,17 +152,20 @@ class ServerState:
     @property
     def voted_for(self) -> ServerId | None:
         """The candidate that got its vote in this term, or None."""
-        return self._server.voted_for if self._reports_state else None
+        server = self._server
+        return server.voted_for if _reports_state(server) else None
 
     @property
     def log(self) -> ServerLog | None:
-        """Its log, indexed from 1. While it is down, this is the log that it had at the crash."""
-        return ServerLog(self._server.log) if self._reports_state else None
+        """Its log at this moment, indexed from 1. While it is down, its log at the crash."""
+        server = self._server
+        return ServerLog(server.log) if _reports_state(server) else None
 
     @property
     def last_index(self) -> Index | None:
         """The index of its last log entry, including the entries in its snapshot."""
-        return self._server.log.last_index if self._reports_state else None
+        server = self._server
+        return server.log.last_index if _reports_state(server) else None
 
     @property
     def snapshot_index(self) -> Index:
@@ -133,29 +175,36 @@ class ServerState:
     @property
     def commit_index(self) -> Index | None:
         """The highest index that it knows to be committed, or None while it is down."""
-        return self._server.commit_index if self.alive and self._reports_state else None
+        server = self._server
+        return server.commit_index if server.alive and _reports_state(server) else None
 
     @property
     def last_applied(self) -> Index | None:
         """The index of the last entry that it applied to its store, or None while it is down."""
-        return self._server.last_applied if self.alive else None
+        server = self._server
+        return server.last_applied if server.alive else None
 
     @property
     def next_index(self) -> dict[ServerId, Index] | None:
         """The next index to send to each follower, or None unless it leads other servers."""
         progress = self._server.progress
-        return {name: progress[name].next_index for name in sorted(progress)} or None
+        return ReadOnlyDict({name: progress[name].next_index for name in sorted(progress)}) or None
 
     @property
     def match_index(self) -> dict[ServerId, Index] | None:
         """The highest index known to be on each follower, or None unless it leads other servers."""
         progress = self._server.progress
-        return {name: progress[name].match_index for name in sorted(progress)} or None
+        return ReadOnlyDict({name: progress[name].match_index for name in sorted(progress)}) or None
 
     @property
     def kv_store(self) -> dict[str, Any]:
-        """A copy of its store, sorted by key. It is empty while the server is down."""
-        return {key: decode_value(text) for key, text in sorted(self._server.encoded_store.items())}
+        """Its store at this moment, read-only and sorted by key. It is empty while it is down."""
+        texts = sorted(self._server.encoded_store.items())
+        return ReadOnlyDict({key: read_only(decode_value(text)) for key, text in texts})
+
+
+def _reports_state(server: ServerView) -> bool:
+    return server.known >= Facts.FIGURE_2
 
 
 # Stores are compared as text, which needs no copy.
@@ -163,45 +212,57 @@ _COMPARED = [name for name in vars(ServerState) if not name.startswith("_") and 
 
 
 @public_class
-class Servers(Mapping[ServerId, ServerState]):
-    """The servers at one moment, by name. An unknown name raises ServerNotFound.
+class Servers(ReadOnly, Mapping[ServerId, ServerState]):
+    """The live, read-only servers, by name. An unknown name raises ServerNotFound.
 
-    For a DataFrame with a row for each server, use `cluster.recording.servers_at()`.
+    `copy.copy(servers)` keeps the present moment. For a DataFrame with a row for each server, use
+    `cluster.recording.servers_at()`.
     """
 
-    __slots__ = ("_view",)
+    __slots__ = ("_source",)
 
-    def __init__(self, view: ClusterView) -> None:
-        self._view = view
+    _source: ViewSource
 
-    def __getitem__(self, name: ServerId | None) -> ServerState:
-        if isinstance(name, str) and name in self._view.servers:
-            return ServerState(self._view, name)
+    def __init__(self, owner: ViewSource) -> None:
+        object.__setattr__(self, "_source", owner)
+
+    def __getitem__(self, name: ServerId | ServerState | None) -> ServerState:
+        name = plain_name(name)
+        if isinstance(name, str) and name in self._source.view.servers:
+            return ServerState(self._source, name)
         message = f"no server {short_repr(name)}; the servers are {', '.join(self)}"
         if name is None:
             message += " (there may be no leader now; run the cluster until there is one)"
         raise ServerNotFound(message)
 
     def __iter__(self) -> Iterator[ServerId]:
-        return iter(self._view.servers)
+        return iter(self._source.view.servers)
 
     def __len__(self) -> int:
-        return len(self._view.servers)
+        return len(self._source.view.servers)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Servers, (ClusterState(self._source.view),)
 
     def __repr__(self) -> str:
-        return text_table(_COLUMNS, map(self._row, self.values()))
+        return text_table(_COLUMNS, self._rows())
 
     def _repr_html_(self) -> str:
-        return html_table(_COLUMNS, map(self._row, self.values()))
+        return html_table(_COLUMNS, self._rows())
 
-    def _row(self, server: ServerState) -> list[object]:
-        role = server.role or "not leader"
-        if server.paused:
-            role += " (paused)"
-        keys = len(self._view.servers[server.id].encoded_store) if server.alive else None
-        numbers = server.term, server.last_index, server.commit_index, server.last_applied, keys
-        missing = "unknown" if server.alive else "-"
-        return [server.id, role, *(missing if number is None else number for number in numbers)]
+    def _rows(self) -> list[list[object]]:
+        now = ClusterState(self._source.view)
+        return [_row(server, now.view) for server in now.servers.values()]
+
+
+def _row(server: ServerState, view: ClusterView) -> list[object]:
+    role = server.role or "not leader"
+    if server.paused:
+        role += " (paused)"
+    keys = len(view.servers[server.id].encoded_store) if server.alive else None
+    numbers = server.term, server.last_index, server.commit_index, server.last_applied, keys
+    missing = "unknown" if server.alive else "-"
+    return [server.id, role, *(missing if number is None else number for number in numbers)]
 
 
 @public_class
@@ -235,7 +296,7 @@ class ClusterState:
     @property
     def servers(self) -> Servers:
         """The state of each server, by name."""
-        return Servers(self._view)
+        return Servers(self)
 
     @property
     def view(self) -> ClusterView:

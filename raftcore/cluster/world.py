@@ -62,7 +62,8 @@ from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Checkpoint, HardState
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import as_plain_str, is_valid_name, names_in_action
+from raftcore.vocabulary.server_names import plain_name
+from raftcore.vocabulary.validation import is_valid_name, names_in_action
 
 INSTANT = DiskState(sync_ms=0.0)
 """A disk that syncs instantly."""
@@ -335,7 +336,7 @@ class SimWorld:
             # NumPy raises ValueError for some values that it can't hash
             if not is_client_name(name):
                 raise client_not_found(name) from None
-            name = as_plain_str(name)
+            name = plain_name(name)
             client = SimClient(
                 name, self.server_ids, self.config, self.clock, self.network.send, self.emit
             )

@@ -109,8 +109,8 @@ class LiveRun:
 
     @property
     def servers(self) -> Servers:
-        """The state that each server last recorded, by name: `cluster.servers["S1"].kv_store`."""
-        return Servers(self.view)
+        """The live, read-only servers, by name. Each shows the state that it last recorded."""
+        return Servers(self)
 
     @property
     def violations(self) -> tuple[Violation, ...]:

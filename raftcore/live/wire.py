@@ -18,7 +18,7 @@ from raftcore.vocabulary.errors import UNREADABLE, RaftLabError
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientReply, ClientRequest, Rpc
-from raftcore.vocabulary.validation import as_plain_str
+from raftcore.vocabulary.server_names import plain_name
 
 VERSION = 3
 """The version of this protocol. Both sides of a connection must have the same one."""
@@ -146,7 +146,7 @@ ToClient: TypeAlias = Parcel[ClientReply] | Status | Changed | Refused
 """What a client may receive. Servers receive only a Refused on a connection that they opened."""
 
 # numpy.random.choice(cluster.server_ids) is not a plain Python str
-ENCODER = msgspec.msgpack.Encoder(enc_hook=as_plain_str)
+ENCODER = msgspec.msgpack.Encoder(enc_hook=plain_name)
 
 HELLO = msgspec.msgpack.Decoder(Hello)
 RPC: msgspec.msgpack.Decoder[Parcel[Rpc]] = msgspec.msgpack.Decoder(Parcel[Rpc])

@@ -16,6 +16,8 @@ from typing import Any, TypeVar, cast
 from raftcore._support.source_lines import drop_own_frames, is_user_code
 from raftcore.vocabulary.errors import RaftLabError, Refused
 from raftcore.vocabulary.keywords import refuse_unknown, suggestion
+from raftcore.vocabulary.read_only import USE_A_CLIENT, WRITING_METHODS, ReadOnly
+from raftcore.vocabulary.server_names import SERVER_PARAMETERS, plain_names
 
 Class = TypeVar("Class", bound=type)
 Function = TypeVar("Function", bound=Callable[..., Any])
@@ -49,18 +51,24 @@ def public_module(name: str, lazy: Mapping[str, str] | None = None) -> None:
 def public_function(function: Function, others: Collection[str] = ()) -> Function:
     """Raise ConfigError for an unknown keyword, and end an expected error at the user's line.
 
+    If the function takes names of servers, it now also takes the servers themselves.
+
     Args:
         function: A function or a method.
         others: The names that its `**` parameter takes. By default, it takes any.
     """
     title = function.__qualname__.removesuffix(".__init__").rpartition(".")[2]
     keywords = _keywords(function, others)
+    takes_servers = not SERVER_PARAMETERS.isdisjoint(inspect.signature(function).parameters)
 
     @wraps(function)
     def call(*values: Any, **named: Any) -> Any:
         try:
             if named and keywords is not None:
                 refuse_unknown(title, named, keywords)
+            if takes_servers:
+                values = tuple(map(plain_names, values))
+                named = {name: plain_names(value) for name, value in named.items()}
             return function(*values, **named)
         except EXPECTED_ERRORS as error:
             drop_own_frames(error)
@@ -136,6 +144,8 @@ def _refuse_attribute(instance: object, name: str) -> object:
         # If a property raised AttributeError, Python has discarded that error. This repeats it.
         return object.__getattribute__(instance, name)
     try:
+        if name in WRITING_METHODS and isinstance(instance, ReadOnly):
+            raise AttributeError(f"can't call {name}: {USE_A_CLIENT}", name=name)
         raise _unknown(type(instance).__name__, name, public_members(instance))
     except AttributeError as error:
         drop_own_frames(error)

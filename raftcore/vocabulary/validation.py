@@ -46,6 +46,7 @@ from raftcore.vocabulary.scalars import (
     check_count,
     check_probability,
 )
+from raftcore.vocabulary.server_names import plain_name
 
 TIMING = act.SetConfig.__struct_fields__[1:]
 """The fields of Config that can change during a run."""
@@ -161,7 +162,7 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
     for field in _NAME_FIELDS[type(action)]:
         value = getattr(action, field)
         if type(value) is not str and value is not None:
-            changes[field] = as_plain_str(value)
+            changes[field] = plain_name(value)
     return replace(
         action, at_ms=check_time("act at", action.at_ms) if at_ms is None else at_ms, **changes
     )
@@ -228,7 +229,7 @@ def as_group(names: object) -> tuple[Address, ...]:
             f'{short_repr(names)} is not a group of servers; write their names in braces: {{"S1", '
             f'"S2"}}'
         )
-    members = tuple(map(as_plain_str, found))
+    members = tuple(map(plain_name, found))
     return tuple(sorted(members, key=str)) if isinstance(names, AbstractSet) else members
 
 
@@ -261,11 +262,6 @@ def as_list(values: object) -> list[Any] | None:
     if isinstance(values, str | bytes) or not isinstance(values, Iterable):
         return None
     return list(values)
-
-
-def as_plain_str(value: Any) -> Any:
-    """A string subclass converted to `str`; any other value unchanged."""
-    return str.__str__(value) if isinstance(value, str) and type(value) is not str else value
 
 
 def names_in_action(action: Action) -> Iterator[tuple[str, object]]:
@@ -395,7 +391,7 @@ def _check_timers(action: act.SetTimers) -> dict[str, Any]:
             '{"S1": 20, "S2": 20}'
         )
     times = {
-        as_plain_str(name): check_time(f"let the timer of {short_repr(name)} run for", ms)
+        plain_name(name): check_time(f"let the timer of {short_repr(name)} run for", ms)
         for name, ms in given.items()
     }
     return {"remaining_ms": dict(sorted(times.items(), key=lambda one: str(one[0])))}

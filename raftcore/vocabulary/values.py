@@ -18,6 +18,7 @@ import msgspec
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.commands import MAX_VALUE_BYTES, size_bytes
 from raftcore.vocabulary.errors import UNREADABLE, CommandError
+from raftcore.vocabulary.read_only import ReadOnlyDict, ReadOnlyList
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int
 
 MAX_DEPTH = 50
@@ -173,9 +174,9 @@ def _converted(value: object, depth: int = 0) -> object:
         if not isfinite(value):
             raise CommandError(f"the number {value} can't be stored; use a finite number or None")
         return value
-    if type(value) is list:
+    if type(value) in (list, ReadOnlyList):
         return [_converted(item, depth + 1) for item in value]
-    if type(value) is dict:
+    if type(value) in (dict, ReadOnlyDict):
         return {text_key(key): _converted(item, depth + 1) for key, item in value.items()}
     if type(value).__module__ == "numpy":
         if isinstance(value, str):

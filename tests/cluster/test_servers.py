@@ -1,6 +1,7 @@
 """The servers, logs and entries that users hold."""
 
 import pickle
+from copy import copy
 
 import pandas as pd
 import pytest
@@ -8,7 +9,7 @@ from helpers.opaque_raft import OpaqueRaft
 from helpers.recorded_runs import plain, run_of
 
 from raftcore import Cluster
-from raftcore.cluster.servers import ClusterState, Servers
+from raftcore.cluster.servers import ClusterState
 from raftcore.recording.server_tables import STATE
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import (
@@ -34,7 +35,7 @@ def cluster() -> Cluster:
 
 def check_server_rows(cluster: Cluster) -> None:
     for at_ms, name, *state in plain(cluster.recording.servers[["at_ms", "server", *STATE]]):
-        server = Servers(cluster.trace.view_at(at_ms))[name]
+        server = ClusterState(cluster.trace.view_at(at_ms)).servers[name]
         assert [getattr(server, column) for column in STATE] == state, (at_ms, name)
     assert cluster.followers == ClusterState(cluster.view).followers
 
@@ -80,20 +81,24 @@ def test_what_a_node_does_not_report_is_unknown():
     check_server_rows(cluster)
 
 
-def test_a_server_shows_one_moment_and_cannot_be_changed(cluster):
-    leader = cluster.servers[cluster.leader]
-    assert leader == cluster.servers[leader.id] == pickle.loads(pickle.dumps(leader))
+def test_a_server_is_live_but_its_store_log_and_copies_keep_their_moment(cluster):
+    servers = cluster.servers
+    leader = servers[cluster.leader]
     assert leader.match_index == dict.fromkeys(cluster.followers, 4)
-    leader.kv_store["seats"].append(3)
-    cluster.crash(leader.id)
-    assert leader.kv_store == {"city": "Oslo", "seats": [1, 2]}
-    assert (leader.role, cluster.servers[leader.id].role) == ("leader", "down")
-    assert cluster.recording.view.servers[leader.id].role is None
-    assert leader.id not in cluster.followers
-    for owner in (cluster.servers, leader, leader.log, leader.log[1]):
-        for name in ("term", "unknown"):
-            with pytest.raises(AttributeError):
-                setattr(owner, name, 1)
+    store, log = leader.kv_store, leader.log
+    copies = [copy(leader), pickle.loads(pickle.dumps(leader)), copy(servers)[leader]]
+    assert copies == [leader] * 3
+    cluster.client().set("city", "Rome")
+    assert (leader.kv_store["city"], len(leader.log)) == ("Rome", 5)
+    cluster.crash(leader)
+    assert (store, len(log)) == ({"city": "Oslo", "seats": [1, 2]}, 4)
+    assert leader.role == servers[leader].role == "down"
+    assert {one.role for one in copies} == {"leader"}
+    assert leader not in copies
+    assert cluster.recording.view.servers[leader].role is None
+    assert leader not in cluster.followers
+    assert servers[cluster.run_until_elected()].role == "leader"
+    assert cluster.create_server() in servers
 
 
 def test_servers_are_a_mapping(cluster):
@@ -159,7 +164,7 @@ def test_displays_are_brief_and_show_the_content(cluster):
 def test_an_action_on_several_servers_affects_all_or_none(cluster):
     for method in (cluster.pause, cluster.resume, cluster.crash, cluster.restart):
         method("S3")
-        before = cluster.servers
+        before = copy(cluster.servers)
         for names, error in [
             ((), ConfigError),
             (("S1", "S1"), ConfigError),

@@ -13,7 +13,7 @@ from traitlets import All, Bunch, HasTraits, TraitType
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.servers import Servers
+from raftcore.cluster.servers import ClusterState
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from widgets.play.pacer import Pacer, start_pacer
@@ -83,7 +83,7 @@ class PlayerTraits(HasTraits):
     """Simulated milliseconds per real millisecond, from 1/1000 to 10."""
     shown_ms = PlayerTrait(lambda player: player.playhead.shown_ms, _go_to)
     """The moment on display, in simulated milliseconds. Setting it pauses, as the scrubber does."""
-    servers = PlayerTrait(lambda player: Servers(player.playhead.view))
+    servers = PlayerTrait(lambda player: ClusterState(player.playhead.view).servers)
     """The servers at the moment on display, as in `cluster.servers`. Read-only."""
     leader = PlayerTrait(lambda player: player.playhead.view.leader)
     """The leader at the moment on display, or None. Read-only."""

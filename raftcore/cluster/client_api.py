@@ -1,14 +1,16 @@
 """The public class `Client`, whose methods run the cluster until the answer arrives."""
 
+from random import Random
 from typing import Any
 
 from raftcore._support.reprs import summary
-from raftcore.cluster.client_calls import cas_command, get_command, result_of
+from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
 from raftcore.cluster.simulation import Simulation
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.validation import check_time
 from raftcore.vocabulary.values import encode_value
 
 
@@ -44,6 +46,23 @@ class Client:
     def id(self) -> ClientId:
         """The client's name, such as "C1"."""
         return self._id
+
+    @property
+    def now_ms(self) -> float:
+        """The simulated time, in milliseconds since the start of the run."""
+        return self._simulation.world.now_ms
+
+    @property
+    def random(self) -> Random:
+        """This client's own random numbers, which follow from the run's seed."""
+        # Not the stream of a program with this name: a replay would not repeat these draws.
+        with self._simulation.lock:
+            return self._simulation.world.stream(f"{self._id} caller")
+
+    def sleep(self, ms: float) -> None:
+        """Run the cluster for this many simulated milliseconds."""
+        until_ms = self.now_ms + check_time("sleep for", ms)
+        self._simulation.run_to(check_time("sleep until", until_ms))
 
     def run(self, command: Command | str, *, through: ServerId | None = None) -> Any:
         """Execute a command as you would type it in the lab.
@@ -106,7 +125,8 @@ class Client:
 
         Args:
             key: The key to set.
-            expected: The value that the key must have, or None if it must be absent.
+            expected: The value that the key must have. As in the result of `get`, None stands
+                for an absent key and for one that holds None.
             value: The new value.
 
         Returns:
@@ -118,7 +138,10 @@ class Client:
             >>> client.cas("lock", None, "Ada"), client.cas("lock", None, "Grace")
             (True, False)
         """
-        return bool(self.run(cas_command(key, expected, value)))
+        answer = self._execute(cas_command(key, expected, value))
+        while command := next_cas(answer):
+            answer = self._execute(command)
+        return bool(result_of(answer))
 
     def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
         submitted = self._simulation.submit(command, client=self._id, through=through)

@@ -3,6 +3,8 @@
 import re
 from typing import Any
 
+from msgspec.structs import replace
+
 from raftcore._support.reprs import short_repr
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.commands import (
@@ -24,6 +26,9 @@ from raftcore.vocabulary.errors import (
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.values import decode_value, encode_value
 
+_READ_AS_NONE = frozenset({None, encode_value(None)})
+"""What a key may hold when `get` returns None: nothing, or the text of None."""
+
 
 def get_command(key: str, default: object, mode: ReadMode | str | None) -> Get:
     """The command for the arguments of a client's `get`. Raises CommandError."""
@@ -44,6 +49,20 @@ def cas_command(key: str, expected: object, value: object) -> Cas:
     """The command for the arguments of a client's `cas`. Raises CommandError."""
     expected_text = None if expected is None else encode_value(expected)
     return Cas(key, expected_text, encode_value(value))
+
+
+def next_cas(answer: Completed) -> Cas | None:
+    """The command with which a client's `cas` goes on, or None if this answer is its result.
+
+    An expected None matches an absent key and a stored None, but a command expects only one of
+    them. If it finds the other, it has changed nothing, so the client can safely expect that one.
+    """
+    command = answer.command
+    if answer.ok is not False or not isinstance(command, Cas):
+        return None
+    if {command.expected, answer.value} != _READ_AS_NONE:
+        return None
+    return replace(command, expected=answer.value)
 
 
 def result_of(answer: Completed, default: object = None) -> Any:

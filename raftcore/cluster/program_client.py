@@ -1,19 +1,25 @@
 """The public class `ProgramClient`, whose methods a client program awaits."""
 
+import warnings
 from collections.abc import Awaitable, Callable
+from functools import partial
 from random import Random
-from typing import Any
+from typing import Any, TypeAlias
 
 from raftcore._support.reprs import summary
-from raftcore.cluster.client_calls import cas_command, get_command
+from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
 from raftcore.cluster.world import SimWorld
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary.actions import Action, Submit
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
+from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.validation import check_action, check_time
 from raftcore.vocabulary.values import encode_value
+
+OnAnswer: TypeAlias = Callable[[Completed], object]
+"""Gives the result of a call for an answer, or the next thing that the call waits for."""
 
 
 @public_class
@@ -34,25 +40,31 @@ class ProgramClient:
         'xx'
     """
 
-    __slots__ = ("_name", "_wait_for", "_world")
+    __slots__ = ("_id", "_wait_for", "_world")
 
     def __init__(
         self,
-        name: ClientId,
+        client_id: ClientId,
         world: SimWorld,
-        wait_for: Callable[[Action | float, object], Awaitable[Any]],
+        wait_for: Callable[[Action | float, OnAnswer], Awaitable[Any]],
     ) -> None:
-        self._name = name
+        self._id = client_id
         self._world = world
         self._wait_for = wait_for
 
     def __repr__(self) -> str:
-        return summary(self, "name")
+        return summary(self, "id")
+
+    @property
+    def id(self) -> ClientId:
+        """The client's name, such as "C101"."""
+        return self._id
 
     @property
     def name(self) -> ClientId:
-        """The client's name, such as "C101"."""
-        return self._name
+        """Deprecated: use `id`, which every kind of client has."""
+        warnings.warn("client.name is deprecated; use client.id", DeprecationWarning, stacklevel=2)
+        return self._id
 
     @property
     def now_ms(self) -> float:
@@ -62,11 +74,11 @@ class ProgramClient:
     @property
     def random(self) -> Random:
         """This client's own random numbers, which follow from the run's seed."""
-        return self._world.stream(f"{self._name} program")
+        return self._world.stream(f"{self._id} program")
 
     def sleep(self, ms: float) -> Awaitable[None]:
         """Wait for this many simulated milliseconds."""
-        return self._wait_for(check_time("sleep for", ms), None)
+        return self._wait_for(check_time("sleep for", ms), result_of)
 
     def run(self, command: Command | str, *, through: ServerId | None = None) -> Awaitable[Any]:
         """Execute a command as you would type it in the lab.
@@ -77,7 +89,7 @@ class ProgramClient:
         """
         if isinstance(command, str):
             command = parse_command(command, self._world.scenario.commands)
-        return self._wait_for(self._checked_submit(command, through), None)
+        return self._wait_for(self._checked_submit(command, through), result_of)
 
     def call(self, name: str, /, *arguments: object, **keywords: object) -> Awaitable[Any]:
         """Execute one of your own commands, and return what its function returned.
@@ -103,7 +115,8 @@ class ProgramClient:
             default: What to return if the key is absent.
             mode: "log", "read index", "lease" or "stale". The default is `Config.reads`.
         """
-        return self._wait_for(self._checked_submit(get_command(key, default, mode)), default)
+        action = self._checked_submit(get_command(key, default, mode))
+        return self._wait_for(action, partial(result_of, default=default))
 
     def delete(self, key: str) -> Awaitable[None]:
         """Remove a key if it exists."""
@@ -118,14 +131,22 @@ class ProgramClient:
 
         Args:
             key: The key to set.
-            expected: The value that the key must have, or None if it must be absent.
+            expected: The value that the key must have. As in the result of `get`, None stands
+                for an absent key and for one that holds None.
             value: The new value.
         """
-        return self.run(cas_command(key, expected, value))
+        return self._send_cas(cas_command(key, expected, value))
+
+    def _send_cas(self, command: Command) -> Awaitable[bool]:
+        return self._wait_for(self._checked_submit(command), self._continue_cas)
+
+    def _continue_cas(self, answer: Completed) -> object:
+        command = next_cas(answer)
+        return self._send_cas(command) if command else result_of(answer)
 
     def _checked_submit(self, command: Command, through: ServerId | None = None) -> Action:
         """Invalid arguments raise here, at the program's line, and not later within a step."""
-        action = check_action(Submit(self.now_ms, self._name, command, through))
+        action = check_action(Submit(self.now_ms, self._id, command, through))
         self._world.check_names(action)
         if through is not None:
             self._world.server(through)

@@ -18,8 +18,7 @@ from typing import Any, NoReturn, TypeAlias, cast
 
 from raftcore._support.garbage import collection_paused
 from raftcore._support.source_lines import is_user_code, line_of
-from raftcore.cluster.client_calls import result_of
-from raftcore.cluster.program_client import ProgramClient
+from raftcore.cluster.program_client import OnAnswer, ProgramClient
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.world import SimWorld
 from raftcore.custom_rules.application import describe_error
@@ -82,9 +81,11 @@ class Wait:
     It is not a coroutine, so that the runner learns of a call that is never awaited.
     """
 
-    def __init__(self, runner: "ProgramRunner", subject: Action | float, default: object) -> None:
+    def __init__(
+        self, runner: "ProgramRunner", subject: Action | float, on_answer: OnAnswer
+    ) -> None:
         self._runner = runner
-        self._default = default
+        self._on_answer = on_answer
         self.subject = subject
         self.line = _running_line()
 
@@ -97,7 +98,10 @@ class Wait:
         except GeneratorExit:
             self._runner.cancelled_waits += 1
             raise
-        return result_of(answer, self._default) if answer else None
+        result = self._on_answer(answer) if answer else None
+        if isinstance(result, Wait):
+            return (yield from result.__await__())
+        return result
 
 
 class ProgramRunner:
@@ -173,9 +177,9 @@ class ProgramRunner:
             self._note_mistake(NOT_SIMULATED, _suspended_line(self._coroutine))
         return self._wait
 
-    def _wait_for(self, subject: Action | float, default: object) -> Wait:
+    def _wait_for(self, subject: Action | float, on_answer: OnAnswer) -> Wait:
         self._check_awaited()
-        self._wait = Wait(self, subject, default)
+        self._wait = Wait(self, subject, on_answer)
         return self._wait
 
     def _begin(self, wait: Wait) -> None:

@@ -10,6 +10,7 @@ from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from contextlib import nullcontext, suppress
 from functools import partial
 from pathlib import Path
+from random import Random
 from types import TracebackType
 from typing import Any, Self, cast
 
@@ -17,7 +18,13 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, summary
-from raftcore.cluster.client_calls import cas_command, get_command, result_of, value_or_default
+from raftcore.cluster.client_calls import (
+    cas_command,
+    get_command,
+    next_cas,
+    result_of,
+    value_or_default,
+)
 from raftcore.cluster.sim_client import SimClient
 from raftcore.live.cluster_file import new_client_name, open_cluster, start_clock, trace_file
 from raftcore.live.outgoing import Outgoing
@@ -56,6 +63,7 @@ from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.validation import (
     check_action,
     check_command,
+    check_time,
     names_in_action,
     sorted_names,
 )
@@ -148,10 +156,12 @@ class Client:
             if limit_ms is None
             else replace(cluster.config, client_limit_ms=limit_ms)
         )
-        self.id = name or new_client_name(directory)
+        self._id = name or new_client_name(directory)
+        self._random = Random()
         self._limit_s = config.client_limit_ms / 1_000
         self._heartbeat_limit_s = STATUS_LIMIT_S + config.election_timeout_ms[1] / 1_000
         clock = start_clock(directory)
+        self._clock = clock
         self._address_of = directory.address
         self._trace = trace_file(directory, "clients")
         self._post = Post(self.id, clock, self._trace)
@@ -201,6 +211,25 @@ class Client:
         _trace: TracebackType | None,
     ) -> None:
         self.close()
+
+    @property
+    def id(self) -> ClientId:
+        """The client's name, such as "C1"."""
+        return self._id
+
+    @property
+    def now_ms(self) -> float:
+        """The real time, in milliseconds since the start of the run."""
+        return self._clock.now_ms
+
+    @property
+    def random(self) -> Random:
+        """This client's own random numbers, which differ in each run."""
+        return self._random
+
+    async def sleep(self, ms: float) -> None:
+        """Wait for this many real milliseconds."""
+        await asyncio.sleep(check_time("sleep for", ms) / 1_000)
 
     def close(self) -> None:
         """Close all connections.
@@ -272,6 +301,14 @@ class Client:
             for parcel in link.take_back():
                 self._post.lose(server, parcel, Reason.SERVER_DOWN)
 
+    async def call(self, name: str, /, *arguments: object, **keywords: object) -> Any:
+        """Refuse a command of your own, since those run only in a simulated cluster.
+
+        Raises:
+            CommandError: Always. Nothing was sent.
+        """
+        raise CommandError(NO_LIVE_COMMANDS)
+
     async def set(self, key: str, value: object) -> bool:
         """Set a key to a value, and return True."""
         return bool(await self.run(Set(key, encode_value(value))))
@@ -301,13 +338,17 @@ class Client:
 
         Args:
             key: The key to set.
-            expected: The value that it must have, or None if it must be absent.
+            expected: The value that the key must have. As in the result of `get`, None stands
+                for an absent key and for one that holds None.
             value: The new value.
 
         Returns:
             Whether the key was set.
         """
-        return bool(await self.run(cas_command(key, expected, value)))
+        answer = await self._execute(cas_command(key, expected, value))
+        while command := next_cas(answer):
+            answer = await self._execute(command)
+        return bool(result_of(answer))
 
     async def watch(
         self, key: str, on_gap: Callable[[str], None] = LOG.warning, *, default: object = None

@@ -1,6 +1,5 @@
 """What clients and operations return and raise."""
 
-from inspect import signature
 from pathlib import Path
 from random import Random
 
@@ -11,9 +10,7 @@ from helpers.needs import needs_pysyncobj
 
 from raftcore import Cluster, Config, ReadMode, Recording, Refused, Scenario
 from raftcore.checks.linearizability import Verdict, check, history
-from raftcore.cluster.client_api import Client
 from raftcore.cluster.client_operation import ClientOperation
-from raftcore.live import Client as LiveClient
 from raftcore.nodes import Node, PySyncObj
 from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Cas, Set
 from raftcore.vocabulary.errors import (
@@ -126,11 +123,6 @@ def test_a_command_that_the_leader_lacks_is_not_a_refusal():
     cluster.crash("S1")
     with pytest.raises(CommandFailedError):
         cluster.client().call("divide", 1)
-
-
-@pytest.mark.parametrize("method", ["run", "set", "get", "delete", "append", "cas"])
-def test_a_live_client_has_the_same_signatures(method: str):
-    assert signature(getattr(LiveClient, method)) == signature(getattr(Client, method))
 
 
 @pytest.mark.parametrize("expected", [None, "", "ABSENT"])

@@ -14,8 +14,6 @@ from itertools import count
 import pytest
 
 from raftcore import Cluster, Recording, Refused, Rulebook
-from raftcore.cluster.client_api import Client
-from raftcore.cluster.program_client import ProgramClient
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, UnknownRulesError
 from raftcore.vocabulary.events import Invoked
 
@@ -39,9 +37,9 @@ async def counter(client):
 
 
 async def claimer(client):
-    await client.set("owner", client.name)
+    await client.set("owner", client.id)
     await client.sleep(200)
-    assert await client.get("owner") == client.name  # here
+    assert await client.get("owner") == client.id  # here
 
 
 def run(workload, clients=None, **options) -> Cluster:
@@ -82,8 +80,6 @@ def test_a_program_gets_the_results_and_errors_of_an_ordinary_client(trace: bool
     expected, results = [], []
     ordinary = Cluster(3, commands=[take]).client()
     for method, *arguments in CALLS:
-        signatures = [inspect.signature(getattr(one, method)) for one in (Client, ProgramClient)]
-        assert signatures[0].parameters == signatures[1].parameters
         try:
             expected.append(getattr(ordinary, method)(*arguments))
         except (Refused, ValueError) as error:

@@ -3,10 +3,10 @@
 Values are compared by `repr`, which tells 1, 1.0 and True apart, also inside lists.
 """
 
-import json
 from collections import Counter
 
 import pytest
+from helpers.client_kinds import put, typed
 from helpers.strategies import json_values
 from hypothesis import example, given, settings
 
@@ -14,11 +14,7 @@ from raftcore import Cluster
 from raftcore.recording import Recording
 from raftcore.vocabulary.errors import CommandError, CommandFailedError
 from raftcore.vocabulary.events import SnapshotInstalled
-from raftcore.vocabulary.values import decode_value, encode_value
-
-
-def put(store, key, value):
-    store[key] = value
+from raftcore.vocabulary.values import decode_value
 
 
 def copy(store, key, source):
@@ -35,10 +31,6 @@ def describe(store, key):
 
 def book(store, name: str, row: int = 1, tags: list[str] | None = None, paid=False):
     return [name, row, tags, paid]
-
-
-def typed(value) -> str:
-    return encode_value(value) if isinstance(value, float) else json.dumps(value)
 
 
 def writers(client, value):
@@ -78,7 +70,7 @@ def test_every_reader_gets_what_every_writer_wrote(tmp_path_factory, value) -> N
         assert repr(client.call("read", key)) == repr(value)
         assert client.call("describe", key) == repr(value)
         assert client.run(f"CAS {key} {typed(value)} {typed(value)}")
-        assert client.cas(key, value, value) is (value is not None)  # None expects an absent key
+        assert client.cas(key, value, value)
     cluster.crash("S1")
     cluster.restart("S1", "S3")
     cluster.run_for(1_000)

@@ -95,21 +95,21 @@ async def worker(client: Any) -> None:
 
 async def add_with_set(client: Any) -> None:
     with suppress(TimeoutError):
-        await client.set("names", [*await client.get("names"), client.name])
-        assert client.name in await client.get("names")
+        await client.set("names", [*await client.get("names"), client.id])
+        assert client.id in await client.get("names")
 
 
 async def add_with_cas(client: Any) -> None:
     with suppress(TimeoutError):
         names = await client.get("names")
-        if await client.cas("names", names, [*names, client.name]):
-            assert client.name in await client.get("names")
+        if await client.cas("names", names, [*names, client.id]):
+            assert client.id in await client.get("names")
 
 
 async def append_again(client: Any) -> None:
     """An unknown outcome is taken for a failure."""
     for number in range(10):
-        word = f"<{client.name} {number}>"
+        word = f"<{client.id} {number}>"
         while True:
             with suppress(TimeoutError):
                 await client.append("text", word)
@@ -206,7 +206,7 @@ def test_a_failure_names_the_variable_that_carries_state_between_runs() -> None:
         names_seen.add(name)
 
     async def visitor(client: Any) -> None:
-        check_is_new(client.name)
+        check_is_new(client.id)
         with suppress(TimeoutError):
             await client.get(keys[0])
 

@@ -191,7 +191,7 @@ def test_the_summary_has_the_counts_that_the_programs_saw() -> None:
 def test_a_hunt_warns_if_a_hidden_mistake_prevents_every_command() -> None:
     async def careless(client: Any) -> None:
         with suppress(Exception):
-            await client.set("owner", client.id)
+            await client.set("owner", client.missing)
 
     with pytest.warns(UserWarning, match="no command"):
         hunt(workload=careless, seeds=1, cores=1)

@@ -5,7 +5,9 @@ The cost of an event does not depend on the length of the run.
 
 from collections.abc import Iterable
 from functools import partial
+from typing import Self
 
+from raftcore._support.copying import copy_state
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
 from raftcore.checks.invariants import INVARIANTS
@@ -86,6 +88,16 @@ class Monitor:
             event_type: handlers[0] if len(handlers) == 1 else self._check_all
             for event_type, handlers in self._handlers.items()
         }
+
+    def saved(self) -> Self:
+        """A copy to resume from. It has no handlers, whose cycles would delay freeing it."""
+        return copy_state(self, [(self._handlers, {}), (self._dispatch, {})])
+
+    def resumed(self) -> Self:
+        """A monitor that continues from this saved one."""
+        monitor = copy_state(self)
+        monitor._select_handlers()  # noqa: SLF001  of the same class
+        return monitor
 
     def _node_started(self, position: int, event: ev.NodeStarted) -> None:
         """Drop the checks that need facts which this server's Raft does not report."""

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Mapping
 from typing import Literal, Self, TypeAlias
 
-from raftcore._support.copying import copy_state
 from raftcore._support.reprs import short_repr
 from raftcore.checks.monitor import Monitor
 from raftcore.checks.state_invariants.state_monitor import CheckedDisk, CheckedServer, StateMonitor
@@ -114,13 +113,19 @@ class ClusterChecks:
         copies = self._monitor_copies
         latest = copies[-1].position if copies else 0
         if self._monitor and self._monitor.position >= latest + MONITOR_EVERY:
-            self._monitor_copies = thinned([*copies, copy_state(self._monitor)], MAX_MONITORS)
+            self._monitor_copies = thinned([*copies, self._monitor.saved()], MAX_MONITORS)
 
-    def inherit(self, parent: Self, position: int) -> None:
-        """Continue from the parent's last copy of its monitor up to this position, if any."""
+    def saved_monitor(self) -> Monitor | None:
+        """A copy of the monitor after all events so far; None if the run is not checked."""
+        self.check()
+        return self._monitor.saved() if self._monitor else None
+
+    def inherit(self, parent: Self, position: int, for_undo: list[Monitor]) -> None:
+        """Continue from the latest copy up to this position: the parent's, or one for Undo."""
         self._monitor_copies = [one for one in parent._monitor_copies if one.position <= position]
-        if self._monitor_copies:
-            self._monitor = copy_state(self._monitor_copies[-1])
+        copies = [*self._monitor_copies, *for_undo]
+        if copies:
+            self._monitor = max(copies, key=lambda one: one.position).resumed()
 
     def check(self) -> None:
         """Pass new events to the monitor, merging in the violations reported from elsewhere."""

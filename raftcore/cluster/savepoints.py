@@ -29,6 +29,12 @@ MAX_MONITORS = 16
 RECENT_COPIES = 2
 """How many of the latest copies are always kept, for Undo."""
 
+MAX_UNDO_SAVEPOINTS = 3
+"""How many savepoints a run keeps for Undo, besides the regular ones."""
+
+UNDO_SHARE = 1 / 8
+"""How much an Undo may repeat, as a share of the events between two regular savepoints."""
+
 
 class RunSavepoint(Struct, frozen=True, kw_only=True):
     """A run between two steps, with no action due at that instant. Later ones may be scheduled.
@@ -38,12 +44,20 @@ class RunSavepoint(Struct, frozen=True, kw_only=True):
         position: The number of events so far.
         requested: The number of actions requested so far.
         taken: The number of actions taken so far.
+        is_for_undo: Whether a lab has asked for it. Only the latest of these are kept.
+        monitor: A copy of the monitor, if the savepoint is for Undo and the run is checked.
     """
 
     world: SimWorld
     position: int
     requested: int
     taken: int
+    is_for_undo: bool = False
+    monitor: Monitor | None = None
+
+    def precedes(self, position: int, at_ms: float) -> bool:
+        """Whether the action at this position of the requests, due at `at_ms`, is still to come."""
+        return self.requested <= position or self.world.now_ms < at_ms
 
 
 Copy = TypeVar("Copy", RunSavepoint, Monitor)
@@ -59,6 +73,12 @@ def events_to_next_savepoint(world: SimWorld) -> int:
     """Large disks are copied less often, so that their copies don't outgrow the run."""
     disk_bytes = sum(disk.used_bytes for disk in world.disks.values())
     return max(SAVEPOINT_EVERY, disk_bytes // DISK_BYTES_PER_EVENT)
+
+
+def with_undo_savepoint(kept: list[RunSavepoint], new: RunSavepoint) -> list[RunSavepoint]:
+    """The new savepoint, and the latest of the others that an action has followed."""
+    followed = [savepoint for savepoint in kept if savepoint.taken < new.taken]
+    return [*followed, new][-MAX_UNDO_SAVEPOINTS:]
 
 
 def thinned(copies: list[Copy], limit: int) -> list[Copy]:

@@ -35,10 +35,12 @@ from raftcore.cluster.run_progress import RunProgress
 from raftcore.cluster.savepoints import (
     MAX_SAVEPOINTS,
     SAVEPOINT_EVERY,
+    UNDO_SHARE,
     RunSavepoint,
     copy_world,
     events_to_next_savepoint,
     thinned,
+    with_undo_savepoint,
 )
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.workload import read_share
@@ -171,6 +173,10 @@ class Simulation:
         """The states from which forks can start, oldest first."""
         self._next_savepoint = SAVEPOINT_EVERY
         """The length of the trace at which a savepoint is due."""
+        self._undo_savepoints: list[RunSavepoint] = []
+        """The states shortly before the latest actions, oldest first."""
+        self.expects_undo = False
+        """Whether the next action may take a savepoint. Each frame of a lab allows one."""
 
         self._supervise_world()
         self._run_clock: RunClock = self.checks.run
@@ -475,25 +481,52 @@ class Simulation:
         self._next_savepoint = len(self._trace) + events_to_next_savepoint(self.world)
         if not self._can_be_copied:
             return
+        self.savepoints = thinned([*self.savepoints, self._savepoint()], MAX_SAVEPOINTS)
+        self.checks.take_savepoint()
+
+    def prepare_undo(self) -> None:
+        """Take a savepoint ahead of time, so that the next action need not wait for one."""
+        with self.lock:
+            is_at_rest = not self.ending_error and self._next_ms > self.world.now_ms
+            if is_at_rest and self._is_undo_savepoint_due(UNDO_SHARE / 2):
+                self._take_undo_savepoint()
+
+    def _is_undo_savepoint_due(self, share: float) -> bool:
+        """Whether the latest is older than this share of the gap between regular savepoints."""
+        if self._trace is None or not self._can_be_copied:
+            return False
+        latest = self._undo_savepoints[-1].position if self._undo_savepoints else 0
+        return len(self._trace) - latest >= share * events_to_next_savepoint(self.world)
+
+    def _take_undo_savepoint(self) -> None:
+        monitor = self.checks.saved_monitor()
+        savepoint = replace(self._savepoint(), is_for_undo=True, monitor=monitor)
+        self._undo_savepoints = with_undo_savepoint(self._undo_savepoints, savepoint)
+
+    def _savepoint(self) -> RunSavepoint:
+        assert self._trace is not None
         self._trace.chunks_before(len(self._trace))  # so that the first Undo need not build all
-        savepoint = RunSavepoint(
+        return RunSavepoint(
             world=copy_world(self.world, Trace(())),
             position=len(self._trace),
             requested=len(self.requested_actions),
             taken=len(self.taken_actions),
         )
-        self.savepoints = thinned([*self.savepoints, savepoint], MAX_SAVEPOINTS)
-        self.checks.take_savepoint()
 
     def savepoints_for_fork(self, at_ms: float, without: Container[int]) -> list[RunSavepoint]:
-        """The savepoints before `at_ms`, and before the actions at the positions `without`."""
-        undone_ms = [
-            request.action.at_ms
+        """The savepoints up to `at_ms`, and before the actions at the positions `without`."""
+        undone = [
+            (position, request.action.at_ms)
             for position, request in enumerate(self.requested_actions)
             if position in without
         ]
-        end_ms = min([at_ms, *undone_ms])
-        return [savepoint for savepoint in self.savepoints if savepoint.world.now_ms < end_ms]
+        usable = [
+            savepoint
+            for savepoint in (*self.savepoints, *self._undo_savepoints)
+            if savepoint.world.now_ms <= at_ms
+            and all(savepoint.precedes(position, due_ms) for position, due_ms in undone)
+        ]
+        return sorted(usable, key=lambda savepoint: savepoint.position)
 
     def actions_for_fork(self, at_ms: float, without: Container[int]) -> list[RequestedAction]:
         """Copy the actions requested up to `at_ms`. Those at the positions `without` are undone."""
@@ -511,7 +544,8 @@ class Simulation:
     ) -> None:
         """Move this new run to the last of its parent's savepoints, and schedule what follows."""
         if savepoints and self._can_be_copied:  # unlike its parent, it may have reference rules
-            self.savepoints = savepoints
+            self.savepoints = [one for one in savepoints if not one.is_for_undo]
+            self._undo_savepoints = [one for one in savepoints if one.is_for_undo]
             self._restore(parent, savepoints[-1], requests)
         self.repeat(requests[len(self.requested_actions) :])
 
@@ -521,8 +555,11 @@ class Simulation:
         assert self._trace is not None
         assert parent._trace is not None
         self._trace.inherit(parent._trace, savepoint.position)
-        self._next_savepoint = savepoint.position + events_to_next_savepoint(savepoint.world)
-        self.checks.inherit(parent.checks, savepoint.position)
+        if self.savepoints:
+            regular = self.savepoints[-1]
+            self._next_savepoint = regular.position + events_to_next_savepoint(regular.world)
+        monitors = [one.monitor for one in self._undo_savepoints if one.monitor]
+        self.checks.inherit(parent.checks, savepoint.position, monitors)
         self.world = copy_world(savepoint.world, self._trace)
         # later actions may swap in functions that were not known yet
         self.world.rules = replace(self.world.rules, functions=self.initial_rules.functions)
@@ -611,6 +648,9 @@ class Simulation:
         with Uninterrupted(), self.step_guard:
             while self._next_ms <= now_ms:
                 self._advance_time(now_ms, STEPS_PER_BATCH)
+            if self.expects_undo and self._is_undo_savepoint_due(UNDO_SHARE):
+                self.expects_undo = False
+                self._take_undo_savepoint()
             request = RequestedAction(now_ms, action)
             self.requested_actions.append(request)
             return self._apply(request)

@@ -80,7 +80,7 @@ def checked_fork(cluster: Cluster, at_ms: float, without: Container[int] = ()) -
     """A fork from a savepoint, compared with a replay after it and its parent have continued."""
     cluster.trace.view()  # so that there are keyframes to inherit
     fork = begin_fork(cluster, at_ms, without)
-    with patch.object(cluster._simulation, "savepoints", []):
+    with patch.object(cluster._simulation, "savepoints_for_fork", return_value=[]):
         replay = begin_fork(cluster, at_ms, without)
     assert fork.now_ms > replay.now_ms == 0
     cluster.run_for(100)
@@ -111,6 +111,53 @@ def test_forks_of_forks_of_random_runs_equal_replays(seed: int):
     expected = replayed(fork).recording
     for table in ("events", "log", "entries", "operations", "violations"):
         assert getattr(fork.recording, table).equals(getattr(expected, table))
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_undoing_any_of_the_latest_actions_equals_a_replay(seed: int):
+    cluster = random_run(seed)
+    random = Random(seed)
+    for _ in range(3):
+        run = cluster._simulation
+        for _ in range(3):
+            cluster.run_for(random.choice([0, 30, 300]))
+            if random.random() < 0.5:
+                run.prepare_undo()
+            run.expects_undo = random.random() < 0.8
+            at_ms = cluster.now_ms + random.choice([0, 0, 20])
+            cluster.act(act.SetClockRate(at_ms, cluster.server_ids[0], random.uniform(0.9, 1.1)))
+            cluster.submit("SET x 1")
+        cluster.run_for(30)
+        run.prepare_undo()
+        undone = len(run.requested_actions) - random.randint(1, 4)
+        cluster = checked_fork(cluster, run.requested_actions[undone].action.at_ms, {undone})
+
+
+def test_few_savepoints_are_kept_for_undo_and_none_unless_a_lab_asks():
+    cluster = busy()
+    run = cluster._simulation
+    for expects_undo, kept in [(False, 0), (True, savepoints.MAX_UNDO_SAVEPOINTS)]:
+        for _ in range(10):
+            cluster.run_for(200)
+            run.expects_undo = expects_undo
+            cluster.submit("SET x 1")
+        assert len(run._undo_savepoints) == kept
+
+
+def test_the_savepoint_before_the_latest_action_stays_while_the_run_continues():
+    cluster = busy()
+    run = cluster._simulation
+    run.prepare_undo()
+    cluster.crash("S1")
+    for _ in range(10):
+        cluster.run_for(200)
+        run.prepare_undo()
+    assert begin_fork(cluster, 1_000, without={1}).now_ms == 1_000
+
+
+def test_a_saved_monitor_has_no_cycle_that_would_keep_it_in_memory():
+    saved = busy()._simulation.checks.saved_monitor()
+    assert id(saved) not in reachable(*gc.get_referents(saved))
 
 
 def reachable(*roots: object) -> dict[int, object]:

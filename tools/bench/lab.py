@@ -17,7 +17,7 @@ from widgets import Lab, to_html
 from widgets.play.player import Player
 
 FRAMES = 300
-UNDOS = 5
+UNDOS = 12
 FEW = 20
 MANY = 10_000
 KEYS_PER_COMMAND = 500
@@ -96,7 +96,7 @@ def undo() -> Iterator[Figure]:
             undo_s = processor_s(player.undo_now)
             frame_s = processor_s(player.publish)
             times_s.append(undo_s + frame_s)
-    yield Figure(f"Undo after three busy minutes, slowest of {UNDOS}", 1_000 * max(times_s), "ms")
+    yield Figure(f"Undo after three busy minutes, mean of {UNDOS}", 1_000 * fmean(times_s), "ms")
 
 
 def export() -> Iterator[Figure]:

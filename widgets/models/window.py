@@ -27,11 +27,15 @@ class Window:
 
     A window that reaches the run's end follows it.
 
-    What it costs depends on the events in the window, not on the length of the run.
+    What it costs depends on the events in the window, not on the length of the run. If `at_ms` is
+    in the last `recent_ms` of the run, with its margin, the window begins with only those.
     """
 
-    def __init__(self, trace: Trace, at_ms: float, end_ms: float) -> None:
-        latest_begin_ms = max(0.0, end_ms - WINDOW_MS)
+    def __init__(
+        self, trace: Trace, at_ms: float, end_ms: float, recent_ms: float = WINDOW_MS
+    ) -> None:
+        is_recent = at_ms - MARGIN_MS >= end_ms - recent_ms
+        latest_begin_ms = max(0.0, end_ms - (recent_ms if is_recent else WINDOW_MS))
         is_near_end = max(0.0, at_ms - MARGIN_MS) >= latest_begin_ms
         self.begin_ms = latest_begin_ms if is_near_end else max(0.0, at_ms - WINDOW_MS / 2)
         self._until_ms = inf if is_near_end else self.begin_ms + WINDOW_MS

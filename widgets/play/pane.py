@@ -112,6 +112,8 @@ class Pane:
 
         `guard` calls each, and handles what it raises.
         """
+        if moment.branch.cluster:
+            simulation_of(moment.branch.cluster).expects_undo = True
         watched = [observer for observer in self.observers if observer.watched]
         self._frame = self._next_frame(
             moment, lab, reopened=any(observer in self._skipped for observer in watched)
@@ -119,6 +121,11 @@ class Pane:
         self._skipped = [observer for observer in self.observers if observer not in watched]
         for observer in watched:
             guard(partial(observer.show, self._frame))
+
+    def prepare_undo(self) -> None:
+        """Let the run take a savepoint now, so that a click need not wait for one."""
+        if self.branch.cluster:
+            simulation_of(self.branch.cluster).prepare_undo()
 
     def detach(self, observer: FrameObserver) -> None:
         self.observers = [other for other in self.observers if other is not observer]

@@ -609,6 +609,9 @@ class Player:
         with self._lock:
             for observer in self.playhead.observers:
                 observer.beat(number)
+            # in a faster run, the savepoint would be too old by the time of a click
+            if not self.playing or self.speed <= 1:
+                self.playhead.main.prepare_undo()
 
     def lab_state(self, moments: tuple[RunMoment, ...]) -> LabState:
         """What the frames of all runs have in common."""

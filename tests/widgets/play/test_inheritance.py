@@ -2,6 +2,7 @@
 
 from collections import Counter
 from random import Random
+from unittest.mock import patch
 
 import pytest
 from helpers.playheads import forked
@@ -10,12 +11,15 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, ReadMode
 from raftcore.checks.monitor import Monitor
+from raftcore.cluster.simulation import Simulation
 from raftcore.trace.fold import FOLDS
 from raftcore.trace.selection import Selection
 from raftcore.vocabulary.events import MessageSent
 from widgets import Lab, LivePlot
+from widgets.models.series import TimelineSeries
 from widgets.play import trace_reader
 from widgets.play.branch import Branch
+from widgets.play.commands import SubmitText
 from widgets.play.notable_events import NotableEvents
 from widgets.play.pane import latest_events
 from widgets.play.playhead import Playhead
@@ -136,6 +140,69 @@ def test_after_two_undos_a_lab_shows_the_same_as_a_new_lab_on_a_replay(many_save
         plot = LivePlot(replay, "commit_index")
         assert shown(lab) == inherited
         plot.close()
+
+
+def spy(owner: type, name: str):
+    return patch.object(owner, name, autospec=True, side_effect=getattr(owner, name))
+
+
+def busy_cluster() -> Cluster:
+    cluster = Cluster(size=5, seed=7)
+    cluster.start_workload(rate=50, read_share=0)
+    cluster.run_for(2_000)
+    return cluster
+
+
+def click_submit(lab: Lab) -> None:
+    lab._player.execute(SubmitText("C1", "SET x 1"), lab._player.playhead.main)
+
+
+def test_undo_of_the_latest_action_simulates_and_checks_nothing_again():
+    actions = [
+        lambda lab: lab.cluster.isolate("S1"),
+        lambda lab: lab.cluster.submit("SET x 1"),
+        lambda lab: lab.cluster.client().set("x", 1),
+        click_submit,
+    ]
+    with Lab(busy_cluster(), playing=False) as lab, lab._player._lock:
+        for action in actions:
+            lab.cluster.run_for(3_300)
+            before = len(lab.cluster.trace)
+            action(lab)
+            lab.cluster.run_for(100)
+            lab._player.flush()
+            with spy(Monitor, "absorb") as checked, spy(TimelineSeries, "absorb") as plotted:
+                lab.undo()
+                lab._player.flush()
+            assert len(lab.cluster.trace) == before
+            assert sum(len(call.args[1]) for call in checked.call_args_list) == 0
+        assert 0 < sum(len(call.args) for call in plotted.call_args_list) < 0.7 * before
+        inherited = shown(lab)
+        replay = replay_of(lab.cluster)
+    with Lab(replay, playing=False) as lab:
+        assert shown(lab) == inherited
+
+
+def test_a_click_after_a_heartbeat_takes_no_savepoint():
+    with Lab(busy_cluster(), playing=False) as lab, lab._player._lock:
+        lab._player._beat(1)
+        with spy(Simulation, "_savepoint") as taken:
+            click_submit(lab)
+        assert not taken.called
+        assert lab._player.playhead.main.branch.adapter.begin_fork(2_000, {1}).now_ms == 2_000
+
+
+def test_a_script_takes_one_savepoint_for_undo_between_two_frames():
+    cluster = busy_cluster()
+    with (
+        Lab(cluster, playing=False) as lab,
+        lab._player._lock,
+        spy(Simulation, "_take_undo_savepoint") as taken,
+    ):
+        for _ in range(3):
+            cluster.run_for(2_000)
+            cluster.submit("SET x 1")
+        assert taken.call_count == 1
 
 
 def test_undo_does_not_simulate_check_or_fold_a_long_run_again(monkeypatch):

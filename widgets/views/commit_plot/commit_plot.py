@@ -8,7 +8,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.window import Window
+from widgets.models.window import MARGIN_MS, Window
 from widgets.play.frame import Frame
 from widgets.views.base import View, json_dict
 from widgets.views.commit_plot.commit_lines import SPAN_MS, commit_lines
@@ -18,6 +18,9 @@ from widgets.views.commit_plot.state import CommitLinesState, CommitPlotState
 FRAMES_PER_UPDATE = 2
 AHEAD_MS = 1_000.0
 """How far the lines extend beyond the plot, so that they need not be sent with every frame."""
+
+RECENT_MS = MARGIN_MS + 2 * AHEAD_MS
+"""How much the plot reads at the end of a run that is new to it, as after Undo."""
 
 
 @public_class
@@ -57,7 +60,7 @@ class CommitPlot(View):
     def _draw(self, frame: Frame) -> None:
         at_ms = frame.view.at_ms
         if self._window is None or not self._window.covers(frame.trace, at_ms, frame.end_ms):
-            self._window = Window(frame.trace, at_ms, frame.end_ms)
+            self._window = Window(frame.trace, at_ms, frame.end_ms, RECENT_MS)
         self._window.follow(frame.end_ms)
         middle_ms = at_ms // AHEAD_MS * AHEAD_MS
         inputs = (self._window, self._window.series.changes, middle_ms)

@@ -4,7 +4,8 @@ They hold no state. Each attribute is read from the current view of their source
 servers follow it, even into another run.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import ItemsView, Iterator, Mapping, ValuesView
+from functools import lru_cache
 from typing import Any, Protocol
 
 from raftcore._support.reprs import short_repr, summary
@@ -16,10 +17,13 @@ from raftcore.vocabulary.errors import ServerNotFound
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.read_only import ReadOnly, ReadOnlyDict, read_only
-from raftcore.vocabulary.server_names import NamedServer, plain_name
+from raftcore.vocabulary.server_names import NamedServer
 from raftcore.vocabulary.values import decode_value
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
+
+# A condition reads the same values after every event. Users get only copies, from `read_only`.
+_decode_cached = lru_cache(maxsize=256)(decode_value)
 
 
 class ViewSource(Protocol):
@@ -93,9 +97,7 @@ class ServerState(ReadOnly, NamedServer):
     @property
     def _server(self) -> ServerView:
         """Its state now. Read it once for an attribute, since another thread may be running."""
-        return self._server_in(self._source.view)
-
-    def _server_in(self, view: ClusterView) -> ServerView:
+        view = self._source.view
         try:
             return view.servers[self._id]
         except KeyError:
@@ -134,9 +136,9 @@ class ServerState(ReadOnly, NamedServer):
     @property
     def member(self) -> bool:
         """Whether it is a voter or a learner in the configuration of the latest leader."""
+        server = self._server
         view = self._source.view
-        server = self._server_in(view)
-        deciding = view.servers[view.last_elected or server.id]
+        deciding = view.servers[view.last_elected] if view.last_elected else server
         return self.id in deciding.configuration.members
 
     @property
@@ -200,7 +202,7 @@ class ServerState(ReadOnly, NamedServer):
     def kv_store(self) -> dict[str, Any]:
         """Its store at this moment, read-only and sorted by key. It is empty while it is down."""
         texts = sorted(self._server.encoded_store.items())
-        return ReadOnlyDict({key: read_only(decode_value(text)) for key, text in texts})
+        return ReadOnlyDict({key: read_only(_decode_cached(text)) for key, text in texts})
 
 
 def _reports_state(server: ServerView) -> bool:
@@ -227,7 +229,8 @@ class Servers(ReadOnly, Mapping[ServerId, ServerState]):
         object.__setattr__(self, "_source", owner)
 
     def __getitem__(self, name: ServerId | ServerState | None) -> ServerState:
-        name = plain_name(name)
+        if isinstance(name, ServerState):
+            name = name.id
         if isinstance(name, str) and name in self._source.view.servers:
             return ServerState(self._source, name)
         message = f"no server {short_repr(name)}; the servers are {', '.join(self)}"
@@ -240,6 +243,19 @@ class Servers(ReadOnly, Mapping[ServerId, ServerState]):
 
     def __len__(self) -> int:
         return len(self._source.view.servers)
+
+    def values(self) -> ValuesView[ServerState]:
+        """The servers that exist now. Each is live."""
+        return self._by_name().values()
+
+    def items(self) -> ItemsView[ServerId, ServerState]:
+        """The servers that exist now, each with its name."""
+        return self._by_name().items()
+
+    def _by_name(self) -> dict[ServerId, ServerState]:
+        """All servers from one view, since a lab's thread may change the run during a loop."""
+        source = self._source
+        return {name: ServerState(source, name) for name in source.view.servers}
 
     def __reduce__(self) -> tuple[Any, ...]:
         return Servers, (ClusterState(self._source.view),)

@@ -50,6 +50,7 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.facts import Facts, known_of_node
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float
+from raftcore.vocabulary.server_names import store_plain_names
 
 RAFT = Rules()
 """Raft's own rules."""
@@ -144,6 +145,7 @@ class Rulebook(Struct, frozen=True):
     programs: Mapping[str, Callable[..., Any]] = {}
 
     def __post_init__(self) -> None:
+        store_plain_names(self)
         self._require("by_server", _is_table_by_server, 'a table for each server: {"S1": Rules(…)}')
         self._require("everywhere", _is_table, "one table: Rules(…)")
         self._require("server", _is_server_class, "a subclass of Server")

@@ -168,7 +168,11 @@ class Trace:
 
     def view(self) -> ClusterView:
         """The cluster after the last event."""
-        return self.view_after(len(self._events))
+        # Live servers call this for each attribute, so it takes the lock only for new events.
+        if self._latest[0] != len(self._events):
+            with self._lock:
+                self._fold_up_to(len(self._events))
+        return self._latest[1]
 
     def view_at(self, at_ms: float) -> ClusterView:
         """The cluster at a simulated time in milliseconds, after all events of that time.

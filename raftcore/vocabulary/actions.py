@@ -23,6 +23,7 @@ from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.server_names import store_plain_names
 
 
 class TimedAction(Struct, frozen=True, tag=True, forbid_unknown_fields=True):
@@ -32,6 +33,9 @@ class TimedAction(Struct, frozen=True, tag=True, forbid_unknown_fields=True):
     """
 
     at_ms: float
+
+    def __post_init__(self) -> None:
+        store_plain_names(self)
 
 
 class Crash(TimedAction, frozen=True, tag=True):
@@ -163,6 +167,10 @@ class Submit(TimedAction, frozen=True, tag=True):
     client: ClientId
     command: Command
     through: ServerId | None = None
+
+    def __post_init__(self) -> None:
+        if self.through is not None:  # a shortcut for the most frequent action
+            store_plain_names(self)
 
 
 class CreateServer(TimedAction, frozen=True, tag=True):

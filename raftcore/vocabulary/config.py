@@ -199,6 +199,18 @@ class Config(
         )
 
 
+def _refuse_change(_config: Config, name: str, value: object) -> None:
+    setting = f"{name}={short_repr(value)}"
+    raise AttributeError(
+        f"a Config can't be changed; start with Cluster({setting}). During a run, "
+        "cluster.set_config(…) changes the timeouts, the delay and the loss"
+    )
+
+
+# msgspec would replace a __setattr__ in the body of a frozen class
+Config.__setattr__ = _refuse_change  # type: ignore[assignment,method-assign]
+
+
 def takes_settings(function: Function) -> Function:
     """Like `public_function`, for a function whose `**` parameter takes the names of `Config`."""
     return public_function(function, Config.__struct_fields__)

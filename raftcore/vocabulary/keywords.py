@@ -67,11 +67,16 @@ def refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> N
 
 def suggestion(word: str, known: Collection[str]) -> str:
     """The known names that resemble an unknown one, or else all of them, to end a message."""
-    similar = (
+    similar = similar_names(word, known)
+    if similar:
+        return f"did you mean {' or '.join(map(repr, similar))}?"
+    return f"the choices are {', '.join(known)}"
+
+
+def similar_names(word: str, known: Collection[str]) -> list[str]:
+    """The known names that the user may have meant."""
+    return (
         [name for name in ARTICLE_NAMES.get(word, ()) if name in known]
         or [name for name in known if f"_{word}_" in f"_{name}_"]
         or get_close_matches(word, known, n=1, cutoff=0.75)
     )
-    if similar:
-        return f"did you mean {' or '.join(map(repr, similar))}?"
-    return f"the choices are {', '.join(known)}"

@@ -15,7 +15,7 @@ from typing import Any, TypeVar, cast
 
 from raftcore._support.source_lines import drop_own_frames, is_user_code
 from raftcore.vocabulary.errors import RaftLabError, Refused
-from raftcore.vocabulary.keywords import refuse_unknown, suggestion
+from raftcore.vocabulary.keywords import refuse_unknown, similar_names, suggestion
 from raftcore.vocabulary.read_only import USE_A_CLIENT, WRITING_METHODS, ReadOnly
 from raftcore.vocabulary.server_names import SERVER_PARAMETERS, plain_names
 
@@ -24,6 +24,21 @@ Function = TypeVar("Function", bound=Callable[..., Any])
 
 EXPECTED_ERRORS = (RaftLabError, Refused)
 """Any other error may be our bug, so it keeps its whole traceback."""
+
+MAIN_MEMBERS = (
+    "client",
+    "servers",
+    "leader",
+    "run_for",
+    "run_until",
+    "crash",
+    "restart",
+    "partition",
+    "heal",
+    "set_config",
+    "recording",
+)
+"""What an error lists for a cluster, which has too many members to list them all."""
 
 
 def public_module(name: str, lazy: Mapping[str, str] | None = None) -> None:
@@ -133,9 +148,17 @@ def _keywords(function: Callable[..., Any], others: Collection[str]) -> list[str
 def _unknown(owner: str, name: str, known: Collection[str]) -> AttributeError:
     message = f"{owner} has no attribute {name!r}"
     if not name.startswith("_"):  # libraries probe for many of those
-        message += f"; {suggestion(name, known)}"
+        message += f"; {_advice(name, known)}"
     # With a name and no object, Python adds no suggestion of its own.
     return AttributeError(message, name=name)
+
+
+def _advice(name: str, known: Collection[str]) -> str:
+    main = [member for member in MAIN_MEMBERS if member in known]
+    is_cluster = "crash" in main
+    if is_cluster and not similar_names(name, known):
+        return f"the main ones are {', '.join(main)}; dir(cluster) lists all"
+    return suggestion(name, known)
 
 
 def _refuse_attribute(instance: object, name: str) -> object:
@@ -144,12 +167,16 @@ def _refuse_attribute(instance: object, name: str) -> object:
         # If a property raised AttributeError, Python has discarded that error. This repeats it.
         return object.__getattribute__(instance, name)
     try:
-        if name in WRITING_METHODS and isinstance(instance, ReadOnly):
-            raise AttributeError(f"can't call {name}: {USE_A_CLIENT}", name=name)
-        raise _unknown(type(instance).__name__, name, public_members(instance))
+        raise _not_readable(instance, name)
     except AttributeError as error:
         drop_own_frames(error)
         raise
+
+
+def _not_readable(instance: object, name: str) -> AttributeError:
+    if name in WRITING_METHODS and isinstance(instance, ReadOnly):
+        return AttributeError(f"can't call {name}: {USE_A_CLIENT}", name=name)
+    return _unknown(type(instance).__name__, name, public_members(instance))
 
 
 def _assign(instance: object, name: str, value: object) -> None:

@@ -19,6 +19,8 @@ WRITING_METHODS = frozenset(
 )
 """What users may try to call in order to write: the methods of lists, dicts and clients."""
 
+_CONTAINERS = frozenset({list, dict})
+
 
 class ReadOnly:
     """Refuses to assign or delete attributes and items."""
@@ -66,9 +68,12 @@ class ReadOnlyList(ReadOnly, list[Any]):
 
 
 def read_only(value: Any) -> Any:
-    """The JSON value, with read-only lists and dicts at every depth."""
+    """A copy of the JSON value, with read-only lists and dicts at every depth."""
     if type(value) is list:
-        return ReadOnlyList(map(read_only, value))
+        is_flat = _CONTAINERS.isdisjoint(map(type, value))
+        return ReadOnlyList(value if is_flat else map(read_only, value))
     if type(value) is dict:
+        if _CONTAINERS.isdisjoint(map(type, value.values())):
+            return ReadOnlyDict(value)
         return ReadOnlyDict({key: read_only(item) for key, item in value.items()})
     return value

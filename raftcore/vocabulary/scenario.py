@@ -21,6 +21,7 @@ from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float, as_int
+from raftcore.vocabulary.server_names import store_plain_names
 from raftcore.vocabulary.validation import (
     ACTION_TYPES,
     TIMING,
@@ -94,6 +95,7 @@ class Scenario(
         return not self.rules and not self.live
 
     def __post_init__(self) -> None:
+        store_plain_names(self)
         size = as_int(self.size)
         seed = as_int(self.seed)
         if size is None or not 1 <= size <= MAX_SERVERS:

@@ -2,13 +2,20 @@
 
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import force_setattr
+
 from raftcore.vocabulary.basic_types import ServerId
 
 SERVER_PARAMETERS = frozenset(
-    {"server", "servers", "through", "source", "target", "one", "other"}
-    | {"logs", "rules", "node", "commands"}
+    {"server", "servers", "through", "source", "target", "one", "other", "senders"}
+    | {"groups", "voters", "learners"}
+    | {"by_server", "commands", "logs", "node", "remaining_ms", "rules"}
 )
-"""A public function with one of these parameters gets its arguments through `plain_names`."""
+"""The parameters and fields that take a server's name, a group of names, or a dict by name.
+
+`public_function` and `store_plain_names` look for them.
+"""
 
 
 class NamedServer:
@@ -31,8 +38,21 @@ def plain_name(value: Any) -> Any:
     return str.__str__(value) if isinstance(value, str) else value
 
 
-def plain_names(value: Any) -> Any:
-    """The argument with a name in place of a server, also among the keys of a dict."""
+def plain_names(value: Any, depth: int = 2) -> Any:
+    """The argument with names in place of servers, also in groups and among the keys of a dict.
+
+    The deepest argument is a partition's groups. The limit protects from a list that holds itself.
+    """
+    if isinstance(value, NamedServer):
+        return value.id
     if isinstance(value, dict) and any(isinstance(key, NamedServer) for key in value):
         return {plain_name(key): item for key, item in value.items()}
-    return value.id if isinstance(value, NamedServer) else value
+    if depth and type(value) in (list, tuple, set, frozenset):
+        return type(value)(plain_names(item, depth - 1) for item in value)
+    return value
+
+
+def store_plain_names(struct: Struct) -> None:
+    """Put names in place of the servers in a new struct. Call it in `__post_init__`."""
+    for field in SERVER_PARAMETERS.intersection(struct.__struct_fields__):
+        force_setattr(struct, field, plain_names(getattr(struct, field)))

@@ -174,9 +174,9 @@ def _converted(value: object, depth: int = 0) -> object:
         if not isfinite(value):
             raise CommandError(f"the number {value} can't be stored; use a finite number or None")
         return value
-    if type(value) in (list, ReadOnlyList):
+    if type(value) is list or type(value) is ReadOnlyList:
         return [_converted(item, depth + 1) for item in value]
-    if type(value) in (dict, ReadOnlyDict):
+    if type(value) is dict or type(value) is ReadOnlyDict:
         return {text_key(key): _converted(item, depth + 1) for key, item in value.items()}
     if type(value).__module__ == "numpy":
         if isinstance(value, str):

@@ -1,7 +1,11 @@
 """The servers, logs and entries that users hold."""
 
+import json
 import pickle
-from copy import copy
+from contextlib import suppress
+from copy import copy, deepcopy
+from heapq import heappop
+from types import SimpleNamespace
 
 import pandas as pd
 import pytest
@@ -9,7 +13,7 @@ from helpers.opaque_raft import OpaqueRaft
 from helpers.recorded_runs import plain, run_of
 
 from raftcore import Cluster
-from raftcore.cluster.servers import ClusterState
+from raftcore.cluster.servers import ClusterState, Servers
 from raftcore.recording.server_tables import STATE
 from raftcore.vocabulary.actions import Crash
 from raftcore.vocabulary.errors import (
@@ -99,6 +103,96 @@ def test_a_server_is_live_but_its_store_log_and_copies_keep_their_moment(cluster
     assert leader not in cluster.followers
     assert servers[cluster.run_until_elected()].role == "leader"
     assert cluster.create_server() in servers
+
+
+def test_a_server_that_the_run_no_longer_has_says_so():
+    owner = SimpleNamespace(view=Cluster(size=5).view)
+    server = Servers(owner)["S5"]
+    owner.view = Cluster(size=3).view
+    assert server.id in repr(server)
+    for name in set(dir(server)) - {"id"}:
+        with pytest.raises(ServerNotFound, match=r"S5.*S1, S2, S3"):
+            getattr(server, name)
+
+
+def test_a_server_equals_its_name_and_is_found_by_it_as_time_passes(cluster):
+    leader = cluster.servers[cluster.leader]
+    assert cluster.leader == leader != cluster.followers[0]
+    assert leader == cluster.fork().servers[leader]
+    notes = {leader: "led"}
+    cluster.crash(leader)
+    cluster.run_until_elected()
+    cluster.restart(leader)
+    cluster.run_for(500)
+    assert notes[leader] == notes[leader.id] == notes[cluster.servers[leader]]
+    assert leader in cluster.servers
+    assert set(cluster.servers) - {leader} == set(cluster.server_ids) - {leader.id}
+
+
+WRITES = [
+    "server.term = 1",
+    "server.unknown = 1",
+    "server.kv_store = {}",
+    "del server.role",
+    "server['x'] = 1",
+    "server.set('x', 1)",
+    "server.log[1] = None",
+    "server.log.append(None)",
+    "server.log[4].value.append(3)",
+    "server.match_index['S1'] = 9",
+    "server.next_index.clear()",
+    "servers['S1'] = server",
+    "servers.term = 1",
+    "del servers['S1']",
+    "servers.pop('S1')",
+    "server.kv_store['x'] = 1",
+    "server.kv_store['seats'][0] += 1",
+    "server.kv_store['deep']['rows'][0]['a'] = 2",
+]
+
+
+@pytest.mark.parametrize("write", WRITES)
+def test_a_write_points_to_a_client(cluster, write):
+    cluster.client().set("deep", {"rows": [{"a": 1}]})
+    names = {"servers": cluster.servers, "server": cluster.servers[cluster.leader]}
+    with pytest.raises((AttributeError, TypeError), match="client"):
+        exec(write, names)
+
+
+def test_every_method_that_changes_a_list_or_dict_is_refused(cluster):
+    store = cluster.servers["S1"].kv_store
+    attempts = [(), (0,), ("city",), ([2, 1],), ({"x": 1},), (0, 5), ("x", 5)]
+    for value in (store, store["seats"]):
+        for name in set(dir(copy(value))) - {"__init__"}:
+            for arguments in attempts:
+                changed = copy(value)
+                with suppress(Exception):
+                    getattr(changed, name)(*arguments)
+                if changed != value:
+                    with pytest.raises(TypeError, match="client"):
+                        getattr(value, name)(*arguments)
+
+
+def test_a_store_works_as_a_dict_and_its_copies_can_be_changed(cluster):
+    store = cluster.servers["S1"].kv_store
+    assert json.loads(json.dumps(store)) == pd.Series(store).to_dict() == store
+    for changeable in (deepcopy(store), pickle.loads(pickle.dumps(store))):
+        changeable["seats"].append(3)
+        changeable["city"] = "Rome"
+    heappop(store["seats"])
+    store = cluster.servers["S1"].kv_store
+    assert store == {"city": "Oslo", "seats": [1, 2]}
+    cluster.client().set("all", store)
+    assert cluster.client().get("all") == store
+    assert cluster.client().cas("seats", store["seats"], [])
+
+
+def test_other_first_guesses_get_a_short_remedy(cluster):
+    with pytest.raises(AttributeError, match=r"loss=0\.5.*set_config"):
+        cluster.config.loss = 0.5
+    with pytest.raises(AttributeError, match=r"qqq.*dir") as caught:
+        cluster.qqq()
+    assert "flip_bit" not in str(caught.value)
 
 
 def test_servers_are_a_mapping(cluster):

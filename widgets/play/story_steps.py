@@ -8,6 +8,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import check_count
@@ -51,7 +52,7 @@ class Step:
         caption: str,
         *,
         show: Sequence[str] = ("ring",),
-        servers: Sequence[str] = (),
+        servers: Sequence[ServerId] = (),
         entry: int | None = None,
         task: str = "",
     ) -> None:

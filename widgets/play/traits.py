@@ -5,6 +5,7 @@ called by a pacer of their own, so a slow callback skips values and never delays
 """
 
 from collections.abc import Callable
+from copy import copy
 from functools import partial
 from threading import Lock, get_ident
 from typing import Any, TypeVar
@@ -13,7 +14,7 @@ from traitlets import All, Bunch, HasTraits, TraitType
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.servers import ClusterState
+from raftcore.cluster.servers import Servers
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from widgets.play.pacer import Pacer, start_pacer
@@ -83,8 +84,8 @@ class PlayerTraits(HasTraits):
     """Simulated milliseconds per real millisecond, from 1/1000 to 10."""
     shown_ms = PlayerTrait(lambda player: player.playhead.shown_ms, _go_to)
     """The moment on display, in simulated milliseconds. Setting it pauses, as the scrubber does."""
-    servers = PlayerTrait(lambda player: ClusterState(player.playhead.view).servers)
-    """The servers at the moment on display, as in `cluster.servers`. Read-only."""
+    servers = PlayerTrait(lambda player: Servers(player.playhead))
+    """The servers, as in `cluster.servers`, but always at the moment on display. Read-only."""
     leader = PlayerTrait(lambda player: player.playhead.view.leader)
     """The leader at the moment on display, or None. Read-only."""
     commit_index = PlayerTrait(lambda player: _commit_index(player.playhead.view))
@@ -132,7 +133,7 @@ class PlayerTraits(HasTraits):
             names = [names]
         for name in names:
             if isinstance(vars(PlayerTraits).get(name), PlayerTrait) and name not in self._observed:
-                self._observed[name] = getattr(self, name)
+                self._observed[name] = copy(getattr(self, name))
         self._start_notifying()
 
     def _require_player(self) -> Player:
@@ -164,7 +165,7 @@ class PlayerTraits(HasTraits):
 
     def _notify_change_of(self, player: Player, name: str) -> None:
         old = self._observed[name]
-        new = vars(PlayerTraits)[name].read(player)
+        new = copy(vars(PlayerTraits)[name].read(player))  # a copy of live servers keeps its moment
         if new == old:
             return
         self._observed[name] = new

@@ -45,6 +45,16 @@ def test_code_reaches_the_run_on_display_after_undo(lab, cluster: Cluster):
     wait_until(lambda: [it.alive for it in lab.servers.values()] == [True, False, True])
 
 
+def test_servers_follow_the_moment_shown_but_a_change_keeps_its_moments(lab, cluster: Cluster):
+    leader = lab.servers[cluster.leader]
+    changes = []
+    lab.observe(changes.append, "servers")
+    lab.shown_ms = 0
+    wait_until(lambda: changes)
+    assert (leader.role, cluster.servers[leader].role) == ("follower", "leader")
+    assert (changes[0].old[leader].role, changes[0].new[leader].role) == ("leader", "follower")
+
+
 def test_links_work_in_both_directions(lab):
     playing, speed, moment = Checkbox(), FloatText(), FloatSlider(max=1e6)
     for name, control in {"playing": playing, "speed": speed, "shown_ms": moment}.items():

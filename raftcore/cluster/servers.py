@@ -59,8 +59,8 @@ class ServerState(ReadOnly, NamedServer):
 
     _source: ViewSource
 
-    def __init__(self, owner: ViewSource, name: ServerId) -> None:
-        object.__setattr__(self, "_source", owner)
+    def __init__(self, source: ViewSource, name: ServerId) -> None:
+        object.__setattr__(self, "_source", source)
         object.__setattr__(self, "_id", name)
 
     def __repr__(self) -> str:
@@ -225,8 +225,8 @@ class Servers(ReadOnly, Mapping[ServerId, ServerState]):
 
     _source: ViewSource
 
-    def __init__(self, owner: ViewSource) -> None:
-        object.__setattr__(self, "_source", owner)
+    def __init__(self, source: ViewSource) -> None:
+        object.__setattr__(self, "_source", source)
 
     def __getitem__(self, name: ServerId | ServerState | None) -> ServerState:
         if isinstance(name, ServerState):

@@ -110,7 +110,11 @@ def public_class(owner: Class) -> Class:
     If some members without an underscore are only for our other classes, list the public ones in
     the class's `__all__`.
     """
-    for name in ("__init__", "__call__", "__contains__", "__getitem__", *public_members(owner)):
+    names = ["__call__", "__contains__", "__getitem__", *public_members(owner)]
+    # Users don't create read-only objects, and a condition needs new ones after every event.
+    if not issubclass(owner, ReadOnly):
+        names.append("__init__")
+    for name in names:
         member = vars(owner).get(name)
         if inspect.isfunction(member):
             setattr(owner, name, public_function(member))

@@ -35,6 +35,9 @@ MAX_UNDO_SAVEPOINTS = 3
 UNDO_SHARE = 1 / 8
 """How much an Undo may repeat, as a share of the events between two regular savepoints."""
 
+QUIET_SHARE = 1 / 40
+"""An action that follows another within this share of those events takes no savepoint."""
+
 
 class RunSavepoint(Struct, frozen=True, kw_only=True):
     """A run between two steps, with no action due at that instant. Later ones may be scheduled.

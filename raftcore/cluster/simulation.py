@@ -34,6 +34,7 @@ from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.run_progress import RunProgress
 from raftcore.cluster.savepoints import (
     MAX_SAVEPOINTS,
+    QUIET_SHARE,
     SAVEPOINT_EVERY,
     UNDO_SHARE,
     RunSavepoint,
@@ -498,6 +499,15 @@ class Simulation:
         latest = self._undo_savepoints[-1].position if self._undo_savepoints else 0
         return len(self._trace) - latest >= share * events_to_next_savepoint(self.world)
 
+    @property
+    def _is_quiet(self) -> bool:
+        """Whether the latest action is some time ago. If not, a script is probably acting."""
+        if not self.taken_actions:
+            return True
+        trace = self.require_trace()
+        events_since = len(trace) - trace.position_before(self.taken_actions[-1].at_ms)
+        return events_since >= QUIET_SHARE * SAVEPOINT_EVERY
+
     def _take_undo_savepoint(self) -> None:
         monitor = self.checks.saved_monitor()
         savepoint = replace(self._savepoint(), is_for_undo=True, monitor=monitor)
@@ -648,7 +658,7 @@ class Simulation:
         with Uninterrupted(), self.step_guard:
             while self._next_ms <= now_ms:
                 self._advance_time(now_ms, STEPS_PER_BATCH)
-            if self.expects_undo and self._is_undo_savepoint_due(UNDO_SHARE):
+            if self.expects_undo and self._is_undo_savepoint_due(UNDO_SHARE) and self._is_quiet:
                 self.expects_undo = False
                 self._take_undo_savepoint()
             request = RequestedAction(now_ms, action)

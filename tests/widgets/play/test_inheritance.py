@@ -205,6 +205,19 @@ def test_a_script_takes_one_savepoint_for_undo_between_two_frames():
         assert taken.call_count == 1
 
 
+def test_a_loop_of_client_calls_takes_no_savepoint_after_its_first():
+    cluster = busy_cluster()
+    client = cluster.client()
+    with Lab(cluster, playing=False) as lab, lab._player._lock:
+        client.set("x", 0)
+        before = len(cluster.trace)
+        with spy(Simulation, "_take_undo_savepoint") as taken:
+            while len(cluster.trace) < before + 8_000:
+                client.set("x", 1)
+                lab._player.publish()
+        assert not taken.called
+
+
 def test_undo_does_not_simulate_check_or_fold_a_long_run_again(monkeypatch):
     cluster = Cluster(size=5, seed=2)
     cluster.start_workload(rate=40)

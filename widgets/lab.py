@@ -13,6 +13,7 @@ from IPython.display import display
 
 from raftcore import Cluster
 from raftcore._support.reprs import summary
+from raftcore.trace.handle import is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
@@ -25,7 +26,7 @@ from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.unsendable import Unsendable
 from widgets.play.opening import skip_to_first_election
 from widgets.play.player import LIFECYCLE_LOCK, Player
-from widgets.play.player_commands import open_run, show_run
+from widgets.play.player_commands import open_run, show_run, switch_to_run
 from widgets.play.traits import PlayerTraits
 from widgets.timeline_view import Timeline
 from widgets.views.caption.caption import Caption
@@ -116,6 +117,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         "playing",
         "remove",
         "run",
+        "runs",
         "servers",
         "show",
         "shown_ms",
@@ -215,7 +217,18 @@ class Lab(Unsendable, VBox, PlayerTraits):
         Raises:
             ControlError: The lab is closed.
         """
-        return self._player.playhead.main.branch.run
+        return self._player.playhead.run
+
+    @property
+    def runs(self) -> tuple[Run, ...]:
+        """All runs of the lab, oldest first: the selected one, and those that it has left.
+
+        Each is a cluster of its own, or a recording.
+
+        Raises:
+            ControlError: The lab is closed.
+        """
+        return self._player.playhead.runs
 
     # ---- the player's controls, for code
 
@@ -254,6 +267,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def show(self, run: Run, at_ms: float, *, playing: bool = True) -> None:
         """Select a run, and go to a moment in it.
 
+        The lab then controls this cluster. The one that it controlled before does not change.
+
         Args:
             run: A cluster or a recording. It is added to the lab if it is new.
             at_ms: The moment, in simulated milliseconds.
@@ -278,7 +293,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def undo(self) -> None:
         """Undo the latest action, by continuing in a fork from just before it.
 
-        `lab.cluster` is then the fork. The original cluster keeps the action.
+        The cluster, its clients and its recording follow. The run with the action stays in `runs`.
 
         Raises:
             ControlError: There is nothing to undo, a fork is being made, or the lab is closed.
@@ -425,8 +440,13 @@ class _LabInCell:
 
 def has_run(lab: Lab, run: Run | None) -> bool:
     """Whether a run is one of a lab's runs. Raises ControlError if the lab is closed."""
-    branches = lab._player.playhead.branches  # noqa: SLF001  of the same module
-    return any(branch.run is run for branch in branches)
+    runs = lab.runs
+    return any(is_same_run(one, run) for one in runs)
+
+
+def switch_lab(lab: Lab, run: Run, at_ms: float, *, playing: bool = True) -> None:
+    """Show a run as a click on a recipe does: the lab's cluster becomes that run."""
+    switch_to_run(lab._player, run, at_ms, playing=playing)  # noqa: SLF001  of the same module
 
 
 def _replace_predecessors(lab: Lab, run: Run) -> None:

@@ -1,12 +1,12 @@
 """The lab on a recording. Actions are possible only in a fork of it."""
 
+from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_class
 from widgets.jupyter.boxes import LayoutLike
 from widgets.lab import Lab
-from widgets.play.run_adapter import adapt_run
 
 
 @public_class
@@ -28,5 +28,4 @@ class Replay(Lab):
                 f"{short_repr(run)} can't be replayed; give a recording or a cluster: "
                 'Replay(Recording.load("run.parquet"))'
             )
-        adapter = adapt_run(run)
-        super().__init__(adapter.recording if adapter.cluster else run, layout=layout)
+        super().__init__(run.recording if isinstance(run, Cluster) else run, layout=layout)

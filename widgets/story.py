@@ -5,8 +5,11 @@ from pathlib import Path
 
 from IPython.display import display
 
+from raftcore import Cluster
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import short_repr, summary
+from raftcore.cluster.cluster import public_cluster
+from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
@@ -61,7 +64,8 @@ class Story:
                 f"steps={short_repr(steps)} must be a list of one or more steps, such as "
                 '[Step(0, "Five servers start.")]'
             )
-        self.run = run
+        self._given = run
+        self._run = fixed_run(run)
         self.steps: tuple[Step, ...] = tuple(listed)
         for index, step in enumerate(self.steps):
             earliest_ms = self.steps[index - 1].at_ms if index else 0.0
@@ -71,6 +75,13 @@ class Story:
 
     def __repr__(self) -> str:
         return summary(self, "title", steps=len(self.steps))
+
+    @property
+    def run(self) -> Run:
+        """The run that the steps describe. It stays the same if a lab switches to another one."""
+        if is_same_run(self._given, self._run):
+            return self._given
+        return public_cluster(self._run) if isinstance(self._run, Cluster) else self._run
 
     def lab(self, step: int = 1) -> Lab:
         """Return a lab that tells the story. `story.lab().dock()` shows it beside the notebook.

@@ -99,7 +99,7 @@ class Timeline(View):
             return
         self._figure.update({"text/plain": "Loading plotly …"}, raw=True)
         earlier = self._plot
-        self._plot = LivePlot(player.playhead.main.branch.run)
+        self._plot = LivePlot(player.playhead.run)
         self._figure.update(self._plot.output_data(), raw=True)
         if earlier is not None:
             earlier.close()

@@ -1,11 +1,13 @@
 """The public class `Client`, whose methods run the cluster until the answer arrives."""
 
+from collections.abc import Callable
 from random import Random
 from typing import Any
 
 from raftcore._support.reprs import summary
 from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
 from raftcore.cluster.simulation import Simulation
+from raftcore.trace.handle import require_same_run
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.events import Completed
@@ -33,11 +35,11 @@ class Client:
         'Oslo'
     """
 
-    __slots__ = ("_id", "_simulation")
+    __slots__ = ("_current_simulation", "_id")
 
-    def __init__(self, client_id: ClientId, simulation: Simulation) -> None:
+    def __init__(self, client_id: ClientId, current_simulation: Callable[[], Simulation]) -> None:
         self._id = client_id
-        self._simulation = simulation
+        self._current_simulation = current_simulation
 
     def __repr__(self) -> str:
         return summary(self, "id")
@@ -50,19 +52,22 @@ class Client:
     @property
     def now_ms(self) -> float:
         """The simulated time, in milliseconds since the start of the run."""
-        return self._simulation.world.now_ms
+        return self._current_simulation().world.now_ms
 
     @property
     def random(self) -> Random:
         """This client's own random numbers, which follow from the run's seed."""
         # Not the stream of a program with this name: a replay would not repeat these draws.
-        with self._simulation.lock:
-            return self._simulation.world.stream(f"{self._id} caller")
+        simulation = self._current_simulation()
+        with simulation.lock:
+            return simulation.world.stream(f"{self._id} caller")
 
     def sleep(self, ms: float) -> None:
         """Run the cluster for this many simulated milliseconds."""
-        until_ms = self.now_ms + check_time("sleep for", ms)
-        self._simulation.run_to(check_time("sleep until", until_ms))
+        simulation = self._current_simulation()
+        until_ms = simulation.world.now_ms + check_time("sleep for", ms)
+        simulation.run_to(check_time("sleep until", until_ms))
+        require_same_run(simulation, self._current_simulation())
 
     def run(self, command: Command | str, *, through: ServerId | None = None) -> Any:
         """Execute a command as you would type it in the lab.
@@ -90,7 +95,7 @@ class Client:
             CommandFailedError: The function raised another exception. The store is unchanged.
             CommandError: There is no such command, or the arguments do not fit it.
         """
-        return self.run(self._simulation.world.commands.bind(name, arguments, keywords))
+        return self.run(self._current_simulation().world.commands.bind(name, arguments, keywords))
 
     def set(self, key: str, value: object) -> bool:
         """Set a key to a value, and return True."""
@@ -144,5 +149,8 @@ class Client:
         return bool(result_of(answer))
 
     def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
-        submitted = self._simulation.submit(command, client=self._id, through=through)
-        return self._simulation.finish(submitted)
+        simulation = self._current_simulation()
+        submitted = simulation.submit(command, client=self._id, through=through)
+        answer = simulation.finish(submitted)
+        require_same_run(simulation, self._current_simulation())
+        return answer

@@ -1,15 +1,18 @@
 """The public class `ClientOperation`, which `Cluster.submit` returns."""
 
+from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.client_calls import result_of, short_command
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import Simulation
+from raftcore.cluster.submission import Submission
 from raftcore.statemachine.command_text import format_command
 from raftcore.statemachine.entry_fields import changes_column, command_columns
-from raftcore.vocabulary.basic_types import ClientId, Index
-from raftcore.vocabulary.commands import OUTCOMES, Call, Get
+from raftcore.trace.handle import require_same_run
+from raftcore.vocabulary.basic_types import ClientId, Index, ServerId
+from raftcore.vocabulary.commands import OUTCOMES, Call, Command, Get
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import Applied, Called
 from raftcore.vocabulary.public import public_class
@@ -32,19 +35,36 @@ class ClientOperation:
 
     `index`, `read_index`, `took_effect` and `changes` come from the cluster's checks, since a
     client may never learn them. They raise ControlError with `checks=False` or `trace=False`.
+
+    It follows its cluster when a lab switches to another run. If that run does not have the
+    command, as after Undo, `outcome` is "undone" and `result()` raises ControlError.
     """
 
-    __slots__ = ("_client", "_simulation", "_submitted")
+    __slots__ = ("_client", "_current_simulation", "_submission")
 
     def __init__(
-        self, client: ClientId, submitted: SubmittedCommand, simulation: Simulation
+        self,
+        current_simulation: Callable[[], Simulation],
+        command: Command | str,
+        client: ClientId,
+        through: ServerId | None,
     ) -> None:
         self._client = client
-        self._submitted = submitted
-        self._simulation = simulation
+        self._current_simulation = current_simulation
+        self._submission = Submission(current_simulation(), command, client, through)
+
+    @property
+    def _submitted(self) -> SubmittedCommand:
+        return self._submission.state_in(self._current_simulation()) or self._submission.unsent
+
+    @property
+    def _is_undone(self) -> bool:
+        return self._submitted is self._submission.unsent
 
     def __repr__(self) -> str:
         command = self._submitted.command
+        if self._is_undone:
+            return f"<{short_command(command)} by {self._client}: undone>"
         answer = self._submitted.answer
         state = f"outcome {self.outcome} after {self.duration_ms:,.0f} ms"
         if answer and answer.ok:
@@ -54,8 +74,8 @@ class ClientOperation:
         return f"<{short_command(command)} by {self._client}: {state}>"
 
     def done(self) -> bool:
-        """Whether the client has an answer or has given up. No time passes."""
-        return self._submitted.answer is not None
+        """Whether the client has an answer or has given up, or it was undone. No time passes."""
+        return self._is_undone or self._submitted.answer is not None
 
     def result(self) -> Any:
         """Run the cluster until the operation is done, and return what a client would return.
@@ -65,8 +85,18 @@ class ClientOperation:
             Refused: A command of your own refused.
             CommandFailedError: A command of your own raised another exception.
             CommandError: An append would have made the value too large.
+            ControlError: The operation was undone.
         """
-        return result_of(self._simulation.finish(self._submitted))
+        simulation = self._current_simulation()
+        submitted = self._submission.state_in(simulation)
+        if submitted is None:
+            raise ControlError(
+                f"{short_command(self._submitted.command)} was undone: it is not part of the run "
+                "that the lab has switched to; submit it again"
+            )
+        answer = simulation.finish(submitted)
+        require_same_run(simulation, self._current_simulation())
+        return result_of(answer)
 
     # ---- from the client
 
@@ -87,7 +117,9 @@ class ClientOperation:
 
     @property
     def outcome(self) -> str:
-        """First "unsent" or "pending", and in the end "ok", "failed" or "unknown"."""
+        """First "unsent" or "pending", and in the end "ok", "failed", "unknown" or "undone"."""
+        if self._is_undone:
+            return "undone"
         answer = self._submitted.answer
         if answer is None:
             return "unsent" if self.called_at_ms is None else "pending"
@@ -122,9 +154,11 @@ class ClientOperation:
 
     @property
     def duration_ms(self) -> float:
-        """How long the operation lasted, or has lasted so far."""
+        """How long the operation lasted, or has lasted so far; 0 if it was undone."""
+        if self._is_undone:
+            return 0.0
         answer = self._submitted.answer
-        until_ms = answer.at_ms if answer else self._simulation.world.now_ms
+        until_ms = answer.at_ms if answer else self._current_simulation().world.now_ms
         return until_ms - self.submitted_at_ms
 
     @property
@@ -163,13 +197,16 @@ class ClientOperation:
         return changes_column(calls[0].changes) if calls else None
 
     def _entries(self) -> _Entries:
-        checks = self._simulation.checks
+        simulation = self._current_simulation()
+        if self._submission.state_in(simulation) is None:  # another command may have its number
+            return _Entries([], [], [])
+        checks = simulation.checks
         if not checks.is_enabled:
             raise ControlError(
                 "an operation's index and effects come from the checks; create the cluster "
                 "without checks=False and trace=False"
             )
-        with self._simulation.lock:
+        with simulation.lock:
             state = checks.update_monitor().state
             indexes = state.committed_indexes(self._client, self.sequence_num)
             store = state.reference_kv

@@ -2,6 +2,9 @@
 
 Time passes only in `run_for`, `run_to`, `run_until`, `step` and a client's commands.
 
+A cluster is a handle: all that belongs to its run is in one `Simulation`, and a lab points the
+cluster at another with `switch_run`. So clients, servers and recordings refer to the cluster.
+
 A lab's thread and a notebook cell may use the same cluster: one lock, held for a few milliseconds
 at a time, puts their actions in order.
 
@@ -13,11 +16,12 @@ import re
 import weakref
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from functools import partial
 from html import escape
 from itertools import count
 from operator import attrgetter
+from threading import RLock
 from typing import TYPE_CHECKING, Self, TypeAlias, cast
 
 from msgspec.structs import replace
@@ -25,6 +29,7 @@ from msgspec.structs import replace
 from raftcore._support.arguments import takes_no_arguments, takes_one_argument
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr, summary
+from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
 from raftcore.cluster.apply_action import ProcessAction
@@ -33,6 +38,7 @@ from raftcore.cluster.client_operation import ClientOperation
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint, has_same_past
+from raftcore.cluster.run_relations import RunRelations, living
 from raftcore.cluster.servers import Servers
 from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
 from raftcore.cluster.simulation import RequestedAction, Simulation
@@ -45,6 +51,7 @@ from raftcore.custom_rules.determinism import different_past_message, nondetermi
 from raftcore.custom_rules.names import refuse_missing
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.statemachine.command_text import parse_action
+from raftcore.trace.handle import RunHandle, fixed_run, require_same_run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions
@@ -80,13 +87,17 @@ NO_LOGS: Mapping[ServerId, str] = {}
 
 AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
 
+_HANDLES_LOCK = RLock()
+"""Guards the clusters in `RunRelations`. No other lock is taken while it is held."""
+
 
 @public_class
-class Cluster(ActionMethods):
+class Cluster(ActionMethods, RunHandle):
     """A Raft cluster with a replicated key-value store, in simulated time.
 
     Time passes only while you run the cluster, as with `run_for`, or wait for a client's command.
-    The same arguments and actions always produce the same run.
+    The same arguments and actions always produce the same run. In a lab, the cluster is always the
+    run that the lab controls, also after Undo, a fork or a recipe.
 
     Args:
         size: The number of servers, from 1 to 9. They are named S1, S2 and so on.
@@ -129,6 +140,7 @@ class Cluster(ActionMethods):
     """
 
     _lock = property(attrgetter("_simulation.lock"))
+    _recording: "Recording | None" = None
 
     # The types are quoted so that `help` shows their names, and not their long definitions.
     @takes_settings
@@ -148,31 +160,31 @@ class Cluster(ActionMethods):
         invariants: "AnyInvariants" = None,
         **settings: object,
     ) -> None:
-        self._rules = Rulebook.of(rules, node, commands, invariants)
-        config = self._rules.fitted(with_settings(config, settings))
+        rulebook = Rulebook.of(rules, node, commands, invariants)
+        config = rulebook.fitted(with_settings(config, settings))
         scenario = Scenario(
             size=size,
             seed=seed,
             config=config,
-            rules=self._rules.names(),
+            rules=rulebook.names(),
             logs=logs,
             term=term,
-            application=self._rules.application_names(),
+            application=rulebook.application_names(),
         )
-        self._trace = new_trace(trace, scenario)
-        self.checks: CheckLevel = checks
-        self._simulation = Simulation(scenario, self._rules, self._trace, checks)
-        self.origin: ForkPoint | None = None
-        """Where this run was forked from another one; None if it is not a fork."""
-        self._replayed: Cluster | None = None
-        """The parent of this fork, until its past has been replayed."""
-        # a WeakValueDictionary would run code when a fork ends, and lose interrupts there
-        self._forks: list[weakref.ref[Cluster]] = []
-        self._recording: Recording | None = None
+        self._simulation = Simulation(scenario, rulebook, new_trace(trace, scenario), checks)
+        """The only reference to the run, which `switch_run` replaces."""
+        self._simulation.relations.clusters = [weakref.ref(self)]
+
+    def _fixed(self) -> "Cluster":
+        return _fixed_cluster(self._simulation)
 
     @property
     def _world(self) -> SimWorld:
         return self._simulation.world
+
+    @property
+    def _rules(self) -> Rulebook:
+        return self._simulation.initial_rules
 
     def __repr__(self) -> str:
         facts: dict[str, object] = {"servers": len(self.server_ids), "now_ms": self.now_ms}
@@ -181,7 +193,7 @@ class Cluster(ActionMethods):
         return summary(self, "leader", **facts)
 
     def _repr_html_(self) -> str | None:
-        if self._trace is None:
+        if not self._simulation.has_trace:
             return None
         with self._lock:
             return f"<p>{escape(repr(self))}</p>{self.servers._repr_html_()}"
@@ -334,29 +346,33 @@ class Cluster(ActionMethods):
             >>> cluster.fork(at_ms=200).now_ms
             200.0
         """
-        moment = self.now_ms if at_ms is None else at_ms
-        fork = begin_fork(self, moment, reference=reference)
+        parent = self._fixed()
+        moment = parent.now_ms if at_ms is None else at_ms
+        fork = begin_fork(parent, moment, reference=reference)
         fork.run_to(moment)
         return fork
 
-    def _add_fork(self, fork: Self) -> None:
-        fork._replayed = self
-        with self._lock:
-            alive = [reference for reference in self._forks if reference() is not None]
-            self._forks = [*alive, weakref.ref(fork)]
+    @property
+    def origin(self) -> ForkPoint | None:
+        """Where this run was forked from another one; None if it is not a fork."""
+        return self._simulation.relations.origin
 
     @property
     def forks(self) -> "tuple[Cluster, ...]":
         """The forks of this run that are still referenced, by fork time and then by creation."""
-        forks = [reference() for reference in self._forks]
-        alive = [fork for fork in forks if fork is not None]
-        alive.sort(key=lambda fork: fork.origin.at_ms if fork.origin else 0.0)
-        return tuple(alive)
+        forks = [_cluster_of(fork) for fork in living(self._simulation.relations.forks)]
+        forks.sort(key=lambda fork: fork.origin.at_ms if fork.origin else 0.0)
+        return tuple(forks)
 
     def __reduce__(self) -> str:
         return self._simulation.__reduce__()  # raises, also for a shallow copy
 
     # ---- state
+
+    @property
+    def checks(self) -> CheckLevel:
+        """Whether Raft's invariants are checked: True, False or "full"."""
+        return self._simulation.requested_checks
 
     @property
     def now_ms(self) -> float:
@@ -434,7 +450,7 @@ class Cluster(ActionMethods):
     @property
     def leader(self) -> ServerId | None:
         """The running leader of the highest term that a majority follows, or None."""
-        return self.view.leader if self._trace is not None else self._world.leader
+        return self.view.leader if self._simulation.has_trace else self._world.leader
 
     @property
     def followers(self) -> tuple[ServerId, ...]:
@@ -483,13 +499,18 @@ class Cluster(ActionMethods):
 
         with self._lock:
             if self._recording is None:
-                find_violations = (
-                    (lambda: self.violations) if self._simulation.checks.is_enabled else None
-                )
+                # a lock belongs to one run, so only a cluster that stays with its run can offer it
+                paused = self._lock if self._fixed() is self else nullcontext()
                 self._recording = Recording(
-                    self, find_violations=find_violations, paused=self._simulation.lock
+                    self, find_violations=self._recorded_violations, paused=paused
                 )
             return self._recording
+
+    def _recorded_violations(self) -> tuple[Violation, ...]:
+        run = self._fixed()
+        if simulation_of(run).checks.is_enabled:
+            return run.violations
+        return check_trace(run.trace, run.scenario.config)
 
     def as_code(self) -> str:
         """Return Python code that repeats this run up to now, for a notebook cell."""
@@ -530,12 +551,14 @@ class Cluster(ActionMethods):
             500.0
         """
         duration_ms = check_time("run for", duration_ms)
+        simulation = self._simulation
         if self.now_ms + duration_ms > LONGEST_MS:
             raise ConfigError(
                 f"can't run for {duration_ms:g} ms: the run is at {self.now_ms:,g} ms and can't "
                 f"go past {LONGEST_MS:g} ms"
             )
-        self._simulation.run_to(self.now_ms + duration_ms)
+        simulation.run_to(simulation.world.now_ms + duration_ms)
+        require_same_run(simulation, self._simulation)
 
     def run_to(self, at_ms: float) -> None:
         """Run the cluster up to and including a point in time.
@@ -547,21 +570,24 @@ class Cluster(ActionMethods):
             ControlError: That time has passed. Use `fork` to go back.
         """
         at_ms = check_time("run to", at_ms)
+        simulation = self._simulation
         if at_ms < self.now_ms:
             raise ControlError(
                 f"the run is already at {self.now_ms:,g} ms; fork(at_ms={at_ms:g}) creates a run "
                 "that continues from there"
             )
-        self._simulation.run_to(at_ms)
-        if self._replayed and self.origin and self.origin.at_ms == at_ms:
-            self._complete_fork(self._replayed)
+        simulation.run_to(at_ms)
+        relations = simulation.relations
+        if relations.replayed and relations.origin and relations.origin.at_ms == at_ms:
+            self._complete_fork(relations.replayed)
+        require_same_run(simulation, self._simulation)
 
     def _complete_fork(self, parent: "Cluster") -> None:
         """Check the replayed past, share it with the parent, and release the parent."""
         self._check_past(parent)
-        if self._trace is not None:
-            self._trace.inherit_replayed(parent.trace)
-        self._replayed = None
+        if self._simulation.has_trace:
+            self.trace.inherit_replayed(parent.trace)
+        self._simulation.relations.replayed = None
 
     def _check_past(self, parent: "Cluster") -> None:
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
@@ -572,9 +598,9 @@ class Cluster(ActionMethods):
             others = self._world.custom_rules | self._rules.program_code()
             raise RuleError(different_past_message(others | commands))
         custom = self._world.custom_rules | self._rules.application_code()
-        if not custom or self._trace is None:
+        if not custom or not self._simulation.has_trace:
             return
-        if not has_same_past(self._trace, parent.trace, self.now_ms):
+        if not has_same_past(self.trace, parent.trace, self.now_ms):
             repeat = partial(repeat_run, parent.scenario, self.now_ms)
             raise RuleError(
                 nondeterministic_node(self._rules, repeat) or different_past_message(custom)
@@ -616,7 +642,14 @@ class Cluster(ActionMethods):
                 "lambda cluster: cluster.leader is not None"
             )
         name = getattr(condition, "__name__", "it")
-        self._simulation.run_until(is_reached, name, limit_ms, check_kinds(after))
+        simulation = self._simulation
+
+        def is_reached_in_this_run() -> object:
+            result = is_reached()
+            require_same_run(simulation, self._simulation)
+            return result
+
+        simulation.run_until(is_reached_in_this_run, name, limit_ms, check_kinds(after))
 
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
         """Run until the cluster has a new leader that a majority follows. This needs no trace.
@@ -637,7 +670,10 @@ class Cluster(ActionMethods):
             >>> cluster.run_until_elected() == cluster.leader
             True
         """
-        return self._simulation.run_until_elected(check_time("wait for", limit_ms))
+        simulation = self._simulation
+        leader = simulation.run_until_elected(check_time("wait for", limit_ms))
+        require_same_run(simulation, self._simulation)
+        return leader
 
     # ---- actions
 
@@ -833,8 +869,7 @@ class Cluster(ActionMethods):
             >>> write.result()
             True
         """
-        submitted = self._simulation.submit(command, client=client, through=through)
-        return ClientOperation(client, submitted, self._simulation)
+        return ClientOperation(partial(simulation_of, self), command, client, through)
 
     def client(self, name: ClientId = "C1") -> Client:
         """Return a client, whose `set`, `get` and other methods wait for the answer.
@@ -847,7 +882,7 @@ class Cluster(ActionMethods):
         """
         with self._lock, Uninterrupted(), self._simulation.step_guard:
             self._world.client(name)
-        return Client(name, self._simulation)
+        return Client(name, partial(simulation_of, self))
 
 
 def begin_fork(
@@ -865,6 +900,7 @@ def begin_fork(
         ConfigError: The time is outside the run.
     """
     at_ms = check_time("fork at", at_ms)
+    cluster = fixed_run(cluster)
     if at_ms > cluster.now_ms:
         raise ConfigError(
             f"can't fork at {at_ms:,g} ms: the run has only reached {cluster.now_ms:,g} ms"
@@ -884,9 +920,67 @@ def begin_fork(
         simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
     )
     simulation_of(fork).begin_replay(simulation, savepoints, inherited)
-    fork.origin = ForkPoint(cluster, at_ms, len(inherited))
-    cluster._add_fork(fork)  # noqa: SLF001  private to this module
+    relations = simulation_of(fork).relations
+    find_parent = partial(_cluster_unless_freed, weakref.ref(simulation))
+    relations.origin = ForkPoint(find_parent, at_ms, len(inherited))
+    relations.replayed = cluster
+    with simulation.lock:
+        forks = [*living(simulation.relations.forks), simulation_of(fork)]
+        simulation.relations.forks = [weakref.ref(one) for one in forks]
     return fork
+
+
+def switch_run(cluster: Cluster, target: Cluster) -> None:
+    """Point a user's cluster at the run of `target`. Neither run changes."""
+    left = simulation_of(cluster)
+    entered = simulation_of(target)
+    if entered is left:
+        return
+    assert fixed_run(cluster) is not cluster
+    # with the run's lock, so that no action of a cell is divided between two runs
+    with left.lock, _HANDLES_LOCK:
+        cluster._simulation = entered  # noqa: SLF001  private to this module
+        others = [one for one in living(left.relations.clusters) if one is not cluster]
+        left.relations.clusters = [weakref.ref(one) for one in others]
+        entered.relations.clusters = [weakref.ref(cluster), *entered.relations.clusters]
+
+
+def public_cluster(cluster: Cluster) -> Cluster:
+    """A cluster for users that stands for the same run: one that they have, or else a new one."""
+    return _cluster_of(simulation_of(cluster))
+
+
+def separate_cluster(cluster: Cluster) -> Cluster:
+    """A new cluster for the same run, which a lab can point elsewhere without moving this one."""
+    return _new_handle(simulation_of(cluster))
+
+
+def _cluster_of(simulation: Simulation) -> Cluster:
+    with _HANDLES_LOCK:
+        clusters: list[Cluster] = living(simulation.relations.clusters) or [_new_handle(simulation)]
+        simulation.relations.clusters = [weakref.ref(one) for one in clusters]
+        return clusters[0]
+
+
+def _cluster_unless_freed(reference: weakref.ref[Simulation]) -> Cluster | None:
+    simulation = reference()
+    return None if simulation is None else _cluster_of(simulation)
+
+
+def _fixed_cluster(simulation: Simulation) -> Cluster:
+    relations: RunRelations[Cluster, Simulation] = simulation.relations
+    with _HANDLES_LOCK:
+        cluster = relations.fixed() if relations.fixed else None
+        if cluster is None:
+            cluster = _new_handle(simulation)
+            relations.fixed = weakref.ref(cluster)
+        return cluster
+
+
+def _new_handle(simulation: Simulation) -> Cluster:
+    cluster = object.__new__(Cluster)
+    cluster._simulation = simulation
+    return cluster
 
 
 def shared_run_of(cluster: Cluster, at_ms: float | None = None) -> SharedRun:
@@ -922,4 +1016,4 @@ def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:
 
 def simulation_of(cluster: Cluster) -> Simulation:
     """A cluster's engine, for the lab, hunts and studies. Users don't see it among its members."""
-    return cluster._simulation  # noqa: SLF001  the only access from outside the class
+    return cluster._simulation  # noqa: SLF001  private to this module

@@ -1,7 +1,6 @@
 """Where a run was forked from another one, and the check that both have the same past."""
 
-import weakref
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from raftcore._support.reprs import summary
 from raftcore.trace.run import Run
@@ -12,8 +11,8 @@ from raftcore.vocabulary.events import Event, Printed
 class ForkPoint:
     """A fork's parent run, the time of the fork, and the number of actions that they share."""
 
-    def __init__(self, cluster: Run, at_ms: float, given: int) -> None:
-        self._cluster = weakref.ref(cluster)
+    def __init__(self, find_parent: Callable[[], Run | None], at_ms: float, given: int) -> None:
+        self._find_parent = find_parent
         self.at_ms = at_ms
         self.given = given
 
@@ -23,7 +22,7 @@ class ForkPoint:
     @property
     def cluster(self) -> Run | None:
         """The parent run, or None once it has been freed: a fork does not keep it in memory."""
-        return self._cluster()
+        return self._find_parent()
 
 
 def has_same_past(fork: Trace, origin: Trace, at_ms: float) -> bool:

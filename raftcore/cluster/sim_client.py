@@ -186,6 +186,11 @@ class SimClient:
             self._emit(Queued(self._clock.now_ms, self.id, operation.sequence_num, command))
         return operation
 
+    def unfinished(self, sequence_num: int) -> SubmittedCommand | None:
+        """The command with this number, if it is in progress or queued."""
+        commands = [self._current, *self._waiting] if self._current else []
+        return next((one for one in commands if one.sequence_num == sequence_num), None)
+
     def receive(self, message: Message) -> None:
         """Process a reply. Replies to earlier requests are ignored."""
         operation = self._current

@@ -19,7 +19,7 @@ from collections.abc import Set as AbstractSet
 from contextlib import closing, suppress
 from functools import partial
 from heapq import heappop, heappush
-from typing import NamedTuple, Self, TypeAlias, TypeVar
+from typing import Any, NamedTuple, Self, TypeAlias, TypeVar
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -32,6 +32,7 @@ from raftcore.cluster.client_calls import short_command
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
 from raftcore.cluster.run_progress import RunProgress
+from raftcore.cluster.run_relations import RunRelations
 from raftcore.cluster.savepoints import (
     MAX_SAVEPOINTS,
     QUIET_SHARE,
@@ -151,6 +152,7 @@ class Simulation:
         self._trace = trace
         self.initial_rules = rules
         """The rules at time 0. `world.rules` has the current ones."""
+        self.requested_checks = checks
         if rules.nodes and isinstance(checks, str) and checks == "full":
             checks = True  # the state invariants read the private state of the built-in Raft
         self.checks = ClusterChecks(checks, scenario.config, trace, rules.supervised_reference())
@@ -186,8 +188,7 @@ class Simulation:
         self._apply_action: Handler = rules.with_server_limits(apply_action)
         self.lock = RLock()
 
-        self.before_change: Callable[[], None] = lambda: None
-        """Called whenever the run is asked to act or to advance. `lock` may be held then."""
+        self.relations: RunRelations[Any, Simulation] = RunRelations()
         self.replayed_failure: Diagnosis | None = None
         """The failure of a test or a hunt that this run replays. Its checks may not detect it."""
 
@@ -235,7 +236,6 @@ class Simulation:
 
     def run_to(self, until_ms: float) -> None:
         """Execute everything up to and including `until_ms`."""
-        self.before_change()
         with closing(RunProgress(until_ms)) as progress:
             while not self._run_batch(until_ms):
                 progress.show(self.world.now_ms)
@@ -263,7 +263,6 @@ class Simulation:
 
     def step(self) -> bool:
         """Run to the next event, for at most one batch. Return False if nothing is left."""
-        self.before_change()
         with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
             return self._step_to_event(LONGEST_MS)
 
@@ -279,7 +278,6 @@ class Simulation:
         It is checked after events of these kinds (of any kind if empty), and after each batch.
         """
         self.require_trace()
-        self.before_change()
         until_ms = self.world.now_ms + limit_ms
         while not is_reached():
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
@@ -291,7 +289,6 @@ class Simulation:
 
     def run_until_elected(self, limit_ms: float) -> ServerId:
         """Run until a majority follows a new leader, and return its name."""
-        self.before_change()
         world = self.world
         with self.lock:
             former = world.leader
@@ -321,7 +318,6 @@ class Simulation:
 
         Raises ConditionNotReached.
         """
-        self.before_change()
         limit_ms = check_time("wait for", limit_ms)
         states = [server.node.state for server in self.world.servers.values()]
         former_term = max(
@@ -365,7 +361,6 @@ class Simulation:
         """
         if submitted.answer:
             return submitted.answer
-        self.before_change()
         if isinstance(submitted.command, Get):
             self.warn_without_leases(submitted.command.mode or self.world.config.reads)
         answer = self._wait_for(lambda: submitted.answer, LONGEST_MS)
@@ -600,7 +595,6 @@ class Simulation:
 
         Events that are due now come first, even if it is refused.
         """
-        self.before_change()
         world = self.world
         action = check_action(parse_action(action, world.scenario.commands))
         with self.lock:
@@ -619,7 +613,6 @@ class Simulation:
 
     def act_now(self, action: Action) -> SubmittedCommand | None:
         """Take an action now, regardless of its `at_ms`."""
-        self.before_change()
         with self.lock:  # so that no time passes between reading the clock and acting
             action = check_action(action, self.world.clock.now_ms)
             self.world.check_names(action)
@@ -630,7 +623,6 @@ class Simulation:
 
     def act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
         """Take actions on different servers now, or none of them if one is refused."""
-        self.before_change()
         with self.lock:
             if len(planned) > 1:
                 self._run_due_steps()  # they come first, and may crash or restart a server

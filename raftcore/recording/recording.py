@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import partial
 from pathlib import Path
 from threading import RLock
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import pandas as pd
 import pyarrow as pa
@@ -34,6 +34,7 @@ from raftcore.recording.sources import FileSource, Source
 from raftcore.recording.store_tables import stores_frame
 from raftcore.recording.table_schemas import TABLES, describe_columns, describe_key
 from raftcore.recording.violation_tables import violations_frame
+from raftcore.trace.handle import RunHandle, fixed_run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action
@@ -56,7 +57,7 @@ def _document_columns(getter: _Getter) -> _Getter:
 
 
 @public_class
-class Recording:
+class Recording(RunHandle):
     """The data of a run: its trace, its scenario, and tables as pandas DataFrames.
 
     Get one from `cluster.recording`, which grows with the run, or from `Recording.load`. Display it
@@ -107,11 +108,13 @@ class Recording:
             raise ConfigError("Recording() takes a run, not a path; use Recording.load(path)")
         self.paused = paused
         """A context in which the run makes no progress."""
-        self._run = run
+        self._source = run
+        self._run = fixed_run(run)
+        """The run that the columns and tables were made from."""
         self._find_violations = find_violations or (
             lambda: check_trace(self.trace, self.scenario.config)
         )
-        self._columns = IncrementalColumns(run, table)
+        self._columns = IncrementalColumns(self._run, table)
         self._rows = EventRows(EMPTY)
         self._is_fixed = False  # while several tables of one moment are made
         self._frames: dict[str, pd.DataFrame] = {}
@@ -128,22 +131,36 @@ class Recording:
             lines.append(f"- `{name}{'' if name in TABLES else '(…)'}`: {summary}.")
         return "\n".join(lines)
 
+    def _fixed(self) -> "Recording":
+        run: Any = fixed_run(self._source)
+        recording: Recording = self if run is self._source else run.recording
+        return recording
+
+    def _follow_source(self) -> None:
+        """Forget the columns and tables if a lab has pointed the cluster at another run."""
+        run = fixed_run(self._source)
+        if run is not self._run:
+            self._frames = {}
+            self._rows = EventRows(EMPTY)
+            self._columns = IncrementalColumns(run)
+            self._run = run  # last, so that this is repeated after an interrupt
+
     # ---- the run
 
     @property
     def source(self) -> Source:
         """The run: a cluster, a file or a trace."""
-        return self._run
+        return self._source
 
     @property
     def trace(self) -> Trace:
         """All events so far."""
-        return self._run.trace
+        return self._source.trace
 
     @property
     def scenario(self) -> Scenario:
         """The Config, the seed and the actions so far, which reproduce the run."""
-        return self._run.scenario
+        return self._source.scenario
 
     @property
     def config(self) -> Config:
@@ -164,12 +181,12 @@ class Recording:
     @property
     def server_ids(self) -> tuple[ServerId, ...]:
         """The initial servers S1 … Sn, and those that were created later."""
-        return self._run.server_ids
+        return self._source.server_ids
 
     @property
     def now_ms(self) -> float:
         """The end of the recorded time, in simulated milliseconds."""
-        return self._run.now_ms
+        return self._source.now_ms
 
     @property
     def view(self) -> ClusterView:
@@ -262,7 +279,7 @@ class Recording:
         Faults can overlap. Changes of the Config and actions on single messages or timers have no
         row.
         """
-        return self._frame("faults", lambda rows: fault_frames(rows, self.scenario))
+        return self._frame("faults", lambda rows: fault_frames(rows, self._run.scenario))
 
     @property
     @_document_columns
@@ -271,7 +288,7 @@ class Recording:
 
         Rows are in order of `from_ms`. The first begins with the run.
         """
-        return self._frame("outages", lambda rows: fault_frames(rows, self.scenario))
+        return self._frame("outages", lambda rows: fault_frames(rows, self._run.scenario))
 
     @property
     @_document_columns
@@ -354,7 +371,8 @@ class Recording:
         with self._lock:
             if self._is_fixed:
                 return self._rows
-            now_ms = self.now_ms
+            self._follow_source()
+            now_ms = self._run.now_ms
             table = self._columns.table()
             if len(table) != len(self._rows) or now_ms > self._rows.now_ms:
                 self._frames = {}  # first, so that an interrupt leaves no old table
@@ -399,13 +417,17 @@ class Recording:
         save_atomically(file, partial(_write_bytes, data=self._to_bytes()))
 
     def _to_bytes(self) -> bytes:
+        with self._lock:
+            self._follow_source()
+            run = self._run
+            columns = self._columns
         actions: list[Action] = []
-        now_ms = self.now_ms
+        now_ms = run.now_ms
         events = 0
 
         def parts() -> Iterator[pa.Table]:
             nonlocal now_ms, events
-            for part in self._columns.parts():
+            for part in columns.parts():
                 rows = EventRows(part)
                 actions.extend(rows.actions())
                 events += len(rows)
@@ -414,7 +436,7 @@ class Recording:
 
         def header() -> Header:
             # The run may have gone on, and the events also have what a workload or nemesis did.
-            scenario = self.scenario
+            scenario = run.scenario
             saved = iter(actions)
             given = tuple(action for action in scenario.actions if action in saved)
             scenario = replace(scenario, actions=given)

@@ -189,7 +189,8 @@ def _assign(instance: object, name: str, value: object) -> None:
         object.__setattr__(instance, name, value)
         return
     try:
-        has_setter = hasattr(getattr(type(instance), name, None), "__set__")
+        member = getattr(type(instance), name, None)
+        has_setter = member.fset if isinstance(member, property) else hasattr(member, "__set__")
         if not has_setter and _is_user(sys._getframe(1), instance):  # noqa: SLF001  documented
             raise _not_assignable(instance, name)
         object.__setattr__(instance, name, value)
@@ -205,8 +206,9 @@ def _is_user(caller: FrameType, instance: object) -> bool:
 
 def _not_assignable(instance: object, name: str) -> AttributeError:
     owner = type(instance).__name__
-    if not hasattr(instance, name):
+    is_property = isinstance(getattr(type(instance), name, None), property)  # reading it may raise
+    if not is_property and not hasattr(instance, name):
         return _unknown(owner, name, public_members(instance))
-    if callable(getattr(instance, name)):
+    if not is_property and callable(getattr(instance, name)):
         return AttributeError(f"{owner}.{name} is a method; call it instead of assigning to it")
     return AttributeError(f"{owner}.{name} is read-only")

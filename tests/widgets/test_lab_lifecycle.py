@@ -150,7 +150,8 @@ def test_undo_in_a_cell_is_refused_if_a_click_deletes_its_run_meanwhile(cluster:
         at_call(unwrap(Cluster.run_to).__code__, lambda: lab._player.delete_run(2)),
     ):
         lab.undo()
-    assert [branch.run for branch in lab._player.playhead.branches] == [cluster]
+    assert lab.runs == (fork,)
+    assert fork.trace is cluster.trace
 
 
 def test_a_click_on_a_question_whose_cell_runs_again_leaves_no_lab():
@@ -213,7 +214,7 @@ def test_a_run_that_is_refused_changes_nothing(cluster: Cluster, call: Callable[
     with pytest.raises((ConfigError, ControlError)):
         call(lab)
     head = lab._player.playhead
-    assert (lab.playing, head.is_comparing, [branch.run for branch in head.branches]) == (
+    assert (lab.playing, head.is_comparing, list(lab.runs)) == (
         True,
         False,
         [cluster],

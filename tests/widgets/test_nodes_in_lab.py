@@ -342,7 +342,8 @@ def test_a_cluster_with_nodes_can_be_rewound_undone_and_copied_as_code():
         lab.show(cluster, 500, playing=False)
         lab.undo()
         assert lab.notice == ""
-        assert lab.cluster is not cluster
+        cluster, undone = lab.runs
+        assert lab.cluster is undone
         assert lab.cluster.view.servers["S1"].node == "PlainRaft"
     names: dict[str, object] = {"PlainRaft": PlainRaft}
     exec(adapt_run(cluster).as_code(500), names)

@@ -71,10 +71,11 @@ def test_a_violation_does_not_stop_the_way_to_a_step():
 
 def test_the_reader_continues_the_run_at_the_step_and_the_story_stays(cluster: Cluster, lab: Lab):
     player, before = Player.of(cluster), cluster.trace.to_bytes()
+    past = list(cluster.trace[: cluster.trace.position_at(300)])
     handle_command(player, {"type": "GoToStep", "index": 1, "play": True})
     handle_command(player, {"type": "LeaveStory"})
-    assert lab.cluster.now_ms == 300
-    assert list(lab.cluster.trace) == list(cluster.trace[: cluster.trace.position_at(300)])
+    assert cluster.now_ms == 300
+    assert list(cluster.trace) == past
     handle_command(player, {"type": "Crash", "server": "S1"})
     assert not lab.servers["S1"].alive
     handle_command(player, {"type": "GoToStep", "index": 1, "play": False})

@@ -16,7 +16,7 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.public import public_function
 from widgets.jupyter import cell_outputs
-from widgets.lab import Lab
+from widgets.lab import Lab, switch_lab
 from widgets.story import StoryLab
 
 SOON_MS = 1_000.0
@@ -73,7 +73,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
             f"Your {', '.join(rules)} behaves like Raft in the lab's current run, "
             "so the lab shows another one, in which it does not."
         )
-    lab.show(run, run.now_ms, playing=playing)
+    switch_lab(lab, run, run.now_ms, playing=playing)
     text = f"{text} The lab pauses at the first difference from Raft."
     # as Markdown, it breaks between words
     display({"text/markdown": text, "text/plain": text}, raw=True)

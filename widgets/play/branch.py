@@ -9,6 +9,7 @@ from raftcore import Cluster, diff
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.run_progress import RunProgress
 from raftcore.trace.diff import Difference
+from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
@@ -35,6 +36,7 @@ class Branch:
 
     Attributes:
         number: Counted from 1.
+        run: It stays the same run, whichever the user's cluster stands for.
         parent: The branch from which it was forked at `at_ms`, or None.
         title: Its name until its first action.
         inherited: How many actions the run already had when the branch began.
@@ -52,6 +54,7 @@ class Branch:
         title: str = "",
         inherited: int = 0,
     ) -> None:
+        run = fixed_run(run)
         self.number = number
         self.run = run
         self.adapter = adapt_run(run)

@@ -7,7 +7,7 @@ simulated time.
 Rules
     - The views of a run share a player (`Player.of`). Only its pacer calls `tick`.
     - Other players may show the same cluster, but only one plays it: the one that was started last.
-      A pause stops them all.
+      A pause stops them all. If one switches the cluster to another run, the others follow.
     - Commands and notebook cells act from any thread, between two slices. After `pause` has
       returned, no slice runs. Every slice ends, since custom rules have a timeout.
 
@@ -15,7 +15,8 @@ Locks, in the order in which they are taken
     1. LIFECYCLE_LOCK, one for the process, is held while a player, lab or view opens or closes.
     2. The playhead's lock (`Player._lock`) is held for a slice, for a frame, and to change what is
        shown. No thread holds those of two playheads.
-    3. The cluster's lock is taken by the cluster itself, while it advances or takes an action.
+    3. The cluster's lock is taken by the cluster itself, while it advances, takes an action or is
+       switched to another run.
 
 Errors
     - If a command or a view fails, the error becomes the `notice`, and the lab continues.
@@ -26,19 +27,16 @@ Errors
 from _thread import RLock
 from collections.abc import Callable, Sequence
 from enum import Enum, auto
-from functools import partial
 from itertools import count
-from weakref import ref
 
 from raftcore import Cluster
-from raftcore.cluster.cluster import simulation_of
+from raftcore.trace.handle import is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import Scenario
 from widgets.play.commands import ClusterCommand, Question, SubmitText
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, undo_fork
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
-from widgets.play.hidden_run import HIDDEN_RUN, warn_of_hidden_run
 from widgets.play.introduction import Introduction, rehearse
 from widgets.play.known_violations import KnownViolations
 from widgets.play.memory_limit import MemoryLimit
@@ -84,24 +82,12 @@ def players_showing(runs: Sequence[Run | None]) -> "list[Player]":
     return [
         player
         for player in list(_players.values())
-        if any(cluster is run for cluster in player.clusters for run in runs)
+        if any(is_same_run(cluster, run) for cluster in player.clusters for run in runs)
     ]
 
 
 def paused_players() -> "list[Player]":
     return [player for player in list(_players.values()) if not player.playing]
-
-
-def _warn_if_hidden(shown_by: "ref[Player]", run: ref[Cluster]) -> None:
-    """Say once that no lab shows this run any more. Takes no lock: the cluster's may be held."""
-    player = shown_by()
-    cluster = run()
-    if player is None or player.closed or cluster is None or players_showing([cluster]):
-        return
-    simulation_of(cluster).before_change = lambda: None
-    player.notice = HIDDEN_RUN  # JupyterLab hides the warnings of a button's callback in its log
-    player.wake()
-    warn_of_hidden_run()
 
 
 class Player:
@@ -178,11 +164,11 @@ class Player:
 
     @property
     def cluster(self) -> Cluster:
-        """The selected run; ControlError if it is a recording."""
-        cluster = self.playhead.main.branch.cluster
-        if cluster is None:
+        """The user's cluster, which is the selected run; ControlError if that is a recording."""
+        run = self.playhead.run
+        if not isinstance(run, Cluster):
             raise ControlError(RECORDING_IS_READ_ONLY)
-        return cluster
+        return run
 
     @property
     def clusters(self) -> list[Cluster]:
@@ -262,7 +248,7 @@ class Player:
             self.story = story
             self.speed = speed
             head = self.playhead
-            head.show(head.branches[0].run, from_ms if play else story.step.at_ms)
+            head.switch_to(head.branches[0].run, from_ms if play else story.step.at_ms)
         if play and from_ms < story.step.at_ms:
             self.play()
 
@@ -557,7 +543,6 @@ class Player:
     def _add_fork(self, builder: ForkBuilder) -> None:
         """Select a complete fork, and take its pending action. The caller holds the lock."""
         branch = self.playhead.add_fork(builder)
-        self._watch_clusters()  # a cell may hide the fork again before its first frame
         # The fork of an Undo may have replaced its origin.
         self._forks.forget_deleted(self.playhead.branches)
         if builder.pending_action is not None:
@@ -568,11 +553,6 @@ class Player:
                 f"Taken back: {builder.undone.text}. “{branch.parent.name}” still has it: "
                 "select it to return."
             )
-
-    def _watch_clusters(self) -> None:
-        """Warn if code changes one of the runs shown after another has taken its place."""
-        for cluster in self.clusters:
-            simulation_of(cluster).before_change = partial(_warn_if_hidden, ref(self), ref(cluster))
 
     # ---- frames
 
@@ -601,7 +581,6 @@ class Player:
     def _send(self, moments: tuple[RunMoment, ...], lab: LabState) -> None:
         """Send the compared run first, so its frame is ready when its views are created."""
         self._last_sent = moments, lab
-        self._watch_clusters()
         for pane, moment in reversed([*zip(self.playhead.panes, moments, strict=False)]):
             pane.publish(moment, lab, self.guard)
 

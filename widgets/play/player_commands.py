@@ -33,6 +33,7 @@ def handle_request(player: Player, act: Callable[[], None]) -> None:
     player.notice = ""
     player.confirmation = ""
     player.end_introduction()
+    player.guard(lambda: player.playhead.follow_handle())  # noqa: PLW0108  it may have closed
     player.guard(act)
     player.wake()
 
@@ -92,16 +93,25 @@ def show_from_start(player: Player, cluster: Cluster, name: str) -> None:
 
 
 def show_run(player: Player, run: Run, at_ms: float, *, playing: bool = True) -> None:
-    """Select this run at this moment, and play it if `playing`.
+    """Control this cluster or recording from now on, at this moment. Raises ConfigError."""
+    _select(player, player.playhead.show, run, at_ms, playing)
 
-    A fork that is being made is given up. Raises ConfigError.
-    """
+
+def switch_to_run(player: Player, run: Run, at_ms: float, *, playing: bool = True) -> None:
+    """Point the user's cluster at this run, at this moment. Raises ConfigError."""
+    _select(player, player.playhead.switch_to, run, at_ms, playing)
+
+
+def _select(
+    player: Player, select: Callable[[Run, float], None], run: Run, at_ms: float, playing: bool
+) -> None:
+    """Select a run, and play it if `playing`. A fork that is being made is given up."""
     require_run(run)
     # refuses an invalid time and a cluster without a trace, before anything changes
     run.trace.position_at(at_ms)
     player.cancel_fork()
     player.dismiss()
-    player.seek(lambda: player.playhead.show(run, at_ms))
+    player.seek(lambda: select(run, at_ms))
     if playing:
         player.play()
     else:
@@ -116,7 +126,7 @@ def open_run(player: Player, run: Run, *, playing: bool) -> None:
     head = player.playhead
     with head.lock:
         # a view that had this player before has selected another one
-        if head.main.branch.run is not run:
+        if head.run is not run:
             head.show(run, run.now_ms)
         shown = head.moments[0]
         violations = shown.branch.checker.report_at(shown.position, paused=True).violations
@@ -153,7 +163,7 @@ def leave_story(player: Player) -> None:
     player.set_speed(DEFAULT_SPEED)
     cluster = player.playhead.main.branch.cluster
     if cluster:
-        player.playhead.show(cluster.fork(story.step.at_ms), story.step.at_ms)
+        player.playhead.switch_to(cluster.fork(story.step.at_ms), story.step.at_ms)
 
 
 PLAYER_HANDLERS: Mapping[type, Callable[[Player, Any], None]] = {

@@ -3,6 +3,9 @@
 Three methods can change a run: `advance`, `step_forward` and `next_notable`. They continue the
 selected cluster if they reach its end, and the compared cluster if it is behind the moment shown.
 All others only change what is shown.
+
+The user's cluster is always the selected run. `_control` points it at the run that a person
+selects, and `follow_handle` selects the run that another playhead has pointed it at.
 """
 
 from _thread import RLock
@@ -12,8 +15,9 @@ from itertools import count, pairwise
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import simulation_of
+from raftcore.cluster.cluster import public_cluster, separate_cluster, simulation_of, switch_run
 from raftcore.trace.diff import Difference
+from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
@@ -53,6 +57,10 @@ class Playhead:
         self.branches[0].read_past()
         self.main = Pane(self.branches[0])
         self.compared = Pane(self.branches[0])
+        self._handle = run
+        """The user's cluster or recording."""
+        self._handle_run = self.main.branch.run
+        """The run that `_handle` stood for when this playhead last saw or changed it."""
         self.is_comparing = False
         self._divergence: Divergence | None = None
         # None follows the end of the selected run. A recording starts at its beginning.
@@ -72,8 +80,54 @@ class Playhead:
     @property
     def clusters(self) -> list[Cluster]:
         """The clusters on display. Takes no lock, since other players call this."""
-        panes = self.panes if self.is_comparing else (self.main,)
-        return [cluster for pane in panes if (cluster := pane.branch.cluster) is not None]
+        # the handle may stand for a run that this playhead has yet to follow
+        runs = [self._handle] if self.main.branch.cluster else []
+        if self.is_comparing:
+            runs.append(self.compared.branch.run)
+        return [run for run in runs if isinstance(run, Cluster)]
+
+    @property
+    def run(self) -> Run:
+        """The selected run, as users get it."""
+        with self.lock:
+            self.follow_handle()
+            return self._public_run(self.main.branch)
+
+    @property
+    def runs(self) -> tuple[Run, ...]:
+        """All runs, as users get them."""
+        with self.lock:
+            self.follow_handle()
+            return tuple(self._public_run(branch) for branch in self.branches)
+
+    def _public_run(self, branch: Branch) -> Run:
+        if branch.run is self._handle_run:
+            return self._handle
+        return public_cluster(branch.cluster) if branch.cluster else branch.run
+
+    def follow_handle(self) -> None:
+        """If another playhead has switched the user's cluster, show the present of its new run."""
+        with self.lock:
+            if fixed_run(self._handle) is not self._handle_run:
+                self._adopt(self._handle)
+                self.go_to_end()
+
+    def _adopt(self, handle: Run) -> None:
+        """Select the run of this cluster or recording, shown alone."""
+        branch = self._branch_of(handle)
+        self._handle = handle
+        self._handle_run = branch.run
+        self.main.branch = branch
+        self.is_comparing = False
+
+    def _control(self, branch: Branch) -> None:
+        """Select this branch, and point the user's cluster at it unless it is a recording."""
+        if branch.cluster is not None:
+            if not isinstance(self._handle, Cluster):
+                self._handle = separate_cluster(branch.cluster)
+            switch_run(self._handle, branch.cluster)
+            self._handle_run = branch.run
+        self.main.branch = branch
 
     @property
     def shown_ms(self) -> float:
@@ -84,6 +138,7 @@ class Playhead:
     def moments(self) -> tuple[RunMoment, ...]:
         """The selected run at the moment shown, and the compared one if there is one."""
         with self.lock:
+            self.follow_handle()
             selected = self.main.moment_at(self._moment_ms)
             if self.is_comparing:
                 return (selected, self.compared.moment_at(selected.at_ms))
@@ -117,6 +172,7 @@ class Playhead:
     def go_to(self, at_ms: float) -> None:
         """Show this moment, or the end if the run has not got that far. Raises ConfigError."""
         with self.lock:
+            self.follow_handle()
             self.main.branch.run.trace.position_at(at_ms)  # refuses an invalid time
             self._moment_ms = float(at_ms) if at_ms < self.main.branch.adapter.end_ms else None
 
@@ -189,6 +245,7 @@ class Playhead:
         Returns False at the end of a recording.
         """
         with self.lock:
+            self.follow_handle()
             self.main.branch.adapter.read_new_events()
             if self._moment_ms is not None:
                 self.go_to(self._moment_ms + span_ms)
@@ -249,7 +306,7 @@ class Playhead:
         branch.is_undo = True
         branch.inherit(origin)
         self.branches.append(branch)
-        self.main.branch = branch
+        self._control(branch)
         self.is_comparing = False
         self.go_to(fork.at_ms)
         if is_replaced and not any(one.parent is origin for one in self.branches):
@@ -286,7 +343,7 @@ class Playhead:
             )
             branch.recipe = name
             self.branches.append(branch)
-            self.main.branch = branch
+            self._control(branch)
             self.is_comparing = False
             self.go_to_end()
             is_forked = any(one.parent is before for one in self.branches)
@@ -305,7 +362,7 @@ class Playhead:
             at_ms = self.shown_ms
             self.branches = [one for one in self.branches if branch not in one.ancestry]
             if self.main.branch not in self.branches:
-                self.main.branch = branch.parent or self.branches[0]
+                self._control(branch.parent or self.branches[0])
                 if branch.recipe:
                     self.go_to_end()
                 else:
@@ -330,12 +387,12 @@ class Playhead:
             is_related = branch.ancestry[-1] is before.ancestry[-1]
             involves_recipe = branch.is_recipe or before.is_recipe
             if involves_recipe and not is_related:
-                self.main.branch = branch
+                self._control(branch)
                 self.is_comparing = False
                 self.go_to_end()
                 return
             if branch is not before:
-                self.main.branch = branch
+                self._control(branch)
                 self.compared.branch = before
                 self.is_comparing = True
             self.go_to(at_ms)
@@ -353,22 +410,33 @@ class Playhead:
         require_run(run)
         run.trace.subscribe()  # refuses a cluster without a trace
         with self.lock:
+            self.follow_handle()
             self.compared.branch = self._branch_of(run)
-            self.is_comparing = run is not self.main.branch.run
+            self.is_comparing = self.compared.branch is not self.main.branch
 
     def show(self, run: Run, at_ms: float) -> None:
-        """Select this run, shown alone at this moment. Raises ConfigError."""
+        """Control this cluster or recording from now on, and show it alone at this moment.
+
+        The cluster that was controlled before stays with its run. Raises ConfigError.
+        """
         with self.lock:
-            self.main.branch = self._branch_of(run)
+            self._adopt(run)
+            self.go_to(at_ms)
+
+    def switch_to(self, run: Run, at_ms: float) -> None:
+        """Point the user's cluster at this run, shown alone at this moment. Raises ConfigError."""
+        with self.lock:
+            self._control(self._branch_of(run))
             self.is_comparing = False
             self.go_to(at_ms)
 
     def _branch_of(self, run: Run) -> Branch:
         """The branch of this run, which is added to the lab if it is new."""
+        run = fixed_run(run)
         known = {id(branch.run): branch for branch in self.branches}
         if id(run) not in known:
             origin = run.origin if isinstance(run, Cluster) else None
-            parent = known.get(id(origin.cluster)) if origin else None
+            parent = known.get(id(fixed_run(origin.cluster))) if origin else None
             at_ms, inherited = (origin.at_ms, origin.given) if origin and parent else (0.0, 0)
             known[id(run)] = Branch(next(self._numbers), run, parent, at_ms, inherited=inherited)
             if parent:

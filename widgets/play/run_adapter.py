@@ -21,6 +21,7 @@ from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.shared_run import SharedRun
 from raftcore.cluster.simulation import RequestedAction
 from raftcore.statemachine.command_text import parse_command
+from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
 from raftcore.vocabulary.actions import Action, StartWorkload, Submit
 from raftcore.vocabulary.errors import ControlError
@@ -355,6 +356,7 @@ class LiveClusterAdapter(LiveRecordingAdapter):
 
 
 def adapt_run(run: Run) -> RunAdapter:
+    run = fixed_run(run)
     if isinstance(run, Cluster):
         return ClusterAdapter(run)
     if isinstance(run, ModelPathLike):

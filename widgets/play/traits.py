@@ -96,7 +96,7 @@ class PlayerTraits(HasTraits):
 
     @property
     def cluster(self) -> Cluster:
-        """The selected cluster. After a fork, Undo or a recipe, this is the new one.
+        """The cluster that this controls. Undo, forks and recipes change it, but don't replace it.
 
         Raises:
             ControlError: The selected run is a recording, or the widget is closed.

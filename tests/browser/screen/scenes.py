@@ -103,12 +103,12 @@ class Stage:
 
     def fork(self) -> None:
         """Continue in a fork in which one server has crashed or restarted."""
-        original = self.lab.cluster
-        handle_command(self._player, {"type": "ForkRun"})
-        wait_until(lambda: self.lab.cluster is not original or self.lab.notice)
         fork = self.lab.cluster
-        if fork is original:  # the screen shows the refusal instead
-            assert original.violations, "only a run that is not deterministic can't be forked"
+        original = fork.trace
+        handle_command(self._player, {"type": "ForkRun"})
+        wait_until(lambda: fork.trace is not original or self.lab.notice)
+        if fork.trace is original:  # the screen shows the refusal instead
+            assert fork.violations, "only a run that is not deterministic can't be forked"
             return
         name = fork.leader or fork.server_ids[0]
         change = fork.crash if fork.view.servers[name].alive else fork.restart

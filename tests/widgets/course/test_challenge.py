@@ -108,7 +108,8 @@ def test_it_starts_again_in_a_new_run(lab: Challenge) -> None:
     first.crash("S1")
     start_again(lab)
     assert lab.notice == ""
-    assert lab.cluster is not first
+    assert lab.cluster is first
+    assert not lab.runs[0].servers["S1"].alive
     assert lab.cluster.scenario == CHALLENGES["Two leaders"].start(3).scenario
     assert status(lab) == ("open", "0 of 4 actions", "")
 

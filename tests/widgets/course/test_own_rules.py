@@ -165,16 +165,17 @@ def test_it_opens_a_lab_if_there_is_none() -> None:
 
 
 def test_an_open_story_keeps_its_run(lab: Lab) -> None:
-    before = lab.cluster
+    cluster, before = lab.cluster, lab.cluster.trace
     story = Story("The start", Cluster(3), [Step(0, "There is no leader yet.")])
     with story.lab() as story_lab:
         try_it("S1", answer_request_vote=RIGHT)
         assert story_lab.cluster is story.run
-    assert lab.cluster is not before
+    assert lab.cluster is cluster
+    assert cluster.trace is not before
 
 
 def test_bad_arguments_are_refused_and_change_nothing(lab: Lab) -> None:
-    before = lab.cluster
+    before = lab.cluster.trace
     with pytest.raises(ConfigError, match=r"write try_it\(answer_request_vote=mine\)"):
         try_it()
     with pytest.raises(ConfigError, match="did you mean 'answer_pre_vote'"):
@@ -183,4 +184,4 @@ def test_bad_arguments_are_refused_and_change_nothing(lab: Lab) -> None:
         try_it(answer_request_vote=len)
     with pytest.raises(ServerNotFound):
         try_it(answer_request_vote=RIGHT, server="S9")
-    assert lab.cluster is before
+    assert lab.cluster.trace is before

@@ -96,7 +96,7 @@ def test_without_a_lab_the_situation_is_shown_and_then_played(cluster: Cluster) 
     lab = widget.children[1]
     assert isinstance(lab, Lab)
     assert lab.playing
-    assert lab.run is widget.prediction.run
+    assert lab.run.trace is widget.prediction.run.trace
     widget.close()
     assert not lab.playing
 
@@ -110,7 +110,7 @@ def test_the_lab_that_shows_the_cluster_pauses_and_plays_the_continuation(
     send(widget, type="CommitAnswer", given=["S1"])
     send(widget, type="ShowContinuation")
     assert lab.playing
-    assert lab.run is widget.prediction.run
+    assert lab.run.trace is widget.prediction.run.trace
     assert len(widget.children) == 1
 
 
@@ -122,7 +122,7 @@ def test_after_run_all_a_docked_challenge_keeps_its_run(cluster: Cluster, lab: L
         send(widget, type="CommitAnswer", given=["S1"])
         send(widget, type="ShowContinuation")
         assert challenge.run is attempt
-    assert widget.children[1].run is widget.prediction.run
+    assert widget.children[1].run.trace is widget.prediction.run.trace
     widget.close()
 
 

@@ -106,7 +106,7 @@ def test_an_error_while_a_fork_is_made_becomes_the_notice_and_ends_the_fork(
         handle_command(player, {"type": "ForkRun"})
         wait_until(lambda: "ZeroDivisionError: once" in lab.notice)
         assert player.lab_state(player.playhead.moments).fork_progress is None
-        assert player.playhead.main.branch.run is cluster
+        assert player.playhead.runs == (cluster,)
 
 
 def test_a_pending_action_is_taken_in_the_fork(cluster: Cluster, monkeypatch):
@@ -170,7 +170,7 @@ def test_undo_takes_back_one_action_after_the_other(cluster: Cluster):
         lab.cluster.crash("S2")
         lab.cluster.run_for(50)
         assert branches(lab) == ["run 1", "S2 crashed at 900 ms"]
-        assert cluster.view.links == links
+        assert lab.runs[0].view.links == links
 
 
 def test_undo_takes_back_a_command_whose_actions_are_spread_over_time(cluster: Cluster):

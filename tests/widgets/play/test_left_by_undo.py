@@ -34,8 +34,7 @@ def test_only_the_first_run_and_the_latest_ones_stay_in_memory():
 def test_a_run_with_a_fork_by_the_user_is_kept():
     with Lab(Cluster(size=3), playing=False) as lab:
         crash_and_undo(lab, 1)
-        origin = lab.cluster
-        fork = origin.fork(origin.now_ms)
+        fork = lab.cluster.fork()
         lab.compare(fork)
         crash_and_undo(lab, 3 + MAX_LEFT_BY_UNDO)
-        assert {origin, fork} <= {branch.run for branch in lab._player.playhead.branches}
+        assert {fork.origin.cluster, fork} <= set(lab.runs)

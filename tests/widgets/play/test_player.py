@@ -278,8 +278,8 @@ def test_an_error_of_a_view_becomes_the_notice_and_stops_neither_time_nor_other_
 
 def test_the_cluster_is_free_for_others_after_each_slice(cluster: Cluster, monkeypatch):
     spans: list[float] = []
-    run_for = cluster.run_for
-    monkeypatch.setattr(cluster, "run_for", lambda ms: (spans.append(ms), run_for(ms)))
+    run_for = Cluster.run_for
+    monkeypatch.setattr(Cluster, "run_for", lambda run, ms: (spans.append(ms), run_for(run, ms)))
     with Lab(cluster) as lab:
         lab.speed = 10
         wait_until(lambda: sum(spans) > 1_000)
@@ -393,12 +393,12 @@ def test_an_action_in_the_past_is_taken_in_a_fork_after_a_question(cluster: Clus
         handle_command(player, {"type": "ForkRun"})
         assert (player.fork_prompt, player.notice) == ("", "")
         wait_until(lambda: player.cluster.scenario.actions)
-        fork = player.cluster
-        assert fork is not cluster
+        parent, fork = lab.runs
+        assert fork is cluster
         assert not fork.view.servers["S1"].alive
         assert [type(action).__name__ for action in fork.scenario.actions] == ["Crash"]
-        assert (cluster.scenario.actions, cluster.now_ms) == ((), now_ms)
-    assert cluster.trace.to_bytes()[: len(before)] == before
+        assert (parent.scenario.actions, parent.now_ms) == ((), now_ms)
+    assert parent.trace.to_bytes()[: len(before)] == before
 
 
 @pytest.mark.parametrize(
@@ -428,6 +428,6 @@ def test_a_command_of_the_compared_view_acts_on_the_compared_run(cluster: Cluste
         player = Player.of(cluster)
         handle_command(player, {"type": "ForkRun"})
         wait_until(lambda: player.playhead.is_comparing)
-        fork = player.cluster
+        parent, fork = player.playhead.runs
         handle_command(player, {"type": "Isolate", "server": "S2"}, compared=True)
-        assert (len(cluster.scenario.actions), len(fork.scenario.actions)) == (1, 0)
+        assert (len(parent.scenario.actions), len(fork.scenario.actions)) == (1, 0)

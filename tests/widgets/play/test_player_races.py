@@ -320,9 +320,10 @@ def test_with_random_commands_each_frame_is_of_one_run_at_one_moment(
             assert "Error" not in player.notice, player.notice
             if chance.random() < 0.1:
                 player.pause()
-                stopped = cluster.now_ms, fork.now_ms
+                runs = [branch.run for branch in player.playhead.branches]
+                stopped = [run.now_ms for run in runs]
                 time.sleep(0.002)
-                assert stopped == (cluster.now_ms, fork.now_ms)
+                assert stopped == [run.now_ms for run in runs]
             elif chance.random() < 0.1:
                 player.compare(fork)
     finally:
@@ -387,8 +388,9 @@ def test_a_command_acts_on_the_run_that_was_shown_when_it_came(
     monkeypatch.setattr(Playhead, "accepts_actions", select_then)
     handle_command(player, {"type": "Heal"})
     threads[0].join()
-    assert (player.notice, player.cluster) == ("", fork)
-    assert [type(action).__name__ for action in cluster.scenario.actions] == ["Heal"]
+    assert (player.notice, cluster.trace is fork.trace) == ("", True)
+    left = player.playhead.runs[0]
+    assert [type(action).__name__ for action in left.scenario.actions] == ["Heal"]
 
 
 @pytest.mark.slow

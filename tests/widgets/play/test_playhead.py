@@ -126,10 +126,12 @@ def test_a_fork_continues_from_the_moment_shown_and_its_parent_does_not_change(c
     head.go_to(700)
     fork = forked(head)
     assert (fork.now_ms, head.shown_ms, head.is_comparing) == (700, 700, True)
-    assert (head.main.branch.run, head.compared.branch.run) == (fork, cluster)
+    parent = head.runs[0]
+    assert (head.run, cluster.trace) == (cluster, fork.trace)
+    assert head.compared.branch.run.trace is parent.trace
     head.advance(100)
     assert (fork.now_ms, head.moments[1].at_ms) == (800, 800)
-    assert cluster.trace.to_bytes() == before
+    assert parent.trace.to_bytes() == before
 
 
 def test_a_fork_of_a_recording_is_a_cluster_with_the_same_past(cluster: Cluster):
@@ -159,18 +161,18 @@ def test_a_shorter_compared_run_is_shown_at_its_end_and_catches_up(cluster: Clus
 def test_selecting_a_run_keeps_the_moment_and_compares_it_with_the_run_before(cluster: Cluster):
     head = Playhead(cluster)
     head.go_to(900)
-    first = forked(head)
+    forked(head)
     head.go_to(400)
-    second = forked(head)
+    forked(head)
     assert [(one.number, one.parent and one.parent.number, one.at_ms) for one in head.branches] == [
         (1, None, 0),
         (2, 1, 900),
         (3, 2, 400),
     ]
     head.select(1)
-    assert (head.main.branch.run, head.compared.branch.run, head.shown_ms) == (cluster, second, 400)
+    assert (head.main.branch.number, head.compared.branch.number, head.shown_ms) == (1, 3, 400)
     head.select(2)
-    assert (head.main.branch.run, head.compared.branch.run) == (first, cluster)
+    assert (head.main.branch.number, head.compared.branch.number) == (2, 1)
     head.stop_comparing()
     assert [moment.branch for moment in head.moments] == [head.main.branch]
     with pytest.raises(ConfigError, match="no run 9"):

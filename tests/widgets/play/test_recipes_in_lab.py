@@ -31,7 +31,7 @@ def test_a_recipe_is_shown_paused_and_continues_by_hand(cluster: Cluster) -> Non
         open_recipe(lab, "Figure 8")
         assert (lab.notice, lab.playing) == ("", False)
         made = lab.cluster
-        assert made is not cluster
+        assert made is cluster
         assert made.trace.to_bytes() == RECIPES["Figure 8"].cluster().trace.to_bytes()
         handle_command(lab._player, {"type": "Restart", "server": "S1"})
         assert made.view.servers["S1"].alive

@@ -40,8 +40,8 @@ def test_code_reaches_the_run_on_display_after_undo(lab, cluster: Cluster):
     assert lab.cluster is cluster
     cluster.crash("S1")
     handle_command(lab._player, {"type": "Undo"})
-    wait_until(lambda: lab.cluster is not cluster)
-    lab.cluster.crash("S2")
+    wait_until(lambda: cluster.servers["S1"].alive)
+    cluster.crash("S2")
     wait_until(lambda: [it.alive for it in lab.servers.values()] == [True, False, True])
 
 

@@ -71,11 +71,12 @@ def test_the_first_difference_is_an_event_and_not_the_end_of_the_shorter_run(clu
     fork.crash("S1")
     fork.run_for(200)
     found = head.first_difference(head.moments)
-    assert found == diff(fork, cluster)
+    parent = head.runs[0]
+    assert found == diff(fork, parent)
     assert found.at_ms == 1_100
     assert drawn(head)["first_difference"]["text"] == Mentions("first differ … 1,100 ms")
     assert drawn(head)["first_difference"]["text"] == Mentions("left … crash S1")
-    cluster.run_for(5_000)
+    parent.run_for(5_000)
     assert head.first_difference(head.moments) is found
 
 
@@ -121,11 +122,8 @@ def test_a_fork_made_in_code_is_shown_beside_its_parent(cluster: Cluster):
     with Lab(cluster, playing=False) as lab:
         lab.compare(fork)
         head = lab._player.playhead
-        assert (head.main.branch.run, head.compared.branch.run, head.is_comparing) == (
-            cluster,
-            fork,
-            True,
-        )
+        assert (lab.run, lab.runs, head.is_comparing) == (cluster, (cluster, fork), True)
+        assert head.compared.branch is head.branches[1]
         assert head.branches[1].info.parent == 1
         lab.compare(fork)
         assert len(head.branches) == 2
@@ -148,7 +146,7 @@ def test_the_second_column_is_created_once_and_on_demand(cluster: Cluster):
         ring, _, title, *_ = second.children
         wait_until(lambda: title.state["name"] == "run 1")
         ring._handle_custom_msg({"type": "Crash", "server": "S2"}, [])
-        assert not cluster.view.servers["S2"].alive
+        assert not lab.runs[0].view.servers["S2"].alive
         assert lab.cluster.view.servers["S2"].alive
         handle_command(lab._player, {"type": "StopComparing"})
         wait_until(lambda: len(halves.children) == alone)

@@ -7,6 +7,7 @@ import ipywidgets
 from IPython.display import display
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import separate_cluster
 from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
 from raftcore.vocabulary.errors import RaftLabError
@@ -17,7 +18,7 @@ from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box, VBox, close_widgets, place
 from widgets.jupyter.dock_pane import dock_pane
 from widgets.jupyter.unsendable import Unsendable
-from widgets.lab import Lab, has_run
+from widgets.lab import Lab, has_run, switch_lab
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.pane import without_fates
@@ -104,9 +105,9 @@ class PredictionWidget(Unsendable, VBox):
         candidates = (_lab_with(self.prediction.cluster), docked, self._lab)
         lab = next((one for one in candidates if isinstance(one, Lab) and one.is_open), None)
         if lab is None:
-            lab = self._lab = Lab(self.prediction.run, playing=False)
+            lab = self._lab = Lab(separate_cluster(self.prediction.run), playing=False)
             self._arrange([self._view, lab])
-        lab.show(self.prediction.run, self.prediction.at_ms)
+        switch_lab(lab, self.prediction.run, self.prediction.at_ms)
 
     def close(self) -> None:
         """Stop the lab below the question, and remove the widgets from the browser."""

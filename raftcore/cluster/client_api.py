@@ -56,7 +56,10 @@ class Client:
 
     @property
     def random(self) -> Random:
-        """This client's own random numbers, which follow from the run's seed."""
+        """This client's own random numbers, which follow from the run's seed.
+
+        A generator that you keep in a variable stays with its run, also after Undo in a lab.
+        """
         # Not the stream of a program with this name: a replay would not repeat these draws.
         simulation = self._current_simulation()
         with simulation.lock:

@@ -86,6 +86,10 @@ class LogEntry:
         return type(self), astuple(self)
 
 
+# a frozen dataclass refuses a __setattr__ in its body
+LogEntry.__setattr__ = ReadOnly.__setattr__  # type: ignore[assignment,method-assign]
+
+
 @public_class
 class ServerLog(ReadOnly):
     """A server's log at one moment. As in the paper, `log[1]` is the first entry.

@@ -67,7 +67,7 @@ class Recording(RunHandle):
         run: The cluster to record.
         table: The events of a finished run, if they are already in Arrow columns.
         find_violations: Returns the run's violations. By default, the trace is checked on demand.
-        paused: A reusable context manager that keeps the run from advancing.
+        paused: A reusable context manager that keeps the run from advancing, if there is one.
 
     Examples:
         >>> from raftcore import Cluster
@@ -107,7 +107,10 @@ class Recording(RunHandle):
         if isinstance(run, str | Path):
             raise ConfigError("Recording() takes a run, not a path; use Recording.load(path)")
         self.paused = paused
-        """A context in which the run makes no progress."""
+        """A context that stops the run if it is a fixed cluster (`fixed_run`), as in a lab.
+
+        For any other source it does nothing. Tables and `save` don't need it.
+        """
         self._source = run
         self._run = fixed_run(run)
         """The run that the columns and tables were made from."""

@@ -211,4 +211,6 @@ def _not_assignable(instance: object, name: str) -> AttributeError:
         return _unknown(owner, name, public_members(instance))
     if not is_property and callable(getattr(instance, name)):
         return AttributeError(f"{owner}.{name} is a method; call it instead of assigning to it")
+    if is_property and name == "servers":
+        return AttributeError(f"can't assign to {owner}.servers: {USE_A_CLIENT}")
     return AttributeError(f"{owner}.{name} is read-only")

@@ -25,6 +25,12 @@ class NamedServer:
 
     _id: ServerId
 
+    def __str__(self) -> str:
+        return self._id
+
+    def __format__(self, spec: str) -> str:
+        return format(self._id, spec)
+
     @property
     def id(self) -> ServerId:
         """Its name, such as "S1"."""

@@ -159,6 +159,17 @@ def test_a_write_points_to_a_client(cluster, write):
         exec(write, names)
 
 
+def test_assigning_the_servers_or_to_an_entry_points_to_a_client(cluster):
+    for write in ("cluster.servers = {}", "cluster.servers['S1'].log[1].term = 9"):
+        with pytest.raises(AttributeError, match="client"):
+            exec(write, {"cluster": cluster})
+
+
+def test_a_server_is_its_name_in_a_text(cluster):
+    server = cluster.servers["S1"]
+    assert (str(server), f"crash {server}", f"{server:>3}") == ("S1", "crash S1", " S1")
+
+
 def test_every_method_that_changes_a_list_or_dict_is_refused(cluster):
     store = cluster.servers["S1"].kv_store
     attempts = [(), (0,), ("city",), ([2, 1],), ({"x": 1},), (0, 5), ("x", 5)]

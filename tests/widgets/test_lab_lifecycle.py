@@ -150,8 +150,8 @@ def test_undo_in_a_cell_is_refused_if_a_click_deletes_its_run_meanwhile(cluster:
         at_call(unwrap(Cluster.run_to).__code__, lambda: lab._player.delete_run(2)),
     ):
         lab.undo()
-    assert lab.runs == (fork,)
-    assert fork.trace is cluster.trace
+    assert lab.runs == (cluster,)
+    assert not fork.servers["S1"].alive
 
 
 def test_a_click_on_a_question_whose_cell_runs_again_leaves_no_lab():

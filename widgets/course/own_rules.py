@@ -67,13 +67,13 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
             f"{who} your {', '.join(rules)} from {run.now_ms:,.0f} ms on, "
             f"in the run with seed {run.scenario.seed}."
         )
+        switch_lab(lab, run, run.now_ms, playing=playing)
     else:
-        run = other
         text = (
             f"Your {', '.join(rules)} behaves like Raft in the lab's current run, "
             "so the lab shows another one, in which it does not."
         )
-    switch_lab(lab, run, run.now_ms, playing=playing)
+        lab.show(other, other.now_ms, playing=playing)  # unrelated, so the cluster keeps its run
     text = f"{text} The lab pauses at the first difference from Raft."
     # as Markdown, it breaks between words
     display({"text/markdown": text, "text/plain": text}, raw=True)

@@ -36,7 +36,8 @@ class Branch:
 
     Attributes:
         number: Counted from 1.
-        run: It stays the same run, whichever the user's cluster stands for.
+        run: It stays the same run, whichever its owner stands for.
+        owner: The user's cluster or recording, which stands for this run while it is selected.
         parent: The branch from which it was forked at `at_ms`, or None.
         title: Its name until its first action.
         inherited: How many actions the run already had when the branch began.
@@ -54,6 +55,7 @@ class Branch:
         title: str = "",
         inherited: int = 0,
     ) -> None:
+        self.owner = run
         run = fixed_run(run)
         self.number = number
         self.run = run

@@ -4,20 +4,22 @@ Three methods can change a run: `advance`, `step_forward` and `next_notable`. Th
 selected cluster if they reach its end, and the compared cluster if it is behind the moment shown.
 All others only change what is shown.
 
-The user's cluster is always the selected run. `_control` points it at the run that a person
-selects, and `follow_handle` selects the run that another playhead has pointed it at.
+Each run has an owner: the cluster or recording that the user gave for it, or for the run that it
+was made from. `_control` points the owner at the run that a person selects, and `follow_handle`
+selects the run that another playhead has pointed it at.
 """
 
 from _thread import RLock
 from collections import Counter
 from contextlib import suppress
 from itertools import count, pairwise
+from typing import TYPE_CHECKING, cast
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import public_cluster, separate_cluster, simulation_of, switch_run
 from raftcore.trace.diff import Difference
-from raftcore.trace.handle import fixed_run
+from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
@@ -32,6 +34,9 @@ from widgets.play.branch import (
 )
 from widgets.play.forks import ForkBuilder
 from widgets.play.pane import FrameObserver, Pane, RunMoment
+
+if TYPE_CHECKING:
+    from raftcore.recording import Recording
 
 CATCH_UP_MS = 200.0
 """Simulated time that the compared run may catch up at once, if it is behind the selected one."""
@@ -57,10 +62,6 @@ class Playhead:
         self.branches[0].read_past()
         self.main = Pane(self.branches[0])
         self.compared = Pane(self.branches[0])
-        self._handle = run
-        """The user's cluster or recording."""
-        self._handle_run = self.main.branch.run
-        """The run that `_handle` stood for when this playhead last saw or changed it."""
         self.is_comparing = False
         self._divergence: Divergence | None = None
         # None follows the end of the selected run. A recording starts at its beginning.
@@ -80,8 +81,8 @@ class Playhead:
     @property
     def clusters(self) -> list[Cluster]:
         """The clusters on display. Takes no lock, since other players call this."""
-        # the handle may stand for a run that this playhead has yet to follow
-        runs = [self._handle] if self.main.branch.cluster else []
+        # the owner may stand for a run that this playhead has yet to follow
+        runs = [self.main.branch.owner]
         if self.is_comparing:
             runs.append(self.compared.branch.run)
         return [run for run in runs if isinstance(run, Cluster)]
@@ -91,43 +92,45 @@ class Playhead:
         """The selected run, as users get it."""
         with self.lock:
             self.follow_handle()
-            return self._public_run(self.main.branch)
+            return self.main.branch.owner
 
     @property
     def runs(self) -> tuple[Run, ...]:
         """All runs, as users get them."""
         with self.lock:
             self.follow_handle()
-            return tuple(self._public_run(branch) for branch in self.branches)
-
-    def _public_run(self, branch: Branch) -> Run:
-        if branch.run is self._handle_run:
-            return self._handle
-        return public_cluster(branch.cluster) if branch.cluster else branch.run
+            return tuple(_public_run(branch) for branch in self.branches)
 
     def follow_handle(self) -> None:
         """If another playhead has switched the user's cluster, show the present of its new run."""
         with self.lock:
-            if fixed_run(self._handle) is not self._handle_run:
-                self._adopt(self._handle)
+            branch = self.main.branch
+            if fixed_run(branch.owner) is not branch.run:
+                self._adopt(branch.owner)
                 self.go_to_end()
 
-    def _adopt(self, handle: Run) -> None:
+    def _adopt(self, owner: Run) -> None:
         """Select the run of this cluster or recording, shown alone."""
-        branch = self._branch_of(handle)
-        self._handle = handle
-        self._handle_run = branch.run
+        branch = self._branch_of(owner)
+        branch.owner = owner
         self.main.branch = branch
         self.is_comparing = False
 
     def _control(self, branch: Branch) -> None:
-        """Select this branch, and point the user's cluster at it unless it is a recording."""
-        if branch.cluster is not None:
-            if not isinstance(self._handle, Cluster):
-                self._handle = separate_cluster(branch.cluster)
-            switch_run(self._handle, branch.cluster)
-            self._handle_run = branch.run
+        """Select this branch, and let its owner stand for it."""
+        if branch.cluster and isinstance(branch.owner, Cluster):
+            switch_run(branch.owner, branch.cluster)
+        else:  # a recording can't be switched, but it may have followed its cluster elsewhere
+            branch.owner = _public_run(branch)
         self.main.branch = branch
+
+    def _add_made_from(self, branch: Branch, origin: Branch) -> None:
+        """Add a run for the owner of `origin`. One made from a recording gets a new cluster."""
+        if origin.cluster:
+            branch.owner = origin.owner
+        elif branch.cluster:
+            branch.owner = separate_cluster(branch.cluster)
+        self.branches.append(branch)
 
     @property
     def shown_ms(self) -> float:
@@ -283,7 +286,7 @@ class Playhead:
                 inherited=len(simulation_of(fork.cluster).requested_actions),
             )
             branch.inherit(fork.origin)
-            self.branches.append(branch)
+            self._add_made_from(branch, fork.origin)
             self.select(fork.origin.number)
             self.select(branch.number)
             self.go_to(fork.at_ms)
@@ -305,7 +308,7 @@ class Playhead:
         )
         branch.is_undo = True
         branch.inherit(origin)
-        self.branches.append(branch)
+        self._add_made_from(branch, origin)
         self._control(branch)
         self.is_comparing = False
         self.go_to(fork.at_ms)
@@ -342,7 +345,7 @@ class Playhead:
                 inherited=len(simulation_of(cluster).requested_actions),
             )
             branch.recipe = name
-            self.branches.append(branch)
+            self._add_made_from(branch, before)
             self._control(branch)
             self.is_comparing = False
             self.go_to_end()
@@ -424,27 +427,46 @@ class Playhead:
             self.go_to(at_ms)
 
     def switch_to(self, run: Run, at_ms: float) -> None:
-        """Point the user's cluster at this run, shown alone at this moment. Raises ConfigError."""
+        """Select this run as a click does, shown alone at this moment. Raises ConfigError.
+
+        A new run belongs to the owner of the selected one.
+        """
         with self.lock:
-            self._control(self._branch_of(run))
+            self._control(self._branch_of(run, made_from=self.main.branch))
             self.is_comparing = False
             self.go_to(at_ms)
 
-    def _branch_of(self, run: Run) -> Branch:
+    def _branch_of(self, run: Run, made_from: Branch | None = None) -> Branch:
         """The branch of this run, which is added to the lab if it is new."""
-        run = fixed_run(run)
+        fixed = fixed_run(run)
         known = {id(branch.run): branch for branch in self.branches}
-        if id(run) not in known:
-            origin = run.origin if isinstance(run, Cluster) else None
-            parent = known.get(id(fixed_run(origin.cluster))) if origin else None
-            at_ms, inherited = (origin.at_ms, origin.given) if origin and parent else (0.0, 0)
-            known[id(run)] = Branch(next(self._numbers), run, parent, at_ms, inherited=inherited)
-            if parent:
-                known[id(run)].inherit(parent)
-            known[id(run)].read_past()
-            self.branches.append(known[id(run)])
-        return known[id(run)]
+        if id(fixed) in known:
+            return known[id(fixed)]
+        origin = fixed.origin if isinstance(fixed, Cluster) else None
+        parent = known.get(id(fixed_run(origin.cluster))) if origin else None
+        at_ms, inherited = (origin.at_ms, origin.given) if origin and parent else (0.0, 0)
+        branch = Branch(next(self._numbers), fixed, parent, at_ms, inherited=inherited)
+        if parent:
+            branch.inherit(parent)
+        branch.read_past()
+        if made_from:
+            self._add_made_from(branch, made_from)
+        else:
+            branch.owner = run
+            self.branches.append(branch)
+        return branch
 
     def stop_comparing(self) -> None:
         with self.lock:
             self.is_comparing = False
+
+
+def _public_run(branch: Branch) -> Run:
+    """The branch's run as users get it: its owner if possible, and never a fixed handle."""
+    if is_same_run(branch.owner, branch.run):
+        return branch.owner
+    if branch.cluster:
+        return public_cluster(branch.cluster)
+    # only the recording of a cluster can leave its run
+    source = cast("Recording", branch.run).source
+    return public_cluster(cast("Cluster", source)).recording

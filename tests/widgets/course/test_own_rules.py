@@ -106,7 +106,9 @@ def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_fi
 def test_a_mistake_that_the_run_of_the_lab_never_reaches_is_shown_in_another_run(
     lab: Lab, mistake: str
 ) -> None:
+    cluster, trace = lab.cluster, lab.cluster.trace
     try_it(answer_request_vote=dict(solutions("01", "WRONG"))[mistake])
+    assert cluster.trace is trace
     assert lab.cluster.rule_difference is None
     play(lab, 50)
     assert lab.cluster.rule_difference is not None

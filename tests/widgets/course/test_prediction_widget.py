@@ -114,6 +114,22 @@ def test_the_lab_that_shows_the_cluster_pauses_and_plays_the_continuation(
     assert len(widget.children) == 1
 
 
+def test_the_continuation_changes_only_the_cluster_that_the_question_is_about(
+    cluster: Cluster,
+) -> None:
+    unrelated = Cluster(3)
+    trace = unrelated.trace
+    widget = predict(QUESTION, cluster)
+    with Lab(unrelated, playing=False).dock() as lab:
+        widget.show_continuation()
+        assert lab.run.trace is widget.prediction.run.trace
+        assert unrelated.trace is trace
+    with Lab(cluster, playing=False):
+        widget.show_continuation()
+        assert cluster.trace is widget.prediction.run.trace
+    widget.close()
+
+
 def test_after_run_all_a_docked_challenge_keeps_its_run(cluster: Cluster, lab: Lab) -> None:
     lab.dock()
     widget = predict(QUESTION, cluster)

@@ -12,6 +12,7 @@ from raftcore import Cluster
 from raftcore.cluster.client_operation import ClientOperation
 from raftcore.cluster.cluster import switch_run
 from raftcore.recording import Recording
+from raftcore.trace.handle import fixed_run
 from raftcore.vocabulary.errors import CommandError, ControlError, ServerNotFound
 from widgets import Lab, PlaybackBar, Replay, Ring, Step, Story
 from widgets.play.player_commands import handle_command
@@ -159,6 +160,79 @@ def test_screen_objects_and_tables_agree_after_each_click_and_cell(seed: int):
             notebook.check_tables()
 
 
+class Guests:
+    """A lab that is also given other clusters and recordings, with the owner of each run."""
+
+    def __init__(self, seed: int, lab: Lab, loaded: Recording) -> None:
+        self.random = Random(seed)
+        self.lab = lab
+        self.loaded = loaded
+        self.clusters = [lab.cluster]
+        self.owners: dict[int, Cluster | None] = {1: lab.cluster}
+        """By the run's number; None for a recording."""
+
+    def give(self) -> None:
+        cluster = self.random.choice(self.clusters)
+        run = self.random.choice([cluster, cluster.fork(), cluster.recording, self.loaded])
+        traces = [one.trace for one in self.clusters]
+        if self.random.random() < 0.5:
+            self.lab.show(run, run.now_ms, playing=False)
+            assert self.lab.run is run
+        else:
+            self.lab.compare(run)
+        assert all(one.trace is trace for one, trace in zip(self.clusters, traces, strict=True))
+        self.note_new_runs(run if isinstance(run, Cluster) else None)
+
+    def click(self) -> None:
+        head = self.lab._player.playhead
+        owner = self.owners[head.main.branch.number]
+        run = self.random.choice(head.branches).number
+        kind, fields = self.random.choice(
+            [
+                *[("SelectRun", {"run": run})] * 3,
+                ("Undo", {}),
+                ("ForkRun", {}),
+                ("DeleteRun", {"run": run}),
+                ("OpenRecipe", {"name": "Split vote"}),
+            ]
+        )
+        traces = [(one, one.trace) for one in self.clusters]
+        click(self.lab, kind, **fields)
+        self.lab.pause()
+        if head.main.branch.number not in self.owners:
+            self.note_new_runs(owner or self.lab.cluster)
+        assert all(one.trace is trace for one, trace in traces if one is not self.lab.run)
+
+    def note_new_runs(self, owner: Cluster | None) -> None:
+        for branch in self.lab._player.playhead.branches:
+            self.owners.setdefault(branch.number, owner)
+        if owner and owner not in self.clusters:
+            self.clusters.append(owner)
+
+    def check(self) -> None:
+        head = self.lab._player.playhead
+        assert self.lab.run.trace is head.main.branch.run.trace
+        owner = self.owners[head.main.branch.number]
+        assert owner is None or self.lab.cluster is owner
+        for run, branch in zip(self.lab.runs, head.branches, strict=True):
+            assert run.trace is branch.run.trace
+            source = run.source if isinstance(run, Recording) else run
+            assert not isinstance(source, Cluster) or fixed_run(source) is not source
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", seeds(4, weekly=200))
+def test_a_click_moves_only_the_cluster_that_the_run_belongs_to(
+    seed: int, cluster: Cluster, tmp_path
+):
+    cluster.recording.save(tmp_path / "run.parquet")
+    with Lab(cluster, playing=False) as lab:
+        guests = Guests(seed, lab, Recording.load(tmp_path / "run.parquet"))
+        for _ in range(40):
+            guests.random.choice([guests.give, guests.click, guests.click])()
+            guests.check()
+
+
 @pytest.fixture
 def cluster() -> Cluster:
     cluster = Cluster(size=3, seed=7)
@@ -211,6 +285,27 @@ def test_giving_a_lab_another_cluster_changes_neither(cluster: Cluster):
         assert (lab.cluster, lab.runs) == (fork, (cluster, fork))
         assert cluster.trace is traces[0]
         assert fork.trace is traces[1]
+
+
+def test_undo_changes_the_first_cluster_again_once_its_run_is_selected(cluster: Cluster):
+    fork = cluster.fork()
+    trace = fork.trace
+    with Lab(cluster, playing=False) as lab:
+        lab.show(fork, 0, playing=False)
+        click(lab, "SelectRun", run=1)
+        click(lab, "GoToEnd")
+        cluster.client().set("stock", 99)
+        lab.undo()
+        assert (lab.cluster, cluster.client().get("stock")) == (cluster, 10)
+        assert fork.trace is trace
+
+
+def test_a_lab_keeps_the_recording_that_it_was_given_after_a_fork(cluster: Cluster):
+    with Lab(cluster.recording) as lab:
+        click(lab, "GoToEnd")
+        click(lab, "ForkRun")
+        assert lab.runs[0] is cluster.recording
+        assert lab.cluster is not cluster
 
 
 def test_a_fork_of_a_loaded_recording_leaves_it_unchanged(cluster: Cluster, tmp_path):

@@ -388,9 +388,8 @@ def test_a_command_acts_on_the_run_that_was_shown_when_it_came(
     monkeypatch.setattr(Playhead, "accepts_actions", select_then)
     handle_command(player, {"type": "Heal"})
     threads[0].join()
-    assert (player.notice, cluster.trace is fork.trace) == ("", True)
-    left = player.playhead.runs[0]
-    assert [type(action).__name__ for action in left.scenario.actions] == ["Heal"]
+    assert (player.notice, player.cluster) == ("", fork)
+    assert [type(action).__name__ for action in cluster.scenario.actions] == ["Heal"]
 
 
 @pytest.mark.slow

@@ -10,6 +10,7 @@ from raftcore import Cluster
 from raftcore.cluster.cluster import separate_cluster
 from raftcore.course.predictions import Prediction, Score, score
 from raftcore.course.predictions.saved_answers import FILE_NAME, load_answers, save_answer
+from raftcore.trace.handle import is_same_run
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.public import public_class
 from widgets.course.challenge.challenge import Challenge
@@ -104,10 +105,14 @@ class PredictionWidget(Unsendable, VBox):
         docked = None if isinstance(dock_pane.shown, Challenge) else dock_pane.shown
         candidates = (_lab_with(self.prediction.cluster), docked, self._lab)
         lab = next((one for one in candidates if isinstance(one, Lab) and one.is_open), None)
+        continuation = separate_cluster(self.prediction.run)
         if lab is None:
-            lab = self._lab = Lab(separate_cluster(self.prediction.run), playing=False)
+            lab = self._lab = Lab(continuation, playing=False)
             self._arrange([self._view, lab])
-        switch_lab(lab, self.prediction.run, self.prediction.at_ms)
+        if is_same_run(lab.run, self.prediction.cluster):
+            switch_lab(lab, continuation, self.prediction.at_ms)
+        else:  # the lab's cluster has nothing to do with the question, so it keeps its run
+            lab.show(continuation, self.prediction.at_ms)
 
     def close(self) -> None:
         """Stop the lab below the question, and remove the widgets from the browser."""

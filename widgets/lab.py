@@ -223,7 +223,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def runs(self) -> tuple[Run, ...]:
         """All runs of the lab, oldest first: the selected one, and those that it has left.
 
-        Each is a cluster of its own, or a recording.
+        The selected one is `run` itself, which follows later clicks. Each of the others is a
+        cluster of its own, or a recording.
 
         Raises:
             ControlError: The lab is closed.

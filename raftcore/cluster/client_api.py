@@ -12,12 +12,13 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.server_names import Named
 from raftcore.vocabulary.validation import check_time
 from raftcore.vocabulary.values import encode_value
 
 
 @public_class
-class Client:
+class Client(Named):
     """A client of the key-value store. Get one from `cluster.client()`.
 
     Keys are strings, and a value is anything that JSON has. Each method runs the cluster until the
@@ -35,7 +36,7 @@ class Client:
         'Oslo'
     """
 
-    __slots__ = ("_current_simulation", "_id")
+    __slots__ = ("_current_simulation",)
 
     def __init__(self, client_id: ClientId, current_simulation: Callable[[], Simulation]) -> None:
         self._id = client_id

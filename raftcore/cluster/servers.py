@@ -17,7 +17,7 @@ from raftcore.vocabulary.errors import ServerNotFound
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.read_only import ReadOnly, ReadOnlyDict, read_only
-from raftcore.vocabulary.server_names import NamedServer
+from raftcore.vocabulary.server_names import Named
 from raftcore.vocabulary.values import decode_value
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
@@ -35,7 +35,7 @@ class ViewSource(Protocol):
 
 
 @public_class
-class ServerState(ReadOnly, NamedServer):
+class ServerState(ReadOnly, Named):
     """A live, read-only server. Each attribute is current when you read it.
 
     You can pass it wherever a server's name is expected, and it is equal to its name. Two servers

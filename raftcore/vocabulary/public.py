@@ -74,7 +74,9 @@ def public_function(function: Function, others: Collection[str] = ()) -> Functio
     """
     title = function.__qualname__.removesuffix(".__init__").rpartition(".")[2]
     keywords = _keywords(function, others)
-    takes_servers = not SERVER_PARAMETERS.isdisjoint(inspect.signature(function).parameters)
+    parameters = inspect.signature(function).parameters
+    takes_servers = not SERVER_PARAMETERS.isdisjoint(parameters)
+    first_argument = 1 if "self" in parameters else 0  # `self` may be a client
 
     @wraps(function)
     def call(*values: Any, **named: Any) -> Any:
@@ -82,7 +84,7 @@ def public_function(function: Function, others: Collection[str] = ()) -> Functio
             if named and keywords is not None:
                 refuse_unknown(title, named, keywords)
             if takes_servers:
-                values = tuple(map(plain_names, values))
+                values = (*values[:first_argument], *map(plain_names, values[first_argument:]))
                 named = {name: plain_names(value) for name, value in named.items()}
             return function(*values, **named)
         except EXPECTED_ERRORS as error:

@@ -1,4 +1,4 @@
-"""Lets a server stand for its name. The engine, traces and scenarios get only plain names."""
+"""Lets a server or a client stand for its name. The engine, traces and scenarios get only names."""
 
 from typing import Any
 
@@ -9,17 +9,17 @@ from raftcore.vocabulary.basic_types import ServerId
 
 SERVER_PARAMETERS = frozenset(
     {"server", "servers", "through", "source", "target", "one", "other", "senders"}
-    | {"groups", "voters", "learners"}
+    | {"client", "groups", "voters", "learners"}
     | {"by_server", "commands", "logs", "node", "remaining_ms", "rules"}
 )
-"""The parameters and fields that take a server's name, a group of names, or a dict by name.
+"""The parameters and fields that take a name, a group of names, or a dict by name.
 
 `public_function` and `store_plain_names` look for them.
 """
 
 
-class NamedServer:
-    """The base class of `ServerState`, for the packages that can't import it."""
+class Named:
+    """The base class of `ServerState` and `Client`, for the packages that can't import them."""
 
     __slots__ = ("_id",)
 
@@ -39,7 +39,7 @@ class NamedServer:
 
 def plain_name(value: Any) -> Any:
     """A server's name, or a string subclass converted to `str`; any other value unchanged."""
-    if isinstance(value, NamedServer):
+    if isinstance(value, Named):
         return value.id
     return str.__str__(value) if isinstance(value, str) else value
 
@@ -49,9 +49,9 @@ def plain_names(value: Any, depth: int = 2) -> Any:
 
     The deepest argument is a partition's groups. The limit protects from a list that holds itself.
     """
-    if isinstance(value, NamedServer):
+    if isinstance(value, Named):
         return value.id
-    if isinstance(value, dict) and any(isinstance(key, NamedServer) for key in value):
+    if isinstance(value, dict) and any(isinstance(key, Named) for key in value):
         return {plain_name(key): item for key, item in value.items()}
     if depth and type(value) in (list, tuple, set, frozenset):
         return type(value)(plain_names(item, depth - 1) for item in value)

@@ -163,3 +163,16 @@ def test_traces_and_scenarios_are_the_same_as_with_names():
     cluster = Cluster(size=3)
     names = {name: name for name in cluster.server_ids}
     assert play(cluster, dict(cluster.servers)) == play(Cluster(size=3), names)
+
+
+def test_a_client_stands_for_its_name_too():
+    def run(name_of) -> bytes:
+        cluster = Cluster(size=3)
+        client = name_of(cluster.client("C2"))
+        cluster.submit("SET x 1", client=client)
+        cluster.cut(client, "S2")
+        cluster.partition({"S1", client})
+        cluster.run_for(500)
+        return cluster.trace.to_bytes()
+
+    assert run(lambda client: client) == run(lambda client: client.id)

@@ -207,7 +207,7 @@ export const PLAYBACK = {
   maximise: "Maximise",
   maximiseAbout: "Fill the window, with larger type. Escape returns.",
   speedTitle: "How much simulated time passes in one second",
-  undo: "Take back the latest action: continue just before it (z)",
+  undo: "Take back the latest action up to the moment shown (z)",
   fork: "Start a second run from this moment; this one does not change",
   load: "Clients write and read by themselves: commands per simulated second",
   faults: "Faults come and go by themselves, one at a time, in simulated time",

@@ -1,13 +1,17 @@
 """The tables of elections, pre-vote rounds and leaderships."""
 
 from bisect import bisect_left
+from collections.abc import Iterable
+from math import inf
 from typing import Any
 
 import pandas as pd
 from msgspec import Struct
+from msgspec.structs import asdict
 
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import ELECTIONS, LEADERSHIPS, PRE_VOTES, intervals_to_frame
+from raftcore.trace.leaderships import LEADERSHIP_EVENTS, Leadership, LeadershipTracker
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId, Term
 
@@ -136,10 +140,6 @@ def _outcome(event: Any, term: Term) -> str:
             return "stood for election" if event.role is CANDIDATE else "later term"
         case ev.LeaderRecognized():
             return "heard a leader"
-    return _stopped_by(event)
-
-
-def _stopped_by(event: Any) -> str:
     return "crashed" if type(event) is ev.Crashed else "halted"
 
 
@@ -147,39 +147,25 @@ def _stopped_by(event: Any) -> str:
 
 
 def leaderships_frame(rows: EventRows) -> pd.DataFrame:
-    leaderships: list[dict[str, Any]] = []
-    running: dict[ServerId, dict[str, Any]] = {}
     commits = _Commits(rows)
-    for position, event in rows.events(ev.RoleChanged, ev.Crashed, ev.Halted):
-        leadership = running.pop(event.server, None)
-        if leadership is not None:
-            leadership |= {
-                "to_ms": event.at_ms,
-                "ended_by": _ended_by(event, leadership["term"]),
-            }
-            leadership["commit_index"] = commits.between(
-                event.server, leadership["position"], position
-            )
-        if type(event) is ev.RoleChanged and event.role is LEADER:
-            leadership = {
-                "leader": event.server,
-                "term": event.term,
-                "from_ms": event.at_ms,
-                "ended_by": "leads",
-                "position": position,
-            }
-            running[event.server] = leadership
-            leaderships.append(leadership)
-    for leadership in running.values():
-        leadership["commit_index"] = commits.between(
-            leadership["leader"], leadership["position"], len(rows)
-        )
+    leaderships = []
+    for leadership in _find_leaderships(rows):
+        row = asdict(leadership)
+        row["to_ms"] = leadership.to_ms if leadership.to_ms < inf else None
+        row["commit_index"] = commits.during(leadership)
+        leaderships.append(row)
     table = intervals_to_frame(LEADERSHIPS, leaderships, "from_ms", "to_ms", rows.now_ms)
     # A leader is stale from the moment at which any later term has a leader.
     newest_first = table.sort_values(["term", "from_ms"], ascending=False)
     replaced_ms = newest_first["from_ms"].cummin().shift()
     stale_ms = (table["to_ms"].fillna(rows.now_ms) - replaced_ms).fillna(0.0)
     return table.assign(stale_ms=stale_ms.clip(0.0, table["duration_ms"]))
+
+
+def _find_leaderships(rows: EventRows) -> Iterable[Leadership]:
+    tracker = LeadershipTracker()
+    begun = [tracker.absorb(event, position) for position, event in rows.events(*LEADERSHIP_EVENTS)]
+    return filter(None, begun)
 
 
 class _Commits:
@@ -191,14 +177,8 @@ class _Commits:
         codes = rows.codes("server")[at]
         self._at = {server: at[codes == code] for code, server in enumerate(rows.words("server"))}
 
-    def between(self, server: ServerId, begin: int, end: int) -> Index | None:
-        """The last index that this server committed between two positions, or None."""
-        at = self._at[server]
-        last = bisect_left(at, end) - 1
-        return int(self._index[at[last]]) if last >= 0 and at[last] > begin else None
-
-
-def _ended_by(event: Any, term: Term) -> str:
-    if type(event) is ev.RoleChanged:
-        return "stepped down" if event.term == term else "later term"
-    return _stopped_by(event)
+    def during(self, leadership: Leadership) -> Index | None:
+        """The last index that the leader committed, or None."""
+        at = self._at[leadership.leader]
+        last = bisect_left(at, leadership.ended) - 1
+        return int(self._index[at[last]]) if last >= 0 and at[last] > leadership.began else None

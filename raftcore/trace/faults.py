@@ -1,0 +1,236 @@
+"""The definition of a fault, for the tables and for everything on the screen.
+
+A fault affects parts of the cluster, such as a server's clock or the delay of a link, and lasts
+until all of them are repaired or affected by another fault instead.
+"""
+
+from collections.abc import Iterable
+from itertools import product
+from math import inf
+from typing import Any, TypeAlias
+
+from msgspec import Struct
+from msgspec.structs import asdict
+
+from raftcore._support.natural_order import natural_sort_key
+from raftcore.trace.selection import EventTypes
+from raftcore.vocabulary import actions as act
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.disk_state import DiskState
+
+Part: TypeAlias = tuple[str, ...]
+"""What is affected, followed by its server or by the ends of its link.
+
+For a server that is "process", "clock", "disk" or "data", as in ("clock", "S1"). For one direction
+of a link it is a field of `Link`, as in ("up", "S1", "S2").
+"""
+
+FAULT_EVENTS: EventTypes = frozenset(
+    {
+        ev.Acted,
+        ev.ClockRateChanged,
+        ev.ConfigChanged,
+        ev.Crashed,
+        ev.Created,
+        ev.DiskChanged,
+        ev.DiskDamaged,
+        ev.Halted,
+        ev.LinkChanged,
+        ev.Paused,
+        ev.Restarted,
+        ev.Resumed,
+    }
+)
+"""The types of events that begin or end a fault.
+
+Acted only gives a name to the cuts of a partition or an isolation. Without it, they are found as
+faults of the kind "cut", and the same parts are affected at the same times.
+"""
+
+_LINK_FAULTS = {
+    "delay_ms": "delay",
+    "loss": "loss",
+    "duplication": "duplication",
+    "reordering": "reordering",
+}
+
+
+class Fault(Struct):
+    """A fault from `from_ms` to `to_ms`, which is infinite while it lasts.
+
+    Attributes:
+        kind: As in the table of faults, such as "crash" or "partition".
+        detail: The groups of a partition, the changed settings, or the reason.
+        setting: The faulty value of a link's field, a clock's rate or a disk's state.
+        began: The position in the trace at which it began.
+        ended: The position at which it ended; infinite while it lasts.
+        names: The servers and clients that it affects.
+        parts: The parts that it still affects. It ends when none is left.
+    """
+
+    kind: str
+    detail: str | None
+    setting: Any
+    from_ms: float
+    began: int
+    to_ms: float = inf
+    ended: float = inf
+    names: set[Address] = set()
+    parts: set[Part] = set()
+
+
+class FaultTracker:
+    """Finds the faults in a run's events, which it must absorb in order.
+
+    It keeps only the active ones, so its size does not depend on the length of the run. A reader
+    keeps those that it needs, and the tracker fills in their ends.
+
+    Attributes:
+        config: The current configuration, which says what is healthy.
+        active: The faults of each part that has any. Only cuts can overlap.
+    """
+
+    __slots__ = ("_at_ms", "_begun", "_position", "_servers", "active", "config")
+
+    def __init__(self, servers: Iterable[ServerId], config: Config) -> None:
+        self.config = config
+        self.active: dict[Part, list[Fault]] = {}
+        self._servers = set(servers)
+        self._position = 0
+        self._at_ms = 0.0
+        self._begun: list[Fault] = []
+
+    def absorb(self, event: ev.Event, position: int = 0) -> list[Fault]:
+        """Read the next event, and return the faults that it begins.
+
+        `position` is the event's place in the trace, for readers of `began` and `ended`.
+        """
+        self._position = position
+        self._at_ms = event.at_ms
+        self._begun = []
+        match event:
+            case ev.Acted(action=act.Partition(groups=groups)):
+                self._partition([set(group) for group in groups])
+            case ev.Acted(action=act.Isolate(server=server)):
+                self._split("isolate", None, {server}, [{server}, self._servers - {server}])
+            case ev.ConfigChanged():
+                self.config = event.config
+            case ev.LinkChanged():
+                self._change_link(event)
+            case ev.ServerEvent():
+                self._change_server(event, event.server)
+        return self._begun
+
+    def _change_server(self, event: ev.ServerEvent, server: ServerId) -> None:
+        match event:
+            case ev.Crashed():
+                self._set(("process", server), "crash", f"power_loss={event.power_loss}")
+            case ev.Halted():
+                self._set(("process", server), "halt", event.reason)
+            case ev.Paused():
+                self._set(("process", server), "pause")
+            case ev.Restarted() | ev.Resumed():
+                self._repair(("process", server))
+            case ev.Created():
+                self._servers.add(server)
+                self._repair(("process", server), ("clock", server), ("disk", server))
+            case ev.ClockRateChanged(rate=1):
+                self._repair(("clock", server))
+            case ev.ClockRateChanged(rate=rate):
+                self._set(("clock", server), "clock", f"rate={rate}", rate)
+            case ev.DiskChanged():
+                self._change_disk(server, event.disk)
+            case ev.DiskDamaged():
+                self._set(("data", server), "bit flip", event.what)
+                self._repair(("data", server))
+
+    def _change_disk(self, server: ServerId, disk: DiskState) -> None:
+        changed = asdict(disk).items() - asdict(DiskState(self.config.sync_ms)).items()
+        if changed:
+            detail = ", ".join(f"{name}={value}" for name, value in sorted(changed))
+            self._set(("disk", server), "disk", detail, disk)
+        else:
+            self._repair(("disk", server))
+
+    def _change_link(self, event: ev.LinkChanged) -> None:
+        ends = event.source, event.target
+        if event.link.up:
+            self._repair(("up", *ends))
+        elif ("up", *ends) not in self.active:
+            self._set(("up", *ends), "cut")
+        healthy = self.config.healthy_link
+        for field, kind in _LINK_FAULTS.items():
+            value = getattr(event.link, field)
+            if value == getattr(healthy, field):
+                self._repair((field, *ends))
+            else:
+                self._set((field, *ends), kind, f"{field}={value}", value)
+
+    def _partition(self, groups: list[set[Address]]) -> None:
+        """A partition connects or cuts every link, so it replaces all earlier cuts."""
+        self._repair(*(part for part in self.active if part[0] == "up"))
+        unnamed = self._servers.difference(*groups)
+        groups = [group for group in (*groups, unnamed) if group]
+        # The fault affects the servers outside the largest group; of equal ones, the last counts.
+        largest = max(reversed(groups), key=lambda group: len(group & self._servers))
+        detail = " | ".join(map(join_names, groups))
+        self._split("partition", detail, self._servers - largest, groups)
+
+    def _split(
+        self, kind: str, detail: str | None, names: set[Address], groups: list[set[Address]]
+    ) -> None:
+        """Start a fault for the links between these groups, unless all of them are already cut."""
+        everyone: set[Address] = set().union(*groups)
+        parts: set[Part] = set()
+        for group in groups:
+            for source, target in product(group, everyone - group):
+                if source in self._servers or target in self._servers:
+                    parts.add(("up", source, target))
+        if parts - self.active.keys():
+            self._affect(self._begin(kind, detail), parts, names)
+
+    def _set(self, part: Part, kind: str, detail: str | None = None, setting: Any = None) -> None:
+        """Give a part this fault instead of its earlier one, unless they are the same."""
+        if any((fault.kind, fault.detail) == (kind, detail) for fault in self.active.get(part, ())):
+            return
+        self._repair(part)
+        fault = self._simultaneous_link_fault(kind, detail) or self._begin(kind, detail, setting)
+        self._affect(fault, {part}, set())
+
+    def _begin(self, kind: str, detail: str | None, setting: Any = None) -> Fault:
+        fault = Fault(kind, detail, setting, self._at_ms, self._position)
+        self._begun.append(fault)
+        return fault
+
+    def _affect(self, fault: Fault, parts: set[Part], names: set[Address]) -> None:
+        """Add parts to a fault. `names` defaults to those that its parts share, or else all."""
+        fault.parts |= parts
+        ends = [set(part[1:]) for part in fault.parts]
+        fault.names = names or set.intersection(*ends) or set.union(*ends)
+        for part in parts:
+            self.active.setdefault(part, []).append(fault)
+
+    def _simultaneous_link_fault(self, kind: str, detail: str | None) -> Fault | None:
+        """Equal changes of several links at one moment, as in both directions, are one fault."""
+        if kind not in ("cut", *_LINK_FAULTS.values()):
+            return None
+        for faults in self.active.values():
+            for fault in faults:
+                if fault.kind == kind and fault.detail == detail and fault.from_ms == self._at_ms:
+                    return fault
+        return None
+
+    def _repair(self, *parts: Part) -> None:
+        for part in parts:
+            for fault in self.active.pop(part, ()):
+                fault.parts.remove(part)
+                if not fault.parts:
+                    fault.to_ms = self._at_ms
+                    fault.ended = self._position
+
+
+def join_names(names: Iterable[Address]) -> str:
+    """The names in their natural order, with spaces between them."""
+    return " ".join(sorted(names, key=natural_sort_key))

@@ -1,0 +1,70 @@
+"""The definition of a leadership, for the tables and for everything on the screen.
+
+A server leads from its election until it changes its role or stops. A pause does not end that.
+"""
+
+from math import inf
+from typing import Literal, TypeAlias
+
+from msgspec import Struct
+
+from raftcore.trace.selection import EventTypes
+from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
+from raftcore.vocabulary.events import Crashed, Event, Halted, RoleChanged
+
+LEADERSHIP_EVENTS: EventTypes = frozenset({RoleChanged, Crashed, Halted})
+"""The types of events that begin or end a leadership."""
+
+Ending: TypeAlias = Literal["leads", "stepped down", "later term", "crashed", "halted"]
+
+
+class Leadership(Struct):
+    """A server led a term from `from_ms` to `to_ms`, which is infinite while it still leads.
+
+    Attributes:
+        began: The position in the trace at which it began.
+        ended: The position at which it ended; infinite while it lasts.
+    """
+
+    leader: ServerId
+    term: Term
+    from_ms: float
+    began: int
+    to_ms: float = inf
+    ended: float = inf
+    ended_by: Ending = "leads"
+
+
+class LeadershipTracker(Struct):
+    """Finds the leaderships in a run's events, which it must absorb in order.
+
+    It keeps only the current ones, so its size does not depend on the length of the run. A reader
+    keeps those that it needs, and the tracker fills in their ends.
+
+    Attributes:
+        current: The leadership of each server that considers itself the leader.
+    """
+
+    current: dict[ServerId, Leadership] = {}
+
+    def absorb(self, event: Event, position: int = 0) -> Leadership | None:
+        """Read the next event, and return the leadership that it begins, if any.
+
+        `position` is the event's place in the trace, for readers of `began` and `ended`.
+        """
+        if not isinstance(event, RoleChanged | Crashed | Halted):
+            return None
+        ended = self.current.pop(event.server, None)
+        if ended is not None:
+            ended.to_ms = event.at_ms
+            ended.ended = position
+            ended.ended_by = _ending(event, ended.term)
+        if isinstance(event, RoleChanged) and event.role is LEADER:
+            self.current[event.server] = Leadership(event.server, event.term, event.at_ms, position)
+        return self.current.get(event.server)
+
+
+def _ending(event: RoleChanged | Crashed | Halted, term: Term) -> Ending:
+    if isinstance(event, RoleChanged):
+        return "stepped down" if event.term == term else "later term"
+    return "crashed" if isinstance(event, Crashed) else "halted"

@@ -19,7 +19,7 @@ from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId, 
 
 
 class _Election(Struct):
-    started_at_ms: float
+    from_ms: float
     votes: dict[ServerId, int]  # by candidate, in the order of their candidacies
     winner: ServerId | None = None
     won_at_ms: float | None = None
@@ -41,7 +41,7 @@ def elections_frame(rows: EventRows) -> pd.DataFrame:
             election.won_at_ms = event.at_ms
     ends_ms = _ends_of_candidacies(rows)
     found = [_election(term, election, ends_ms.get(term)) for term, election in elections.items()]
-    return intervals_to_frame(ELECTIONS, found, "started_at_ms", "ended_at_ms", rows.now_ms)
+    return intervals_to_frame(ELECTIONS, found, "from_ms", "to_ms", rows.now_ms)
 
 
 def _ends_of_candidacies(rows: EventRows) -> dict[Term, float]:
@@ -61,12 +61,12 @@ def _ends_of_candidacies(rows: EventRows) -> dict[Term, float]:
 def _election(term: Term, election: _Election, ended_ms: float | None) -> dict[str, Any]:
     return {
         "term": term,
-        "started_at_ms": election.started_at_ms,
+        "from_ms": election.from_ms,
         "candidates": " ".join(election.votes),
         "votes": max(election.votes.values(), default=0),
         "winner": election.winner,
         "won_at_ms": election.won_at_ms,
-        "ended_at_ms": election.won_at_ms if election.winner else ended_ms,
+        "to_ms": election.won_at_ms if election.winner else ended_ms,
         "split": len(election.votes) > 1 and election.winner is None and ended_ms is not None,
     }
 
@@ -100,20 +100,20 @@ def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
         if ended is not None:
             ended |= {
                 "outcome": _outcome(event, ended["term"]),
-                "ended_at_ms": event.at_ms,
+                "to_ms": event.at_ms,
             }
         if type(event) is ev.PreVoteStarted:
             running[event.server] = {
                 "server": event.server,
                 "term": event.term,
-                "started_at_ms": event.at_ms,
+                "from_ms": event.at_ms,
                 "outcome": "running",
                 "granted": 0,
                 "denied_by": set(),
             }
             rounds.append(running[event.server])
     found = [round_ | {"denied": len(round_["denied_by"])} for round_ in rounds]
-    return intervals_to_frame(PRE_VOTES, found, "started_at_ms", "ended_at_ms", rows.now_ms)
+    return intervals_to_frame(PRE_VOTES, found, "from_ms", "to_ms", rows.now_ms)
 
 
 def _count(round_: dict[str, Any] | None, event: ev.VoteCounted | ev.VoteDenied) -> None:

@@ -26,13 +26,25 @@ from raftcore.vocabulary.messages import Opaque
 def events_frame(rows: EventRows) -> pd.DataFrame:
     data: dict[str, Any] = {}
     for name, column in EVENTS.items():
-        if name in STRING_COLUMNS:
+        if name == "ballot":
+            data[name] = _ballots(rows)
+        elif name in STRING_COLUMNS:
             data[name] = CategoryValues(rows.codes(name), rows.words(name))
         elif column.dtype == TIME:
             data[name] = rows.table.column(name).to_numpy()
         else:
             data[name] = NullableIntegers(rows.numbers(name), rows.present(name))
     return to_frame(EVENTS, data)
+
+
+def _ballots(rows: EventRows) -> CategoryValues:
+    """Whether each event is about a vote or a pre-vote. A file has this only in `rest`."""
+    words = ("vote", "pre-vote")
+    codes = np.full(len(rows), -1, dtype=np.int8)
+    codes[rows.where(ev.VoteGranted)] = words.index("vote")  # a pre-vote is granted without one
+    for position, event in rows.events(ev.VoteDenied, ev.VoteCounted):
+        codes[position] = words.index("pre-vote" if event.pre_vote else "vote")
+    return CategoryValues(codes, words)
 
 
 def messages_frame(rows: EventRows) -> pd.DataFrame:
@@ -61,8 +73,8 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     }
     data["copy_of"] = NullableIntegers(copy_of, copy_of > 0)
     data["sent_at_ms"] = at_ms[sent]
-    data["ended_at_ms"] = np.where(has_ended, at_ms[ends], np.nan)
-    data |= interval_columns(data["sent_at_ms"], data["ended_at_ms"], rows.now_ms)
+    to_ms = np.where(has_ended, at_ms[ends], np.nan)
+    data |= interval_columns(data["sent_at_ms"], to_ms, rows.now_ms)
     data["flight_ms"] = np.where(has_ended & ~dropped, data["duration_ms"], np.nan)
     return to_frame(MESSAGES, data | _opaque_columns(rows, sent))
 

@@ -32,14 +32,14 @@ def moments(at_ms: float | None, every_ms: float | None, now_ms: float) -> Array
     return np.arange(now_ms // step_ms + 1) * step_ms
 
 
-def sample(table: pd.DataFrame, start: str, times_ms: Array, order: list[str]) -> pd.DataFrame:
-    """Repeat each row for every one of these times in its interval [start, to_ms)."""
-    first = times_ms.searchsorted(table[start])
+def sample(table: pd.DataFrame, times_ms: Array, order: list[str]) -> pd.DataFrame:
+    """Repeat each row for every one of these times in its interval [from_ms, to_ms)."""
+    first = times_ms.searchsorted(table["from_ms"])
     counts = times_ms.searchsorted(table["to_ms"].fillna(np.inf)) - first
     # With counts [2, 0, 3], `rows` is [0, 0, 2, 2, 2] and `repetition` is [0, 1, 0, 1, 2].
     rows = np.repeat(np.arange(len(table)), counts)
     repetition = np.arange(len(rows)) - (counts.cumsum() - counts)[rows]
-    found = table.drop(columns=[start, "to_ms", "duration_ms", "open"]).take(rows)
+    found = table.drop(columns=["from_ms", "to_ms", "duration_ms", "open"]).take(rows)
     found.insert(0, "at_ms", times_ms[first[rows] + repetition])
     return found.sort_values(["at_ms", *order], ignore_index=True)
 

@@ -213,7 +213,7 @@ class Recording(RunHandle):
     @property
     @_document_columns
     def servers(self) -> pd.DataFrame:
-        """One row for each period in which a server's state stayed the same, in order of `at_ms`.
+        """One row for each period in which a server's state was constant, in order of `from_ms`.
 
         Periods differ in length: sum `duration_ms`, or use `servers_at` for means over time.
         """
@@ -256,13 +256,13 @@ class Recording(RunHandle):
     @property
     @_document_columns
     def pre_votes(self) -> pd.DataFrame:
-        """One row for each round of pre-votes, in order of `started_at_ms`."""
+        """One row for each round of pre-votes, in order of `from_ms`."""
         return self._frame("pre_votes", pre_votes_frame)
 
     @property
     @_document_columns
     def elections(self) -> pd.DataFrame:
-        """One row for each term with an election, in order of `started_at_ms`."""
+        """One row for each term with an election, in order of `from_ms`."""
         return self._frame("elections", elections_frame)
 
     @property
@@ -336,7 +336,8 @@ class Recording(RunHandle):
             ConfigError: The moment is outside the run, the step is too small, or both are given.
         """
         times_ms = moments(at_ms, every_ms, self.now_ms)
-        return with_lag(sample(self.servers, "at_ms", times_ms, ["server"]))
+        periods = self.servers.drop(columns="at_ms")  # the deprecated name of `from_ms`
+        return with_lag(sample(periods, times_ms, ["server"]))
 
     def stores_at(
         self, at_ms: float | None = None, *, every_ms: float | None = None
@@ -354,7 +355,7 @@ class Recording(RunHandle):
             ConfigError: The moment is outside the run, the step is too small, or both are given.
         """
         times_ms = moments(at_ms, every_ms, self.now_ms)
-        return sample(self.stores, "from_ms", times_ms, ["server", "key"])
+        return sample(self.stores, times_ms, ["server", "key"])
 
     def _frame(
         self, name: str, make: Callable[[EventRows], pd.DataFrame | dict[str, pd.DataFrame]]

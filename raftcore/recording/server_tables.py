@@ -217,9 +217,8 @@ def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     data["last_applied"] = NullableIntegers(data["last_applied"], data["alive"])
     data["last_index"] = NullableIntegers(data["last_index"], is_reported)
     data["server"] = CategoryValues(changes.servers[shown], rows.words("server"))
-    data["at_ms"] = rows.numbers("at_ms")[at]
-    data["to_ms"] = to_ms[has_duration]
-    return to_frame(SERVERS, data | interval_columns(data["at_ms"], data["to_ms"], rows.now_ms))
+    data |= interval_columns(rows.numbers("at_ms")[at], to_ms[has_duration], rows.now_ms)
+    return to_frame(SERVERS, data)
 
 
 def printed_frame(rows: EventRows) -> pd.DataFrame:

@@ -28,16 +28,26 @@ BOOLEAN = "bool"
 
 
 class Column(NamedTuple):
-    """A column of a table. categories: the same in every run; empty for other dtypes."""
+    """A column of a table.
+
+    categories: the same in every run; empty for other dtypes.
+    same_as: the column whose values it repeats, if any.
+    """
 
     dtype: str
     meaning: str
     categories: tuple[str, ...] = ()
+    same_as: str = ""
 
 
 def category(meaning: str, words: Iterable[str]) -> Column:
     """A column with the same categories in every run, so that pandas.concat keeps the dtype."""
     return Column(CATEGORY, meaning, tuple(sorted(words)))
+
+
+def _renamed(new_name: str) -> Column:
+    """A time under its name of 0.4.0, which is kept for one release."""
+    return Column(TIME, f"deprecated: use {new_name}", same_as=new_name)
 
 
 def _values(kinds: Iterable[type[Enum]]) -> set[str]:
@@ -108,6 +118,9 @@ EVENTS: Columns = {
             "lease or transfer ends"
         ),
     ),
+    "ballot": category(
+        "vote or pre-vote, for a VoteGranted, VoteDenied or VoteCounted", ("vote", "pre-vote")
+    ),
 }
 
 MESSAGES: Columns = {
@@ -124,17 +137,19 @@ MESSAGES: Columns = {
     ),
     "size_bytes": Column(COUNT, "its size, as MessagePack"),
     "outcome": category("delivered, dropped, or in flight when the recording ends", MESSAGE_ENDS),
-    "ended_at_ms": Column(TIME, "when it was delivered or dropped"),
+    "from_ms": Column(TIME, "the same as sent_at_ms"),
+    "to_ms": Column(TIME, "when it was delivered or dropped"),
     "flight_ms": Column(TIME, "from sending to delivery; none unless it was delivered"),
     **INTERVAL,
     "reason": category("why it was dropped", _values([Reason])),
     "copy_of": Column(COUNT, "the id of the message that the network duplicated"),
     "label": Column(TEXT, "the label of an opaque node's message"),
     "fields": Column(TEXT, "the fields of an opaque node's message, as a JSON object"),
+    "ended_at_ms": _renamed("to_ms"),
 }
 
 SERVERS: Columns = {
-    "at_ms": Column(
+    "from_ms": Column(
         TIME, "when the server entered this state, which lasts until the server's next row"
     ),
     "server": Column(TEXT, "the server"),
@@ -158,6 +173,7 @@ SERVERS: Columns = {
     ),
     "to_ms": Column(TIME, "when the server left this state"),
     **INTERVAL,
+    "at_ms": _renamed("from_ms"),
 }
 
 STORES: Columns = {
@@ -234,6 +250,8 @@ ENTRIES: Columns = {
         "the keys that a custom command changed on the first server that applied it, as a JSON "
         "object with their new values; null for a key that was removed or set to None",
     ),
+    "from_ms": Column(TIME, "when it was created, or else first appended"),
+    "to_ms": Column(TIME, "when it was committed, overwritten or lost"),
     **INTERVAL,
 }
 
@@ -268,22 +286,26 @@ OPERATIONS: Columns = {
         TIME,
         "from submission to the answer, including the wait at the client; none without an answer",
     ),
+    "from_ms": Column(TIME, "the same as submitted_at_ms"),
+    "to_ms": Column(TIME, "the same as returned_at_ms"),
     **INTERVAL,
 }
 
 ELECTIONS: Columns = {
     "term": Column(COUNT, "the term of the election"),
-    "started_at_ms": Column(TIME, "when the first candidate asked for votes"),
+    "from_ms": Column(TIME, "when the first candidate asked for votes"),
     "candidates": Column(TEXT, "the candidates, in chronological order"),
     "votes": Column(COUNT, "the most votes that one candidate has counted, including its own"),
     "winner": Column(TEXT, "the elected leader"),
     "won_at_ms": Column(TIME, "when it was elected"),
-    "ended_at_ms": Column(
+    "to_ms": Column(
         TIME,
         "when it was won; without a winner, when a later election began or no candidate was left",
     ),
     **INTERVAL,
     "split": Column(BOOLEAN, "True if it ended with several candidates and no leader"),
+    "started_at_ms": _renamed("from_ms"),
+    "ended_at_ms": _renamed("to_ms"),
 }
 
 CAUSES = (
@@ -317,7 +339,7 @@ PRE_VOTE_OUTCOMES = (
 PRE_VOTES: Columns = {
     "server": Column(TEXT, "the server that asked for pre-votes"),
     "term": Column(COUNT, "the term of the election that it wants to start"),
-    "started_at_ms": Column(TIME, "when it asked"),
+    "from_ms": Column(TIME, "when it asked"),
     "granted": Column(COUNT, "the number of pre-votes received, including its own"),
     "denied": Column(COUNT, "the number of servers that refused"),
     "outcome": category(
@@ -326,8 +348,10 @@ PRE_VOTES: Columns = {
         "or running when the recording ends",
         PRE_VOTE_OUTCOMES,
     ),
-    "ended_at_ms": Column(TIME, "when the round ended"),
+    "to_ms": Column(TIME, "when the round ended"),
     **INTERVAL,
+    "started_at_ms": _renamed("from_ms"),
+    "ended_at_ms": _renamed("to_ms"),
 }
 
 LEADERSHIPS: Columns = {
@@ -454,7 +478,7 @@ TABLES: Mapping[str, Columns] = {
 
 KEYS: Mapping[str, tuple[str, ...]] = {
     "messages": ("id",),
-    "servers": ("server", "at_ms"),
+    "servers": ("server", "from_ms"),
     "stores": ("server", "key", "from_ms"),
     "entries": ("index", "term"),
     "log": ("server", "index", "term", "appended_at_ms"),
@@ -502,9 +526,10 @@ class NullableIntegers(NamedTuple):
 
 def to_frame(columns: Columns, data: Mapping[str, Any]) -> pd.DataFrame:
     """The table with these columns. The dtypes do not depend on the data."""
-    return pd.DataFrame(
-        {name: _series(data[name], column) for name, column in columns.items()}, copy=False
-    )
+    series = {
+        name: _series(data[column.same_as or name], column) for name, column in columns.items()
+    }
+    return pd.DataFrame(series, copy=False)
 
 
 def rows_to_frame(columns: Columns, rows: Sequence[Mapping[str, Any]]) -> pd.DataFrame:
@@ -513,11 +538,12 @@ def rows_to_frame(columns: Columns, rows: Sequence[Mapping[str, Any]]) -> pd.Dat
 
 
 def interval_columns(from_ms: Any, to_ms: Any, now_ms: float) -> dict[str, Array]:
-    """The columns of INTERVAL for these starts and ends. An open interval has no end."""
+    """`from_ms`, `to_ms` and INTERVAL for these starts and ends. An open interval has no end."""
     starts = np.asarray(from_ms, dtype=np.float64)
     ends = np.asarray(to_ms, dtype=np.float64)
     is_open = np.isnan(ends)
-    return {"duration_ms": np.where(is_open, now_ms, ends) - starts, "open": is_open}
+    duration_ms = np.where(is_open, now_ms, ends) - starts
+    return {"from_ms": starts, "to_ms": ends, "duration_ms": duration_ms, "open": is_open}
 
 
 def intervals_to_frame(

@@ -38,7 +38,7 @@ def test_the_new_server_starts_empty_and_may_vote_in_an_old_term(tmp_path: Path)
     run = Recording.load(tmp_path / "run.parquet")
     assert run.server_ids == ("S1", "S2", "S3")
     assert list(run.removals.removed_by) == ["new disk"]
-    row = run.servers[(run.servers.server == "S3") & (run.servers.at_ms == created_ms)].iloc[0]
+    row = run.servers[(run.servers.server == "S3") & (run.servers.from_ms == created_ms)].iloc[0]
     assert (row.alive, row.term, row.last_index) == (True, 0, 0)
 
 

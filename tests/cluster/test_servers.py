@@ -38,7 +38,7 @@ def cluster() -> Cluster:
 
 
 def check_server_rows(cluster: Cluster) -> None:
-    for at_ms, name, *state in plain(cluster.recording.servers[["at_ms", "server", *STATE]]):
+    for at_ms, name, *state in plain(cluster.recording.servers[["from_ms", "server", *STATE]]):
         server = ClusterState(cluster.trace.view_at(at_ms)).servers[name]
         assert [getattr(server, column) for column in STATE] == state, (at_ms, name)
     assert cluster.followers == ClusterState(cluster.view).followers

@@ -94,7 +94,7 @@ def test_messages_need_only_what_the_paper_and_the_thesis_give_them() -> None:
     assert (cluster.leader, cluster.totals.term) == (target, 2)
     cluster.crash(target)
     assert cluster.run_until_elected() != target
-    assert cluster.recording.pre_votes["started_at_ms"].iloc[-1] > 1_000
+    assert cluster.recording.pre_votes["from_ms"].iloc[-1] > 1_000
     assert cluster.violations == ()
 
 

@@ -39,7 +39,7 @@ def test_a_follower_tells_the_client_who_leads():
         if isinstance(it, MessageSent | MessageDropped) and isinstance(it.message, ClientRequest)
     ]
     assert asked[-4:] == ["S1", "S1", "S5", "S3"]  # sent to S1, and lost
-    assert 150 < cluster.recording.elections["started_at_ms"].iloc[-1] - crashed_ms < 250
+    assert 150 < cluster.recording.elections["from_ms"].iloc[-1] - crashed_ms < 250
     assert (
         latest(cluster, RoleChanged)
         < crashed_ms + 300

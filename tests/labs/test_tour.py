@@ -129,7 +129,7 @@ def clients_wait_longer_than_the_election_takes(cluster: Cluster, names: Names) 
     assert 600 < operations["latency_ms"].max() < 800
     assert set(operations.query("submitted_at_ms < 3_000")["outcome"]) == {"ok"}
     election = cluster.recording.elections.iloc[-1]
-    assert 2_150 < election["started_at_ms"] + election["duration_ms"] < 2_250
+    assert 2_150 < election["from_ms"] + election["duration_ms"] < 2_250
 
 
 CLAIMS: list[Callable[[Cluster, Names], None]] = [

@@ -36,7 +36,7 @@ def test_pre_vote_rounds_equal_the_trace(seed: int) -> None:
         for event in cluster.trace
         if isinstance(event, ev.PreVoteStarted)
     ]
-    assert plain(table[["server", "term", "started_at_ms"]]) == started
+    assert plain(table[["server", "term", "from_ms"]]) == started
     granted, denied = defaultdict(int), defaultdict(set)
     latest: dict[str, int] = {}
     numbers = itertools.count()  # a server that restarts at once may ask twice in one instant
@@ -47,7 +47,7 @@ def test_pre_vote_rounds_equal_the_trace(seed: int) -> None:
             granted[latest[event.server]] += 1
         elif isinstance(event, ev.VoteDenied) and event.pre_vote and event.candidate in latest:
             row = latest[event.candidate]
-            ended_ms = table["ended_at_ms"][row]
+            ended_ms = table["to_ms"][row]
             if event.term == started[row][1] and not event.at_ms > ended_ms:
                 denied[row].add(event.server)
     assert table["granted"].tolist() == [granted[row] for row in range(len(table))]
@@ -64,10 +64,10 @@ def test_every_candidate_had_a_pre_vote_round_or_a_forced_timeout(seed: int) -> 
         if isinstance(e, ev.RoleChanged) and e.role is Role.CANDIDATE
     }
     for row in table[table["outcome"] == "stood for election"].itertuples():
-        assert (row.server, row.term, row.ended_at_ms) in stood
+        assert (row.server, row.term, row.to_ms) in stood
         assert row.granted >= 1
     running = table[table["outcome"] == "running"]
-    assert running["ended_at_ms"].isna().all()
+    assert running["to_ms"].isna().all()
     assert not running["server"].duplicated().any()
 
 
@@ -315,7 +315,7 @@ def test_an_entry_that_a_restarted_server_gets_again_is_committed_again() -> Non
         ev.EntriesAppended(5.0, "S1", 2, (Entry(1),)),
         ev.Committed(6.0, "S1", 2),
     ).log
-    assert plain(log[["index", "appended_at_ms", "committed_at_ms"]]) == [
+    assert plain(log[["index", "appto_ms", "committed_at_ms"]]) == [
         (1, 1.0, 2.0),
         (2, 1.0, 2.0),
         (2, 5.0, 6.0),

@@ -82,7 +82,9 @@ def test_pandas_reads_columns_with_missing_values_with_their_types(tmp_path):
     Cluster(size=3, seed=7).recording.save(tmp_path / "run.parquet")
     table = pd.read_parquet(tmp_path / "run.parquet")
     assert {name: str(dtype) for name, dtype in table.dtypes.items() if name != "rest"} == {
-        name: column.dtype.replace("str", "category") for name, column in TABLES["events"].items()
+        name: column.dtype.replace("str", "category")
+        for name, column in TABLES["events"].items()
+        if name != "ballot"  # a file has it in `rest`
     }
 
 

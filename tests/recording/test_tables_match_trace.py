@@ -23,15 +23,16 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientRequest, Entry
 
 SORTED_BY = {
+    "servers": "from_ms",
     "messages": "sent_at_ms",
-    "log": "appended_at_ms",
+    "log": "appto_ms",
     "operations": "submitted_at_ms",
-    "elections": "started_at_ms",
+    "elections": "from_ms",
     "outages": "from_ms",
     "stores": "from_ms",
     "faults": "from_ms",
     "entries": "proposed_at_ms",
-    "pre_votes": "started_at_ms",
+    "pre_votes": "from_ms",
     "leaderships": "from_ms",
 }
 
@@ -202,7 +203,7 @@ def test_the_remaining_entries_are_those_of_the_logs(seed: int) -> None:
     for share in (0.3, 0.7, 1.0):
         at_ms = cluster.now_ms * share
         view = cluster.trace.view_at(at_ms)
-        standing = table[(table["appended_at_ms"] <= at_ms) & ~(table["removed_at_ms"] <= at_ms)]
+        standing = table[(table["appto_ms"] <= at_ms) & ~(table["removed_at_ms"] <= at_ms)]
         for server in view.servers.values():
             rows = standing[
                 (standing["server"] == server.id) & (standing["index"] > server.log.base_index)
@@ -237,7 +238,7 @@ def test_entries_have_their_times_of_commit_and_application(seed: int) -> None:
             (
                 at
                 for at, index in committed[row.server]
-                if row.appended_at_ms <= at <= over_ms and index >= row.index
+                if row.appto_ms <= at <= over_ms and index >= row.index
             ),
             None,
         )
@@ -410,7 +411,7 @@ def test_elections_are_the_terms_with_candidates(seed: int) -> None:
             )
         won = [event for event in roles if event.role is Role.LEADER]
         assert row.candidates.split() == list(dict.fromkeys(event.server for event in stood))
-        assert row.started_at_ms == stood[0].at_ms
+        assert row.from_ms == stood[0].at_ms
         assert row.votes == max(votes)
         assert row.split == (len(votes) > 1 and not won and not row.open)
         if won:
@@ -448,16 +449,16 @@ def test_tables_can_be_joined() -> None:
     delivered = recording.events[recording.events["kind"] == "MessageDelivered"].merge(
         recording.messages, on="id"
     )
-    assert (delivered["at_ms"] == delivered["ended_at_ms"]).all()
+    assert (delivered["at_ms"] == delivered["to_ms"]).all()
 
 
 def test_changing_a_table_leaves_the_recording_as_it_is() -> None:
     """A notebook cell that converts milliseconds in place may run twice."""
     recording = run_of(0).recording
     table = recording.elections
-    before = table["started_at_ms"].tolist()
-    table.loc[:, "started_at_ms"] /= 1_000
-    assert recording.elections["started_at_ms"].tolist() == before
+    before = table["from_ms"].tolist()
+    table.loc[:, "from_ms"] /= 1_000
+    assert recording.elections["from_ms"].tolist() == before
 
 
 def test_a_read_has_a_read_index_but_no_entry() -> None:

@@ -1,100 +1,171 @@
-"""The parameters of a run, by which the tables of several runs are told apart.
+"""The parameters of a run, by which the tables of several runs are grouped.
 
-A setting that did not hold everywhere and throughout becomes a text that lists its changes. With
-its first value, `groupby` would merge different runs, and with NaN it would drop them.
+They come from the scenario alone, which has the start of a nemesis but none of its faults. Every
+run has the same entries and none is missing, because `groupby` drops rows with a missing value.
 """
 
-from collections import defaultdict
+from collections.abc import Iterable, Sequence
 from enum import Enum
 from hashlib import sha256
-from typing import TypeAlias
+from typing import TypeAlias, TypeVar
 
-from msgspec import Struct
+from msgspec import UNSET
 from msgspec.structs import asdict
 
-from raftcore.recording.event_rows import EventRows
-from raftcore.vocabulary.config import SIMULATED_ONLY
-from raftcore.vocabulary.events import ConfigChanged, Created, DiskChanged, LinkChanged, MessageSent
+from raftcore.vocabulary import actions as act
+from raftcore.vocabulary.config import SIMULATED_ONLY, Config
+from raftcore.vocabulary.custom_rule import NODE, CustomRule
 from raftcore.vocabulary.scenario import Scenario
 
 Parameters: TypeAlias = dict[str, int | float | str]
+Start = TypeVar("Start", act.StartWorkload, act.StartNemesis)
 
-MAX_LISTED_CHANGES = 3
+NONE = "none"  # not "", which is a missing value in a CSV file
+LONGEST_LIST = 200  # characters
+
+_NO_WORKLOAD = act.StartWorkload(0.0, clients=0, rate=0.0, read_share=0.0, keys=0)
+_NO_NEMESIS = act.StartNemesis(0.0, kinds=(), every_ms=0.0, leader_share=0.0)
+
+_CHANGES_OF_SETTINGS = (
+    act.SetConfig,
+    act.SetLink,
+    act.SetDisk,
+    act.SetClockRate,
+    act.SetTimers,
+    act.SwapRules,
+    act.StartWorkload,
+    act.StopWorkload,
+    act.StartNemesis,
+    act.StopNemesis,
+)
 
 
-def run_parameters(scenario: Scenario, rows: EventRows) -> Parameters:
+def run_parameters(scenario: Scenario) -> Parameters:
     """See `Recording.parameters`."""
-    sent = rows.where(MessageSent)
-    first_message = sent[0] if len(sent) else len(rows)
-    settings = _Settings(_flat(scenario.config))
-    for position, event in rows.events(ConfigChanged, LinkChanged, DiskChanged, Created):
-        match event:
-            case ConfigChanged() if event.at_ms == 0 and position < first_message:
-                settings.initial = settings.current = _flat(event.config)
-            case ConfigChanged():
-                settings.change_everywhere(event.at_ms, _flat(event.config))
-            case LinkChanged():
-                link = f"{event.source}->{event.target}"
-                settings.change_on(link, event.at_ms, _flat(event.link))
-            case DiskChanged():
-                settings.change_on(event.server, event.at_ms, _flat(event.disk))
-            case Created():  # with a new disk
-                settings.change_on(event.server, event.at_ms, settings.current)
+    workload = _first(scenario.actions, act.StartWorkload)
+    nemesis = _first(scenario.actions, act.StartNemesis)
+    remaining = [
+        action
+        for action in scenario.actions
+        if action is not workload and action is not nemesis and not _is_initial_config(action)
+    ]
+    return {
+        **_settings(scenario),
+        **_workload(workload or _NO_WORKLOAD),
+        **_nemesis(nemesis or _NO_NEMESIS),
+        **_custom_code(scenario),
+        "initial_logs": _listed(f"{name}: {log}" for name, log in sorted(scenario.logs.items())),
+        "initial_term": scenario.term,
+        **_remaining_actions(remaining),
+    }
 
-    parameters: Parameters = {"size": scenario.size, "seed": scenario.seed, **settings.initial}
+
+def _first(actions: Sequence[act.Action], kind: type[Start]) -> Start | None:
+    """The first action of this kind that was not replaced at the same moment."""
+    starts = [action for action in actions if isinstance(action, kind)]
+    earliest = [start for start in starts if start.at_ms == starts[0].at_ms]
+    return earliest[-1] if earliest else None
+
+
+def _is_initial_config(action: act.Action) -> bool:
+    return isinstance(action, act.SetConfig) and action.at_ms == 0
+
+
+def _settings(scenario: Scenario) -> Parameters:
+    config = scenario.until(0).latest_config
+    settings: Parameters = {"size": scenario.size, "seed": scenario.seed, **_flat(config)}
     if scenario.live:
-        for name in parameters:
+        for name in settings:
             if name.startswith(("seed", *SIMULATED_ONLY)):
-                parameters[name] = "live"
-    for name, changes in settings.changes.items():
-        parameters[name] = f"{parameters[name]}, then {_listed(changes)}"
-    return parameters
+                settings[name] = "live"
+    return settings
 
 
-class _Settings:
-    """Collects the changes of each parameter, in words."""
-
-    def __init__(self, initial: Parameters) -> None:
-        self.initial = initial
-        self.current = initial
-        self.changes: dict[str, list[str]] = defaultdict(list)
-        self._overrides: dict[str, Parameters] = defaultdict(dict)
-        """For each link or disk, the values that differ from the cluster's."""
-
-    def change_everywhere(self, at_ms: float, values: Parameters) -> None:
-        for name, value in values.items():
-            if value != self.current[name]:
-                self.changes[name].append(f"{value} from {at_ms:.10g} ms")
-        self.current = values
-
-    def change_on(self, place: str, at_ms: float, values: Parameters) -> None:
-        overrides = self._overrides[place]
-        for name in values.keys() & self.current.keys():
-            value = values[name]
-            before = overrides.pop(name, self.current[name])
-            if value != before:
-                self.changes[name].append(f"{value} on {place} from {at_ms:.10g} ms")
-            if value != self.current[name]:
-                overrides[name] = value
-
-
-def _listed(changes: list[str]) -> str:
-    """The first few changes. A digest of all of them keeps different runs apart."""
-    text = ", ".join(changes[:MAX_LISTED_CHANGES])
-    if len(changes) <= MAX_LISTED_CHANGES:
-        return text
-    digest = sha256(", ".join(changes).encode()).hexdigest()[:12]
-    return f"{text} and {len(changes) - MAX_LISTED_CHANGES} more ({digest})"
-
-
-def _flat(settings: Struct) -> Parameters:
-    """The fields of a Config, a link or a disk, as values that fit into a table's cells."""
+def _flat(config: Config) -> Parameters:
+    """The options, as values that fit into a table's cells."""
     flat: Parameters = {}
-    for name, value in asdict(settings).items():
+    for name, value in asdict(config).items():
         if name in ("delay_quantiles", "reply_delays_ms", "late_replies_ms"):
-            flat[name] = " ".join(map(str, value))
+            flat[name] = " ".join(map(str, value)) or NONE
         elif isinstance(value, tuple):
             flat[f"{name}_min"], flat[f"{name}_max"] = value
         else:
             flat[name] = value.value if isinstance(value, Enum) else value
     return flat
+
+
+def _workload(start: act.StartWorkload) -> Parameters:
+    return {
+        "workload_clients": start.clients,
+        "workload_rate": start.rate,
+        "workload_read_share": start.read_share,
+        "workload_keys": start.keys,
+        "workload_requests": _listed(map(str, start.requests or ())),
+        "workload_programs": _listed(start.programs or ()),
+    }
+
+
+def _nemesis(start: act.StartNemesis) -> Parameters:
+    return {
+        "nemesis_kinds": _listed(sorted(start.kinds)),
+        "nemesis_every_ms": start.every_ms,
+        "nemesis_duration_ms": start.duration_ms or start.every_ms / 2,
+        "nemesis_leader_share": start.leader_share,
+    }
+
+
+def _custom_code(scenario: Scenario) -> Parameters:
+    return {
+        "rules": _named(rule for rule in scenario.rules if rule.rule != NODE),
+        "node": _named(rule for rule in scenario.rules if rule.rule == NODE),
+        "commands": _named(command.source for command in scenario.commands),
+        "invariants": _named(scenario.invariants),
+    }
+
+
+def _named(rules: Iterable[CustomRule]) -> str:
+    return _listed(sorted(map(_describe_rule, rules)))
+
+
+def _describe_rule(rule: CustomRule) -> str:
+    text = rule.function if rule.rule == NODE else f"{rule.rule}={rule.function}"
+    return f"{text} on {rule.server}" if rule.server else text
+
+
+def _remaining_actions(actions: Sequence[act.Action]) -> Parameters:
+    """Changes of settings in full, and only the kinds of the other actions.
+
+    The times, targets and numbers of the others often follow from the seed, as in `crash(leader)`.
+    """
+    kinds: tuple[type[act.Action], ...] = _CHANGES_OF_SETTINGS
+    if any(isinstance(action, act.SetLink) for action in actions):
+        kinds = (*kinds, act.Heal)  # it resets the settings of links
+    changes = [action for action in actions if isinstance(action, kinds)]
+    others = {type(action).__name__ for action in actions if not isinstance(action, kinds)}
+    return {
+        "setup": _listed(_describe(change) for change in changes if change.at_ms == 0),
+        "later_changes": _listed(
+            f"{_describe(change)} at {change.at_ms:.10g} ms"
+            for change in changes
+            if change.at_ms > 0
+        ),
+        "other_actions": _listed(sorted(others)),
+    }
+
+
+def _describe(action: act.Action) -> str:
+    fields = ", ".join(
+        f"{name}={value}"
+        for name, value in asdict(action).items()
+        if name != "at_ms" and value is not UNSET
+    )
+    return f"{type(action).__name__}({fields})"
+
+
+def _listed(items: Iterable[str]) -> str:
+    """The items as one text. If that is cut, a digest of all of them keeps different runs apart."""
+    text = ", ".join(items) or NONE
+    if len(text) <= LONGEST_LIST:
+        return text
+    digest = sha256(text.encode()).hexdigest()[:12]
+    return f"{text[:LONGEST_LIST]}… ({digest})"

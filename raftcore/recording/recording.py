@@ -172,14 +172,23 @@ class Recording(RunHandle):
 
     @property
     def parameters(self) -> dict[str, int | float | str]:
-        """The initial size, the seed and the settings, as a flat dict.
+        """What distinguishes this run from others, as a flat dict for grouping runs.
 
-        Add them to a table with `run.operations.assign(**run.parameters)`. A range becomes two
-        columns, with the suffixes `_min` and `_max`. A setting that changed during the run, or on
-        one link or disk, is a text such as "0.0, then 0.3 from 500 ms". In a live run, the seed and
-        the settings of simulated links and disks are "live".
+        Add it to a table with `run.operations.assign(**run.parameters)`. Every run has the same
+        entries, and none is missing: what a run doesn't have is 0 or "none".
+
+        - `size`, `seed` and each `Config` option, as at 0 ms. A range becomes two entries, with the
+          suffixes `_min` and `_max`. In a live run, the seed and the settings of simulated links
+          and disks are "live".
+        - `workload_rate`, `nemesis_kinds` and so on: the arguments of the first workload and the
+          first nemesis, whenever they began.
+        - `rules`, `node`, `commands` and `invariants`, by name; `initial_logs` and `initial_term`.
+        - `setup`: other settings that were made at 0 ms, such as those of one link or disk.
+        - `later_changes`: settings that you changed later, with their times. The faults of a
+          nemesis are only in `faults`.
+        - `other_actions`: the kinds of all other actions, such as "Crash, Submit".
         """
-        return run_parameters(self.scenario, self._all_rows())
+        return run_parameters(self.scenario)
 
     @property
     def server_ids(self) -> tuple[ServerId, ...]:

@@ -292,7 +292,7 @@ def test_parameters_include_all_fields_of_the_configuration() -> None:
         parameters["reads"],
     ) == (5, 1 << 200, False, "read index")
     assert (parameters["delay_ms_min"], parameters["delay_ms_max"]) == (1.0, 2.0)
-    assert {name.removesuffix("_min").removesuffix("_max") for name in parameters} == {
+    assert {name.removesuffix("_min").removesuffix("_max") for name in parameters} >= {
         "size",
         "seed",
         *Config.__struct_fields__,

@@ -49,14 +49,19 @@ def run_parameters(scenario: Scenario) -> Parameters:
         for action in scenario.actions
         if action is not workload and action is not nemesis and not _is_initial_config(action)
     ]
-    return {
-        **_settings(scenario),
+    from_actions = {
         **_workload(workload or _NO_WORKLOAD),
         **_nemesis(nemesis or _NO_NEMESIS),
+        **_remaining_actions(remaining),
+    }
+    if scenario.live:  # its actions are not recorded
+        from_actions = dict.fromkeys(from_actions, "live")
+    return {
+        **_settings(scenario),
+        **from_actions,
         **_custom_code(scenario),
         "initial_logs": _listed(f"{name}: {log}" for name, log in sorted(scenario.logs.items())),
         "initial_term": scenario.term,
-        **_remaining_actions(remaining),
     }
 
 

@@ -178,8 +178,7 @@ class Recording(RunHandle):
         entries, and none is missing: what a run doesn't have is 0 or "none".
 
         - `size`, `seed` and each `Config` option, as at 0 ms. A range becomes two entries, with the
-          suffixes `_min` and `_max`. In a live run, the seed and the settings of simulated links
-          and disks are "live".
+          suffixes `_min` and `_max`.
         - `workload_rate`, `nemesis_kinds` and so on: the arguments of the first workload and the
           first nemesis, whenever they began.
         - `rules`, `node`, `commands` and `invariants`, by name; `initial_logs` and `initial_term`.
@@ -187,6 +186,9 @@ class Recording(RunHandle):
         - `later_changes`: settings that you changed later, with their times. The faults of a
           nemesis are only in `faults`.
         - `other_actions`: the kinds of all other actions, such as "Crash, Submit".
+
+        In a live run, the seed, the settings of simulated links and disks, and the entries that
+        describe actions are "live".
         """
         return run_parameters(self.scenario)
 

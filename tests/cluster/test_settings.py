@@ -54,6 +54,7 @@ def test_a_live_cluster_takes_the_settings_that_apply_to_it():
         parameters = cluster.recording.parameters
     assert parameters["heartbeat_ms"] == 20
     assert parameters["sync_ms"] == parameters["delay_ms_max"] == parameters["seed"] == "live"
+    assert parameters["later_changes"] == parameters["workload_rate"] == "live"
 
 
 def test_a_message_makes_a_changed_copy():

@@ -315,7 +315,7 @@ def test_an_entry_that_a_restarted_server_gets_again_is_committed_again() -> Non
         ev.EntriesAppended(5.0, "S1", 2, (Entry(1),)),
         ev.Committed(6.0, "S1", 2),
     ).log
-    assert plain(log[["index", "appto_ms", "committed_at_ms"]]) == [
+    assert plain(log[["index", "appended_at_ms", "committed_at_ms"]]) == [
         (1, 1.0, 2.0),
         (2, 1.0, 2.0),
         (2, 5.0, 6.0),

@@ -52,11 +52,11 @@ def test_every_option_has_its_entry(name: str, usual: Any):
     assert changed == options.keys()
 
 
-def program(client):
-    client.set("x", 1)
+async def program(client):
+    await client.set("x", 1)
 
 
-WORKLOADS = {"clients": 3, "rate": 200, "read_share": 1, "keys": 2, "requests": ["SET x 1"]}
+WORKLOADS = {"clients": 3, "rate": 30, "read_share": 1, "keys": 2, "requests": ["SET x 1"]}
 NEMESES = {"kinds": "loss", "every_ms": 500, "duration_ms": 100, "leader_share": 1}
 
 

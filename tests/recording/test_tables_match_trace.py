@@ -25,7 +25,7 @@ from raftcore.vocabulary.messages import ClientRequest, Entry
 SORTED_BY = {
     "servers": "from_ms",
     "messages": "sent_at_ms",
-    "log": "appto_ms",
+    "log": "appended_at_ms",
     "operations": "submitted_at_ms",
     "elections": "from_ms",
     "outages": "from_ms",
@@ -143,6 +143,7 @@ def test_each_message_has_its_end(seed: int) -> None:
                     getattr(sent.message, "next_term", getattr(sent.message, "term", None)),
                     None if entries is None else len(entries),
                     "dropped" if dropped else "delivered" if end else "in flight",
+                    sent.at_ms,
                     end.at_ms if end else None,
                     end.at_ms - sent.at_ms if end and not dropped else None,
                     (end.at_ms if end else run_of(seed).now_ms) - sent.at_ms,
@@ -152,7 +153,11 @@ def test_each_message_has_its_end(seed: int) -> None:
                 )
             )
     assert (
-        plain(run_of(seed).recording.messages.drop(columns=["size_bytes", "label", "fields"]))
+        plain(
+            run_of(seed).recording.messages.drop(
+                columns=["size_bytes", "label", "fields", "ended_at_ms"]
+            )
+        )
         == expected
     )
 
@@ -203,7 +208,7 @@ def test_the_remaining_entries_are_those_of_the_logs(seed: int) -> None:
     for share in (0.3, 0.7, 1.0):
         at_ms = cluster.now_ms * share
         view = cluster.trace.view_at(at_ms)
-        standing = table[(table["appto_ms"] <= at_ms) & ~(table["removed_at_ms"] <= at_ms)]
+        standing = table[(table["appended_at_ms"] <= at_ms) & ~(table["removed_at_ms"] <= at_ms)]
         for server in view.servers.values():
             rows = standing[
                 (standing["server"] == server.id) & (standing["index"] > server.log.base_index)
@@ -238,7 +243,7 @@ def test_entries_have_their_times_of_commit_and_application(seed: int) -> None:
             (
                 at
                 for at, index in committed[row.server]
-                if row.appto_ms <= at <= over_ms and index >= row.index
+                if row.appended_at_ms <= at <= over_ms and index >= row.index
             ),
             None,
         )

@@ -191,8 +191,8 @@ class ClientOperation:
         return has_written or any(call.changes for call in entries.calls)
 
     @property
-    def changes(self) -> str | None:
-        """What a command of your own changed in the store, as JSON."""
+    def changes(self) -> dict[str, Any] | None:
+        """The keys that a command of your own changed, with their new values; None if removed."""
         calls = self._entries().calls
         return changes_column(calls[0].changes) if calls else None
 
@@ -232,6 +232,6 @@ class ClientOperation:
         return command_columns(self._submitted.command).get("function")
 
     @property
-    def arguments(self) -> str | None:
-        """The arguments of a command of your own, as JSON."""
+    def arguments(self) -> list[Any] | None:
+        """The values that a command of your own was called with."""
         return command_columns(self._submitted.command).get("arguments")

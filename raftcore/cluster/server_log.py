@@ -10,11 +10,9 @@ from raftcore._support.small_tables import html_table, text_table
 from raftcore.statemachine.entry_fields import entry_fields
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.basic_types import ClientId, Index, Term
-from raftcore.vocabulary.commands import Call
 from raftcore.vocabulary.errors import EntryNotFound, WrongTypeError
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.read_only import ReadOnly, read_only
-from raftcore.vocabulary.values import decode_value
+from raftcore.vocabulary.read_only import ReadOnly
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -164,10 +162,13 @@ class ServerLog(ReadOnly):
         """Return a table with a row for each entry, and a column for each of its attributes."""
         import pandas as pd  # noqa: PLC0415  it is slow to import
 
+        from raftcore.recording.value_columns import value_column  # noqa: PLC0415
+
         names = [field.name for field in fields(LogEntry)]
         rows = map(operator.attrgetter(*names), self)
-        # as objects, since pandas would turn the value 1 into 1.0 next to a missing one
+        # as objects, since pandas would turn the number 1 into 1.0 next to a missing one
         table = pd.DataFrame(rows, columns=names, index=self._indexes, dtype=object)
+        table["value"] = value_column(table["value"].tolist()).set_axis(table.index)
         return table.astype(dict.fromkeys(("index", "term", "sequence_num"), "Int64"))
 
     def __repr__(self) -> str:
@@ -195,20 +196,16 @@ class ServerLog(ReadOnly):
         return number - self._indexes.start
 
     def _entry(self, index: Index) -> LogEntry:
-        entry = self._log[index]
-        row = entry_fields(entry)
-        arguments = None
-        if isinstance(entry.command, Call):
-            arguments = read_only(list(map(decode_value, entry.command.arguments)))
+        row = entry_fields(self._log[index])
         return LogEntry(
             index=index,
             term=row.term,
             command=row.command,
             operation=row.operation,
             key=row.key,
-            value=None if row.value is None else read_only(decode_value(row.value)),
+            value=row.value,
             function=row.function,
-            arguments=arguments,
+            arguments=row.arguments,
             configuration=row.configuration,
             client=row.client,
             sequence_num=row.sequence_num,

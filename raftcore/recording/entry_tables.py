@@ -5,9 +5,9 @@ from typing import Any
 import numpy as np
 import pandas as pd
 
-from raftcore.recording.event_columns import decode_events
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import ENTRIES, TEXT, interval_columns, to_frame
+from raftcore.recording.value_columns import value_column
 from raftcore.statemachine.entry_fields import changes_column
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
@@ -71,18 +71,22 @@ def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
     called = _first_of_each_index(rows, ev.Called)
     written = [event.index for event in applied if event.changed_key is not None]
     written += [event.index for event in called if event.changes]
-    changes = {event.index: changes_column(event.changes) for event in called}
+    changes = {event.index: changes_column(event.changes, rows.decode) for event in called}
+    # the reason for a failure is a sentence, and not the text of a value
+    results = {
+        event.index: rows.decode(event.value) if event.ok else event.value for event in called
+    }
     # Only committed entries were applied. No entry has the index 0.
     index = table["index"].astype("int64").where(table["status"] == "committed", 0)
     return table.assign(
         repeated=index.isin([event.index for event in applied if event.repeated]),
         took_effect=index.isin(written),
-        result=index.map({event.index: event.value for event in called}),
-        changes=index.map(changes),
+        result=value_column(list(map(results.get, index))),
+        changes=value_column(list(map(changes.get, index))),
     )
 
 
 def _first_of_each_index(rows: EventRows, kind: type[ev.Applied | ev.Called]) -> list[Any]:
     at = rows.where(kind)
     _, first = np.unique(rows.numbers("index")[at], return_index=True)
-    return list(decode_events(kind, rows.table, at[first], {})) if len(first) else []
+    return rows.events_at(kind, at[first])

@@ -51,6 +51,8 @@ SCHEMA = pa.schema(
 )
 """The columns, in order. docs/use/reference/tables.md describes them."""
 
+SCHEMA_WITHOUT_REST = SCHEMA.remove(SCHEMA.get_field_index("rest"))
+
 STRING_COLUMNS = tuple(field.name for field in SCHEMA if field.type == STRING_CODES)
 NUMERIC_COLUMNS = {
     field.name: field.type.to_pandas_dtype()
@@ -229,9 +231,12 @@ class EventEncoder:
 
     It reads the events field by field, since a tuple for each event would burden the garbage
     collector.
+
+    with_rest: False leaves out the column `rest`, which has a copy of a value for each event.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, with_rest: bool = True) -> None:
+        self._with_rest = with_rest
         self._in_flight: dict[int, Message] = {}
 
     def table(self, events: Sequence[Event]) -> pa.Table:
@@ -243,33 +248,35 @@ class EventEncoder:
         for kind, positions, of_kind in _by_kind(events):
             columns["at_ms"].put(positions, [event.at_ms for event in of_kind])
             columns["kind"].fill(positions, kind.__name__)
-            encoded: Iterable[bytes | None] | None = _put_fields(
-                column_layout(kind), of_kind, positions, columns
-            )
+            _put_fields(column_layout(kind), of_kind, positions, columns)
             if kind is ev.MessageSent:
-                encoded = self._sent(of_kind, positions, columns)
-            elif kind in OF_SENT_MESSAGES:
-                encoded = self._of_sent_messages(
-                    of_kind, self._in_flight.pop if kind in _END_OF_FLIGHT else self._in_flight.get
-                )
+                self._put_messages(of_kind, positions, columns)
             elif kind in _WITH_ENTRIES:
                 columns["entries"].put(positions, map(len, map(attrgetter("entries"), of_kind)))
-            if encoded is not None:
+            if self._with_rest and (encoded := self._rest(kind, of_kind)) is not None:
                 rest[positions] = np.fromiter(encoded, object, len(positions))
-        arrays = [
-            pa.array(rest, pa.binary()) if name == "rest" else columns[name].to_arrow()
-            for name in SCHEMA.names
-        ]
-        return pa.table(arrays, schema=SCHEMA)
+        arrays = {name: column.to_arrow() for name, column in columns.items()}
+        if not self._with_rest:
+            return pa.table(arrays, schema=SCHEMA_WITHOUT_REST)
+        return pa.table(arrays | {"rest": pa.array(rest, pa.binary())}, schema=SCHEMA)
 
-    def _sent(
-        self, events: list[Any], positions: Positions, columns: dict[str, Any]
-    ) -> list[bytes]:
-        """Encode the messages in `rest`, and put their most useful fields into columns."""
+    def _rest(self, kind: type, events: list[Any]) -> Iterable[bytes | None] | None:
+        """The column `rest` for events of one type, or None if they have nothing in it."""
+        if kind is ev.MessageSent:
+            messages = [event.message for event in events]
+            self._in_flight.update(zip([event.id for event in events], messages, strict=True))
+            return map(_ENCODE, messages)
+        if kind in OF_SENT_MESSAGES:
+            find = self._in_flight.pop if kind in _END_OF_FLIGHT else self._in_flight.get
+            return self._of_sent_messages(events, find)
+        values_by_field = [map(attrgetter(field), events) for field in column_layout(kind).rest]
+        return map(_ENCODE, zip(*values_by_field, strict=True)) if values_by_field else None
+
+    @staticmethod
+    def _put_messages(events: list[Any], positions: Positions, columns: dict[str, Any]) -> None:
+        """Put the most useful fields of the messages into columns."""
         messages = [event.message for event in events]
-        self._in_flight.update(zip([event.id for event in events], messages, strict=True))
-        encoded = list(map(_ENCODE, messages))
-        columns["size_bytes"].put(positions, map(len, encoded))
+        columns["size_bytes"].put(positions, map(len, map(_ENCODE, messages)))
         for kind, rows, of_kind in _by_kind(messages):
             columns["what"].fill(positions[rows], kind.__name__)
             term, index = _TERM_AND_INDEX_OF.get(kind, (None, None))
@@ -284,7 +291,6 @@ class EventEncoder:
                 columns["entries"].put(
                     positions[rows], map(len, map(attrgetter("entries"), of_kind))
                 )
-        return encoded
 
     def _of_sent_messages(
         self, events: list[Any], find: Callable[[int, None], Message | None]
@@ -319,16 +325,11 @@ def _order(kind: type) -> int:
 
 def _put_fields(
     layout: ColumnLayout, events: list[Any], positions: Positions, columns: dict[str, Any]
-) -> list[bytes] | None:
-    """Fill the columns of an event type, and return its other fields encoded."""
+) -> None:
+    """Fill the columns of an event type."""
     for field, column in layout.columns.items():
         values: Iterable[Any] = map(attrgetter(field), events)
         columns[column].put(positions, map(_VALUE, values) if field in layout.enums else values)
-    if not layout.rest:
-        return None
-    values_by_field = [map(attrgetter(field), events) for field in layout.rest]
-    values_by_event = zip(*values_by_field, strict=True)
-    return list(map(_ENCODE, values_by_event))
 
 
 _VALUE = attrgetter("_value_")  # `value` is a property, and ten times as slow

@@ -3,13 +3,24 @@
 Tables are made from these, which is much faster than decoding every event.
 """
 
-from operator import itemgetter
+from collections.abc import Iterable
+from functools import cache
+from operator import attrgetter, itemgetter
 from typing import Any, TypeAlias
 
 import numpy as np
 import pyarrow as pa
 
-from raftcore.recording.event_columns import decode_events, dictionary_codes, filled, is_present
+from raftcore.recording.event_columns import (
+    column_layout,
+    column_to_list,
+    decode_events,
+    dictionary_codes,
+    filled,
+    is_present,
+)
+from raftcore.statemachine.entry_fields import Decode, read_only_value
+from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.events import Acted, Event
 
@@ -20,10 +31,14 @@ class EventRows:
     """The columns of a recording. Positions are those of events in the trace.
 
     now_ms: the end of the recording, which may be later than its last event.
+    trace: the events themselves, for a table without the column `rest`.
     """
 
-    def __init__(self, table: pa.Table, now_ms: float = 0.0) -> None:
+    def __init__(self, table: pa.Table, now_ms: float = 0.0, trace: Trace | None = None) -> None:
         self.table = table
+        self.decode: Decode = cache(read_only_value)
+        """Gives the value of a text, as the same object for all rows and tables."""
+        self._trace = trace
         self._numbers: dict[str, Array] = {}
         self._words: dict[str, tuple[Array, list[str]]] = {}
         self.now_ms = max(now_ms, self.end_ms)
@@ -78,11 +93,24 @@ class EventRows:
         found: list[tuple[int, Any]] = []
         for kind in kinds:
             positions = self.where(kind)
-            if len(positions):
-                found += zip(
-                    positions.tolist(), decode_events(kind, self.table, positions, {}), strict=True
-                )
+            found += zip(positions.tolist(), self.events_at(kind, positions), strict=True)
         return sorted(found, key=itemgetter(0))
+
+    def events_at(self, kind: type[Event], positions: Array) -> list[Any]:
+        """The events at these positions, which are of one type. Not for the ends of messages."""
+        if self._trace is not None:
+            return list(map(self._trace.__getitem__, positions.tolist()))
+        return list(decode_events(kind, self.table, positions, {})) if len(positions) else []
+
+    def rests(self, kind: type[Event]) -> Iterable[tuple[Any, ...]]:
+        """For each event of this type, the fields that have no column. Faster than `events`."""
+        layout = column_layout(kind)
+        positions = self.where(kind)
+        if self._trace is not None:
+            events = self.events_at(kind, positions)
+            return zip(*(map(attrgetter(field), events) for field in layout.rest), strict=True)
+        encoded = column_to_list(self.table.column("rest").take(positions))
+        return map(cache(layout.decode), encoded)  # all servers have the same entries and changes
 
     def actions(self) -> tuple[Action, ...]:
         return tuple(event.action for _, event in self.events(Acted))

@@ -16,6 +16,7 @@ from raftcore.checks.linearizability.client_history import (
 )
 from raftcore.checks.reference_kv import observed_value
 from raftcore.recording.event_rows import EventRows
+from raftcore.recording.value_columns import objects_as_json
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import (
@@ -35,6 +36,7 @@ from raftcore.vocabulary.values import as_string, with_sorted_keys
 
 def csv_bytes(table: pd.DataFrame) -> bytes:
     """Encode a table as CSV, escaping formulas because a recording's text is untrusted."""
+    table = objects_as_json(table, quote_strings=False)
     texts = {
         str(name): table[name].map(escape_formula, na_action="ignore")
         for name in table.select_dtypes(["str", "category"])

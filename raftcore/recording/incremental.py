@@ -1,6 +1,7 @@
 """The columns of a run that is still in progress.
 
-For tables, each chunk of events is converted only once.
+For tables, each chunk of events is converted only once. The fields without a column are not
+copied, since the trace has them.
 """
 
 from collections.abc import Iterable, Iterator
@@ -8,7 +9,7 @@ from threading import RLock
 
 import pyarrow as pa
 
-from raftcore.recording.event_columns import CHUNK_EVENTS, SCHEMA, EventEncoder
+from raftcore.recording.event_columns import CHUNK_EVENTS, SCHEMA, SCHEMA_WITHOUT_REST, EventEncoder
 from raftcore.recording.sources import Source
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Event
@@ -35,10 +36,14 @@ class IncrementalColumns:
     def __init__(self, run: Source, table: pa.Table | None = None) -> None:
         self._run = run
         self._finished = table is not None
-        self._encoder = EventEncoder()
         self._lock = RLock()  # a widget and a cell may ask at the same time
         self._parts: list[pa.Table] = [table] if table is not None else []
         self._count = sum(map(len, self._parts))
+
+    @property
+    def trace(self) -> Trace | None:
+        """The events, if `table` lacks their column `rest`. That of a loaded file has it."""
+        return None if self._finished else self._run.trace
 
     def table(self) -> pa.Table:
         """The columns of all events up to now."""
@@ -51,21 +56,14 @@ class IncrementalColumns:
     def _combine_parts(self) -> None:
         """Join the parts column by column, so that they are never all in memory twice."""
         self._parts = [pa.concat_tables(self._parts)]
-        for number, field in enumerate(SCHEMA):
+        for number, field in enumerate(SCHEMA_WITHOUT_REST):
             chunks = self._parts[0].column(number).unify_dictionaries().chunks
             self._parts = [self._parts[0].set_column(number, field, pa.concat_arrays(chunks))]
             pa.default_memory_pool().release_unused()
 
     def parts(self) -> Iterable[pa.Table]:
-        """The columns of all events up to now, in parts, for a file.
-
-        If no table needed them before, they are not kept in memory.
-        """
-        with self._lock:
-            if self._finished or self._count:
-                self._convert_new_events()
-                return list(self._parts)
-        return _small_parts(self._run.trace)
+        """The columns of all events up to now, in parts, for a file. They are not kept."""
+        return list(self._parts) if self._finished else _small_parts(self._run.trace)
 
     def _convert_new_events(self) -> None:
         if self._finished:
@@ -78,10 +76,9 @@ class IncrementalColumns:
     def _convert(self, events: list[Event]) -> None:
         """Convert the next chunk."""
         try:
-            self._parts.append(self._encoder.table(events))
+            self._parts.append(EventEncoder(with_rest=False).table(events))
             self._count += len(events)
-        except BaseException:  # the encoder's state is incomplete, so start again
-            self._encoder = EventEncoder()
+        except BaseException:  # the count may not match the parts, so start again
             self._parts = []
             self._count = 0
             raise

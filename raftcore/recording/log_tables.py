@@ -3,19 +3,20 @@
 The events are replayed on one `_Log` for each server, and all of those write to one `_Table`.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from functools import cache, partial
 from math import isnan, nan
 from typing import Any, TypeAlias
 
 import pandas as pd
 
-from raftcore.recording.event_columns import column_layout, column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import LOG, REMOVALS, CategoryValues, rows_to_frame, to_frame
 from raftcore.statemachine.entry_fields import EntryFields, entry_fields
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.messages import Entry
 
 NO_ROW = -1
 
@@ -37,7 +38,8 @@ _DECODED: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted, ev.Created)
 
 def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
     """Build the tables `log` and `removals`."""
-    table = _Table()
+    # followers append the same entries as their leader
+    table = _Table(cache(partial(entry_fields, decode=rows.decode)))
     servers = rows.words("server")
     known = min((event.known for _, event in rows.events(ev.NodeStarted)), default=Facts.ALL)
     logs = [_Log(table, number, server, known) for number, server in enumerate(servers)]
@@ -51,7 +53,7 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
         rows.numbers("at_ms")[at],
         rows.numbers("index")[at],
     ]
-    entries = iter(_entries(rows))
+    appended = (entries for (entries,) in rows.rests(ev.EntriesAppended))
     for position, code, server, at_ms, index in zip(
         at.tolist(), *(column.tolist() for column in columns), strict=True
     ):
@@ -62,7 +64,7 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
         elif kind is ev.Applied:
             log.apply(at_ms, index)
         elif kind is ev.EntriesAppended:
-            log.append(at_ms, index, next(entries))
+            log.append(at_ms, index, next(appended))
         elif kind is ev.LogTruncated:
             log.truncate(at_ms, index)
         elif kind is ev.SnapshotTaken:
@@ -70,7 +72,7 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
         elif kind is ev.SnapshotInstalled:
             log.install(at_ms, decoded[position])
         elif kind is ev.Started:
-            log.append(at_ms, 1, list(map(entry_fields, decoded[position].entries)))
+            log.append(at_ms, 1, decoded[position].entries)
         elif kind is ev.Restarted:
             log.restart(at_ms, decoded[position])
         elif kind is ev.Created:
@@ -99,27 +101,11 @@ def _peer(rows: EventRows, position: int) -> ServerId | None:
     return rows.words("peer")[code] if code >= 0 else None
 
 
-def _entries(rows: EventRows) -> list[list[EntryFields]]:
-    """The entries of each EntriesAppended.
-
-    Most are decoded only once, since followers append the same entries as their leader.
-    """
-    decode = column_layout(ev.EntriesAppended).decode
-    known: dict[bytes, list[EntryFields]] = {}
-    encoded: list[bytes] = column_to_list(
-        rows.table.column("rest").take(rows.where(ev.EntriesAppended))
-    )
-    for rest in encoded:
-        if rest not in known:
-            (entries,) = decode(rest)
-            known[rest] = list(map(entry_fields, entries))
-    return [known[rest] for rest in encoded]
-
-
 class _Table:
-    """The rows so far, as columns."""
+    """The rows so far, as columns. fields_of: gives the columns of an entry."""
 
-    def __init__(self) -> None:
+    def __init__(self, fields_of: Callable[[Entry], EntryFields]) -> None:
+        self._fields_of = fields_of
         self.entries: list[EntryFields] = []
         self.server: list[int] = []
         self.index: list[Index] = []
@@ -130,13 +116,11 @@ class _Table:
         self.removed_by: list[str | None] = []
         self.removals: list[dict[str, Any]] = []
 
-    def add(
-        self, server: int, at_ms: float, first_index: Index, entries: Sequence[EntryFields]
-    ) -> range:
+    def add(self, server: int, at_ms: float, first_index: Index, entries: Sequence[Entry]) -> range:
         """Add rows for these entries, and return their numbers."""
         first_row = len(self.entries)
         for index, entry in enumerate(entries, first_index):
-            self.entries.append(entry)
+            self.entries.append(self._fields_of(entry))
             self.server.append(server)
             self.index.append(index)
             self.appended_at_ms.append(at_ms)
@@ -176,7 +160,7 @@ class _Log:
         self.term: Term = 0
         self.leader: ServerId | None = None
 
-    def append(self, at_ms: float, first_index: Index, entries: Sequence[EntryFields]) -> None:
+    def append(self, at_ms: float, first_index: Index, entries: Sequence[Entry]) -> None:
         self.rows += self.table.add(self.number, at_ms, first_index, entries)
 
     def commit(self, at_ms: float, index: Index) -> None:
@@ -222,13 +206,13 @@ class _Log:
         kept = max(event.kept_index, event.snapshot_index)
         before = self.rows[kept:]
         self._end_at(kept)
-        for offset, fields in enumerate(map(entry_fields, event.entries)):
+        for offset, entry in enumerate(event.entries):
             row = before[offset] if offset < len(before) else NO_ROW
-            if row != NO_ROW and self.table.entries[row].term == fields.term:
+            if row != NO_ROW and self.table.entries[row].term == entry.term:
                 before[offset] = NO_ROW
                 self.rows.append(row)
             else:
-                self.rows += self.table.add(self.number, at_ms, kept + offset + 1, [fields])
+                self.rows += self.table.add(self.number, at_ms, kept + offset + 1, [entry])
         if self.known >= Facts.FIGURE_2:
             self._remove(at_ms, "crash", before)
         self.commit_index = self.base = event.snapshot_index

@@ -6,7 +6,7 @@ import msgspec
 import numpy as np
 import pandas as pd
 
-from raftcore.recording.event_columns import STRING_COLUMNS, column_to_list
+from raftcore.recording.event_columns import STRING_COLUMNS
 from raftcore.recording.event_rows import Array, EventRows
 from raftcore.recording.table_schemas import (
     EVENTS,
@@ -20,7 +20,6 @@ from raftcore.recording.table_schemas import (
     to_frame,
 )
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.messages import Opaque
 
 
 def events_frame(rows: EventRows) -> pd.DataFrame:
@@ -84,8 +83,7 @@ def _opaque_columns(rows: EventRows, sent: Array) -> dict[str, CategoryValues]:
     kinds = rows.words("what")
     opaque_code = kinds.index("Opaque") if "Opaque" in kinds else -1
     opaque_rows = rows.codes("what")[sent] == opaque_code
-    encoded = column_to_list(rows.table.column("rest").take(sent[opaque_rows]))
-    messages = [msgspec.msgpack.decode(rest, type=Opaque) for rest in encoded]
+    messages = [event.message for event in rows.events_at(ev.MessageSent, sent[opaque_rows])]
     texts = {
         "label": [message.label for message in messages],
         "fields": [msgspec.json.encode(message.fields).decode() for message in messages],

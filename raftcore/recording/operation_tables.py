@@ -7,10 +7,12 @@ import pandas as pd
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import OPERATIONS, intervals_to_frame
 from raftcore.statemachine.command_text import format_command
-from raftcore.statemachine.entry_fields import command_columns
+from raftcore.statemachine.entry_fields import Decode, command_columns
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId
-from raftcore.vocabulary.commands import OUTCOMES, Get
+from raftcore.vocabulary.commands import OUTCOMES, Call, Get
+
+_SAME_COMMAND = ["client", "sequence_num", "operation", "key", "command"]
 
 
 def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
@@ -19,21 +21,20 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
     for _, event in rows.events(ev.Queued, ev.Invoked, ev.Completed):
         key = event.client, event.sequence_num
         if key not in found:
-            found[key] = _submitted(event)
+            found[key] = _submitted(event, rows.decode)
         row = found[key]
         if type(event) is ev.Invoked:
             row |= {"called_at_ms": event.at_ms, "outcome": "pending"}
         elif type(event) is ev.Completed:
-            row |= _returned(event, row["submitted_at_ms"])
+            row |= _returned(event, row["submitted_at_ms"], rows.decode)
     table = intervals_to_frame(
         OPERATIONS, list(found.values()), "submitted_at_ms", "returned_at_ms", rows.now_ms
     )
-    # not the text of the command: a read's entry also names the mode that its client chose
-    same = ["client", "sequence_num", "operation", "key", "value"]
-    is_committed = entries["status"] == "committed"
-    committed = entries[is_committed].groupby(same, as_index=False, dropna=False)
-    of_all_entries = committed.agg({"index": "min", "took_effect": "any", "changes": "first"})
-    effects = table[same].merge(of_all_entries, how="left")
+    committed = _without_read_modes(entries[entries["status"] == "committed"])
+    of_all_entries = committed.groupby(_SAME_COMMAND, as_index=False, dropna=False).agg(
+        {"index": "min", "took_effect": "any", "changes": "first"}
+    )
+    effects = _without_read_modes(table)[_SAME_COMMAND].merge(of_all_entries, how="left")
     # a session answers the retry of a read with what its first entry saw
     retries = entries.loc[entries["repeated"], "index"]
     was_repeated = effects["index"].notna() & table["read_index"].isin(retries)
@@ -41,27 +42,33 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
         index=effects["index"],
         read_index=table["read_index"].mask(was_repeated, effects["index"]),
         took_effect=effects["took_effect"].eq(True),
-        changes=effects["changes"],
+        changes=effects["changes"].astype(object).where(effects["changes"].notna(), None),
     )
 
 
-def _submitted(event: ev.Queued | ev.Invoked | ev.Completed) -> dict[str, Any]:
+def _without_read_modes(table: pd.DataFrame) -> pd.DataFrame:
+    """Leave out the commands of reads, whose entries also name the mode that the client chose."""
+    return table.assign(command=table["command"].mask(table["operation"] == "get"))
+
+
+def _submitted(event: ev.Queued | ev.Invoked | ev.Completed, decode: Decode) -> dict[str, Any]:
     """The row for a command's first event. A live client may have lost those before its outcome."""
     return {
         "client": event.client,
         "sequence_num": event.sequence_num,
-        **command_columns(event.command),
+        **command_columns(event.command, decode),
         "command": format_command(event.command),
         "submitted_at_ms": event.at_ms - getattr(event, "latency_ms", 0.0),
         "outcome": "unsent",
     }
 
 
-def _returned(event: ev.Completed, submitted_at_ms: float) -> dict[str, Any]:
+def _returned(event: ev.Completed, submitted_at_ms: float, decode: Decode) -> dict[str, Any]:
+    is_sentence = not event.ok and type(event.command) is Call
     return {
         "returned_at_ms": event.at_ms,
         "outcome": OUTCOMES[event.ok],
-        "result": event.value,
+        "result": event.value if is_sentence else decode(event.value),
         "read_index": event.index if event.ok and type(event.command) is Get else None,
         "attempts": event.attempts,
         "latency_ms": None if event.ok is None else event.at_ms - submitted_at_ms,

@@ -17,7 +17,6 @@ from typing import Any
 import numpy as np
 from msgspec import Struct
 
-from raftcore.recording.event_columns import decode_events
 from raftcore.recording.event_rows import EventRows
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT, Address, Role, ServerId, Term
@@ -109,7 +108,7 @@ def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
     return list(
         zip(
             positions.tolist(),
-            decode_events(ev.ProgressChanged, rows.table, positions, {}),
+            rows.events_at(ev.ProgressChanged, positions),
             strict=True,
         )
     )

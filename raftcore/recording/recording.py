@@ -33,6 +33,7 @@ from raftcore.recording.server_tables import printed_frame, servers_frame
 from raftcore.recording.sources import FileSource, Source
 from raftcore.recording.store_tables import stores_frame
 from raftcore.recording.table_schemas import TABLES, describe_columns, describe_key
+from raftcore.recording.value_columns import objects_as_json
 from raftcore.recording.violation_tables import violations_frame
 from raftcore.trace.handle import RunHandle, fixed_run
 from raftcore.trace.trace import Trace
@@ -391,7 +392,7 @@ class Recording(RunHandle):
             table = self._columns.table()
             if len(table) != len(self._rows) or now_ms > self._rows.now_ms:
                 self._frames = {}  # first, so that an interrupt leaves no old table
-                self._rows = EventRows(table, now_ms)
+                self._rows = EventRows(table, now_ms, self._columns.trace)
             return self._rows
 
     @contextmanager
@@ -500,7 +501,8 @@ class Recording(RunHandle):
     def save_tables(self, folder: str | Path) -> None:
         """Write each table to its own Parquet file, for pandas, polars, DuckDB and others.
 
-        pandas restores the same dtypes, except for categories in empty tables.
+        pandas restores the same dtypes, except for categories in empty tables. A column with
+        lists, dicts or values of several types is written as JSON text.
 
         Args:
             folder: Where to write events.parquet and the rest. It is created if necessary.
@@ -543,7 +545,7 @@ def _from_bytes(data: bytes, name: str) -> Recording:
 
 def _parquet_bytes(table: pd.DataFrame) -> bytes:
     with Uninterrupted():  # pyarrow's writer loses interrupts
-        return table.to_parquet(index=False)
+        return objects_as_json(table).to_parquet(index=False)
 
 
 def _write_bytes(file: Path, data: bytes) -> None:

@@ -1,7 +1,6 @@
 """The table of the servers' key-value stores over time."""
 
 from collections.abc import Iterator, Mapping
-from functools import cache
 from math import nan
 from typing import Any
 
@@ -9,7 +8,6 @@ import msgspec
 import numpy as np
 import pandas as pd
 
-from raftcore.recording.event_columns import column_layout, column_to_list
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import STORES, interval_columns, to_frame
 from raftcore.vocabulary import events as ev
@@ -40,14 +38,14 @@ def stores_frame(rows: EventRows) -> pd.DataFrame:
             stores[server].absorb(decoded[position])
         elif change[0] is not None:
             stores[server].set(at_ms, change[0], change[1], index)
+    data["value"] = list(map(rows.decode, data["value"]))
     table = to_frame(STORES, data | interval_columns(data["from_ms"], data["to_ms"], rows.now_ms))
     return table[table["from_ms"] != table["to_ms"]].reset_index(drop=True)
 
 
 def _changes(rows: EventRows) -> Iterator[tuple[int, int, float, Index, Any]]:
     """The position, server, time and index of each event, and the key and value of an Applied."""
-    decode = cache(column_layout(ev.Applied).decode)  # all servers make the same changes
-    rests = map(decode, column_to_list(rows.table.column("rest").take(rows.where(ev.Applied))))
+    rests = iter(rows.rests(ev.Applied))
     at = rows.where(ev.Applied, *_DECODED)
     columns = at, rows.codes("server")[at], rows.numbers("at_ms")[at], rows.numbers("index")[at]
     changes = (

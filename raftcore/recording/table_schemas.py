@@ -15,6 +15,7 @@ import pyarrow.compute as pc
 
 from raftcore.recording.event_columns import EVENT_TYPES, column_layout, masked_array
 from raftcore.recording.event_rows import Array
+from raftcore.recording.value_columns import SHARED_TEXT, value_column
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import VERBS
 from raftcore.vocabulary.messages import Message
@@ -25,6 +26,9 @@ TEXT = "str"
 COUNT = "Int64"
 TIME = "float64"
 BOOLEAN = "bool"
+OBJECT = "object"
+VALUE = "inferred"
+"""Not a dtype: `value_column` chooses one that fits the values."""
 
 
 class Column(NamedTuple):
@@ -32,12 +36,14 @@ class Column(NamedTuple):
 
     categories: the same in every run; empty for other dtypes.
     same_as: the column whose values it repeats, if any.
+    is_shared: whether its texts may be long, so that rows refer to them instead of copying them.
     """
 
     dtype: str
     meaning: str
     categories: tuple[str, ...] = ()
     same_as: str = ""
+    is_shared: bool = False
 
 
 def category(meaning: str, words: Iterable[str]) -> Column:
@@ -78,9 +84,9 @@ OPERATION = category(
 COMMAND: Columns = {
     "operation": OPERATION,
     "key": Column(TEXT, "the key of the command"),
-    "value": Column(TEXT, "the value that the command sets or appends"),
+    "value": Column(VALUE, "the value that the command sets or appends"),
     "function": Column(TEXT, "the name of a custom command, such as TRANSFER"),
-    "arguments": Column(TEXT, "the arguments of a custom command, as a JSON array of strings"),
+    "arguments": Column(OBJECT, "the arguments of a custom command, as a list"),
 }
 
 EVENTS: Columns = {
@@ -179,7 +185,7 @@ SERVERS: Columns = {
 STORES: Columns = {
     "server": Column(TEXT, "the server"),
     "key": Column(TEXT, "the key"),
-    "value": Column(TEXT, "its value"),
+    "value": Column(VALUE, "its value"),
     "index": Column(COUNT, "the entry that wrote the value; none if it came from a snapshot"),
     "from_ms": Column(TIME, "when the key got this value"),
     "to_ms": Column(TIME, "when the value was changed or deleted, or the server went down"),
@@ -191,7 +197,9 @@ LOG: Columns = {
     "index": Column(COUNT, "its log index"),
     "term": Column(COUNT, "the term of the leader that created it"),
     **COMMAND,
-    "command": Column(TEXT, "the command, such as SET x 1; none for no-ops and configurations"),
+    "command": Column(
+        TEXT, "the command, such as SET x 1; none for no-ops and configurations", is_shared=True
+    ),
     "configuration": Column(
         TEXT,
         (
@@ -243,12 +251,12 @@ ENTRIES: Columns = {
     "repeated": Column(BOOLEAN, "True for a retry that the state machine recognised and skipped"),
     "took_effect": Column(BOOLEAN, "True if it has written to the store"),
     "result": Column(
-        TEXT, "the answer or refusal of a custom command, on the first server that applied it"
+        VALUE, "the answer or refusal of a custom command, on the first server that applied it"
     ),
     "changes": Column(
-        TEXT,
-        "the keys that a custom command changed on the first server that applied it, as a JSON "
-        "object with their new values; null for a key that was removed or set to None",
+        OBJECT,
+        "the keys that a custom command changed on the first server that applied it, as a dict "
+        "with their new values; None for a key that was removed or set to None",
     ),
     "from_ms": Column(TIME, "when it was created, or else first appended"),
     "to_ms": Column(TIME, "when it was committed, overwritten or lost"),
@@ -259,7 +267,7 @@ OPERATIONS: Columns = {
     "client": Column(TEXT, "the client"),
     "sequence_num": Column(COUNT, "the sequence number of the client's command"),
     **COMMAND,
-    "command": Column(TEXT, "the whole command, such as SET x 1"),
+    "command": Column(TEXT, "the whole command, such as SET x 1", is_shared=True),
     "submitted_at_ms": Column(TIME, "when the client was given the command"),
     "called_at_ms": Column(
         TIME,
@@ -274,7 +282,11 @@ OPERATIONS: Columns = {
         ),
         ("ok", "failed", "unknown", "pending", "unsent"),
     ),
-    "result": Column(TEXT, "the value in the answer, such as the one that a get read"),
+    "result": Column(
+        VALUE,
+        "the value in the answer: what a get read, an append made or a failed cas found, or the "
+        "answer or refusal of a custom command",
+    ),
     "took_effect": Column(
         BOOLEAN, "True if it has written to the store, whether or not its client knows that"
     ),
@@ -525,7 +537,7 @@ class NullableIntegers(NamedTuple):
 
 
 def to_frame(columns: Columns, data: Mapping[str, Any]) -> pd.DataFrame:
-    """The table with these columns. The dtypes do not depend on the data."""
+    """The table with these columns. Only the dtype of a VALUE column depends on the data."""
     series = {
         name: _series(data[column.same_as or name], column) for name, column in columns.items()
     }
@@ -561,6 +573,10 @@ def _series(values: Any, column: Column) -> Any:
             values if isinstance(values, CategoryValues) else encode_categories(values),
             column.categories,
         )
+    if dtype in (VALUE, OBJECT):
+        return values if isinstance(values, pd.Series) else value_column(values)
+    if column.is_shared:
+        return pd.array(values, dtype=SHARED_TEXT)
     if isinstance(values, CategoryValues):
         return _text(values)
     if isinstance(values, NullableIntegers):

@@ -1,14 +1,23 @@
 """The fields of a log entry, which the tables and a server's `log` both show."""
 
-import json
-from typing import Any, NamedTuple
+from collections.abc import Callable
+from typing import Any, NamedTuple, TypeAlias
 
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary.basic_types import ClientId, Term
 from raftcore.vocabulary.commands import Call, Changes, Command, KeyCommand, value_argument
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.read_only import ReadOnlyDict, ReadOnlyList, read_only
 from raftcore.vocabulary.values import decode_value
+
+Decode: TypeAlias = Callable[[str | None], Any]
+"""`read_only_value`, or a cached version with which rows share their values."""
+
+
+def read_only_value(text: str | None) -> Any:
+    """The value that has this text, with read-only lists and dicts; None if there is no text."""
+    return None if text is None else read_only(decode_value(text))
 
 
 class EntryFields(NamedTuple):
@@ -22,12 +31,12 @@ class EntryFields(NamedTuple):
     proposed_at_ms: float | None
     operation: str
     key: str | None = None
-    value: str | None = None
+    value: Any = None
     function: str | None = None
-    arguments: str | None = None
+    arguments: list[Any] | None = None
 
 
-def entry_fields(entry: Entry) -> EntryFields:
+def entry_fields(entry: Entry, decode: Decode = read_only_value) -> EntryFields:
     """The entry as a row of a table."""
     command = entry.command
     if command is None:
@@ -49,26 +58,25 @@ def entry_fields(entry: Entry) -> EntryFields:
         entry.client_id or None,
         entry.sequence_num,
         entry.at_ms,
-        **command_columns(command),
+        **command_columns(command, decode),
     )
 
 
-def command_columns(command: Command) -> dict[str, Any]:
+def command_columns(command: Command, decode: Decode = read_only_value) -> dict[str, Any]:
     """The operation of a command, with its key and value or its function and arguments."""
     if isinstance(command, Call):
-        arguments = json.dumps(command.arguments, ensure_ascii=False)
+        arguments = ReadOnlyList(map(decode, command.arguments))
         return {"operation": "call", "function": command.name, "arguments": arguments}
     return {
         "operation": str(command.__struct_config__.tag).replace("_", " "),
         "key": command.key if isinstance(command, KeyCommand) else None,
-        "value": value_argument(command) if isinstance(command, KeyCommand) else None,
+        "value": decode(value_argument(command)) if isinstance(command, KeyCommand) else None,
     }
 
 
-def changes_column(changes: Changes) -> str:
-    """What a custom command changed, as JSON."""
-    values = {key: None if text is None else decode_value(text) for key, text in changes}
-    return json.dumps(values, ensure_ascii=False)
+def changes_column(changes: Changes, decode: Decode = read_only_value) -> dict[str, Any]:
+    """The keys that a custom command changed, with their new values."""
+    return ReadOnlyDict({key: decode(text) for key, text in changes})
 
 
 def compact_configuration(configuration: Configuration) -> str:

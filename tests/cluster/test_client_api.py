@@ -19,7 +19,6 @@ from raftcore.vocabulary.errors import (
     RaftLabError,
     UnknownOutcomeError,
 )
-from raftcore.vocabulary.values import decode_value
 
 
 def divide(store, divisor: int):
@@ -158,12 +157,12 @@ def test_an_operation_shows_its_command_and_result_briefly():
 def assert_equal_to_rows(operations: list[ClientOperation], table: pd.DataFrame) -> None:
     for operation, row in zip(operations, table.to_dict("records"), strict=True):
         for column in row.keys() - {"result", "value"}:
-            expected = None if pd.isna(row[column]) else row[column]
+            expected = None if pd.isna(row[column]) is True else row[column]
             assert getattr(operation, column) == expected, column
             assert type(getattr(operation, column)) is type(expected), column
         assert operation.outcome in repr(operation)
         if row["outcome"] == "ok" and row["operation"] != "cas" and pd.notna(row["result"]):
-            assert operation.result() == decode_value(row["result"])
+            assert operation.result() == row["result"]
 
 
 def test_operations_agree_with_their_rows_in_random_runs():

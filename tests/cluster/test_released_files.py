@@ -1,4 +1,4 @@
-"""Files and links that release 0.3.0 wrote keep their meaning. Never regenerate them."""
+"""Files and links that earlier releases wrote keep their meaning. Never regenerate them."""
 
 from pathlib import Path
 
@@ -37,6 +37,15 @@ def test_a_recording_has_all_tables(run: Recording, tmp_path: Path):
     stores = pd.read_parquet(tmp_path / "stores.parquet")
     assert set(stores.query("value == '130'")["server"]) == {"S1", "S2", "S3"}
     assert all(name in repr(run) and name in run._repr_markdown_() for name in TABLES)
+
+
+def test_a_recording_of_0_4_0_has_its_values_in_the_tables():
+    run = Recording.load(FILES.with_name("written_by_0.4.0") / "run.parquet")
+    store = dict(run.stores_at()[["key", "value"]].values)
+    assert store == {"bo": 130, "pin": "12", "jobs": [1, {"a": None}]}
+    call = run.operations.iloc[-1]
+    assert list(call[["arguments", "result", "changes"]]) == [["bo", 30], 130, {"bo": 130}]
+    assert list(run.faults["kind"]) == ["crash"]
 
 
 def test_a_scenario_repeats_its_recording(run: Recording):

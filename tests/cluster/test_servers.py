@@ -22,7 +22,6 @@ from raftcore.vocabulary.errors import (
     ControlError,
     ServerNotFound,
 )
-from raftcore.vocabulary.values import decode_value
 
 some_runs = pytest.mark.parametrize("seed", range(8))
 
@@ -55,11 +54,11 @@ def test_logs_and_stores_agree_with_their_rows(seed):
     columns = ["index", "term", "command", "operation", "key", "configuration", "client"]
     for name, server in run_of(seed).servers.items():
         stored = plain(run.stores.query("open and server == @name")[["key", "value"]])
-        assert server.kv_store == {key: decode_value(text) for key, text in stored}, name
+        assert server.kv_store == dict(stored), name
         rows = run.log.query("server == @name and removed_by.isna()").sort_values("index")
         rows = rows[rows["index"] > server.snapshot_index]
         assert plain(server.log.to_pandas()[columns]) == plain(rows[columns])
-        values = [text and decode_value(text) for (text,) in plain(rows[["value"]])]
+        values = [value for (value,) in plain(rows[["value"]])]
         assert [entry.value for entry in server.log] == values
 
 

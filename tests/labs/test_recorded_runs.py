@@ -14,6 +14,7 @@ from raftcore import Role
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Crash, Partition
+from raftcore.vocabulary.values import decode_value
 
 LAB = "11_recorded_runs.ipynb"
 
@@ -92,9 +93,8 @@ def test_the_stores_differ_during_a_partition(names):
     view = names["run"].trace.view_at(stores["at_ms"][0])
     assert view.cut_ms
     for name, server in view.servers.items():
-        assert dict(stores[stores["server"] == name][["key", "value"]].values) == dict(
-            server.encoded_store
-        )
+        expected = {key: decode_value(text) for key, text in server.encoded_store.items()}
+        assert dict(stores[stores["server"] == name][["key", "value"]].values) == expected
     assert stores.groupby("key")["value"].nunique().min() > 1
 
 
@@ -128,7 +128,8 @@ def test_messages(names):
 def test_commands_that_timed_out_but_took_effect(names):
     written = {it.new_value for it in events(names["run"], ev.Applied)}
     unknown = [it.command for it in events(names["run"], ev.Completed) if it.ok is None]
-    expected = {it.value for it in unknown if hasattr(it, "value")} & written
+    texts = {it.value for it in unknown if hasattr(it, "value")} & written
+    expected = set(map(decode_value, texts))
     assert set(names["late"]["value"]) == expected != set()
 
 

@@ -1,6 +1,5 @@
 """A saved recording has the results of custom commands, and needs no functions."""
 
-import json
 from pathlib import Path
 
 import pytest
@@ -28,15 +27,15 @@ def run(tmp_path_factory: pytest.TempPathFactory) -> Recording:
 @pytest.mark.parametrize("name", ["entries", "operations"])
 def test_a_table_has_arguments_answers_and_changes(run: Recording, name: str) -> None:
     calls = getattr(run, name).query("function == 'TRANSFER'")
-    assert json.loads(calls["arguments"].iloc[0]) == ["ada", "bo", "30"]
-    assert list(calls["result"]) == ["70", "not enough money"]
-    assert list(calls["changes"].map(json.loads)) == [{"ada": 70, "bo": 130}, {}]
+    assert calls["arguments"].iloc[0] == ["ada", "bo", 30]
+    assert list(calls["result"]) == [70, "not enough money"]
+    assert list(calls["changes"]) == [{"ada": 70, "bo": 130}, {}]
     assert list(calls["took_effect"]) == [True, False]
 
 
 def test_the_stores_have_each_changed_key(run: Recording) -> None:
     values = run.stores.query("server == 'S2'").groupby("key")["value"].agg(list)
-    assert dict(values) == {"ada": ["100", "70"], "bo": ["100", "130", "0"]}
+    assert dict(values) == {"ada": [100, 70], "bo": [100, 130, 0]}
 
 
 def test_the_checks_need_no_functions(run: Recording) -> None:
@@ -55,4 +54,4 @@ def test_changes_are_decoded_once() -> None:
     values = {"list": [1, {"a": "2"}], "digits": "12", "brackets": "[1]", "word": "Oslo"}
     cluster = Cluster(3, commands={"fill": lambda store: store.update(values)})
     cluster.client().run("FILL")
-    assert json.loads(cluster.recording.operations["changes"].iloc[-1]) == values
+    assert cluster.recording.operations["changes"].iloc[-1] == values

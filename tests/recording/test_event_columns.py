@@ -177,7 +177,7 @@ def test_rest_is_message_pack() -> None:
     cluster = Cluster(size=3, seed=7)
     cluster.client("C1").set("x", 1)
     cluster.set_link("S1", "S2", loss=0.5)
-    table = cluster.recording._columns.table()
+    table = EventEncoder().table(cluster.trace[:])
     rest = {
         kind: table.filter(pa.compute.equal(table["kind"], kind))["rest"].to_pylist()
         for kind in EVENT_TYPES

@@ -1,10 +1,16 @@
-"""Saving a run with large values keeps only a few of them in memory as columns."""
+"""Tables share large values, and saving a run keeps only a few of them in memory as columns."""
 
+import gc
+import tracemalloc
+
+import pyarrow as pa
 import pyarrow.parquet as pq
+import pytest
 
 from raftcore import Cluster
 from raftcore.recording import Recording
 from raftcore.recording.parquet_file import ROW_GROUP_BYTES
+from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.commands import Set
 
 
@@ -19,3 +25,22 @@ def test_row_groups_are_limited_by_their_size(tmp_path):
     sizes = [group.total_byte_size for group in groups]
     assert max(sizes) < 2 * ROW_GROUP_BYTES < sum(sizes)
     assert list(Recording.load(path).trace) == list(cluster.trace)
+
+
+@pytest.mark.parametrize("make", [str, lambda text: [text]], ids=["text", "list"])
+def test_tables_share_large_values(make):
+    cluster = Cluster(size=5, seed=2)
+    for number in range(20):
+        cluster.client().set("x", make(f"v{number}" + "v" * 100_000))
+    run = cluster.recording
+    gc.collect()
+    arrow_bytes = pa.total_allocated_bytes()
+    tracemalloc.start()
+    try:
+        tables = [getattr(run, name) for name in TABLES]
+        python_bytes, _ = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert tables
+    written_bytes = 20 * 100_000
+    assert python_bytes + pa.total_allocated_bytes() - arrow_bytes < 6 * written_bytes

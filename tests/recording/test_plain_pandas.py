@@ -14,6 +14,7 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.recording.table_schemas import KEYS, TABLES
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Committed
+from raftcore.vocabulary.values import decode_value
 
 
 @every_run
@@ -58,7 +59,9 @@ def test_each_moment_equals_its_view(seed: int) -> None:
         if view.leader and view.servers[view.leader].current_term == states["term"].max():
             assert set(states.query("member")["server"]) == set(view.configuration.members)
         assert {row[1:4] for row in stores if row[0] == at_ms} == {
-            (it.id, *item) for it in servers for item in it.encoded_store.items()
+            (it.id, key, decode_value(text))
+            for it in servers
+            for key, text in it.encoded_store.items()
         }
         active = faults[(faults["from_ms"] <= at_ms) & ~(faults["to_ms"] <= at_ms)]
         stopped = active[active["kind"].isin(["crash", "halt", "pause"])]["servers"]
@@ -243,7 +246,7 @@ def test_the_documented_code_avoids_the_common_mistakes() -> None:
 
 
 def test_no_column_has_numbers_as_text() -> None:
-    """Only the keys and values of the store are text, whatever they hold."""
+    """Only the keys and values of the store may be text that looks like a number."""
     broken = next(iter(PLANTED_BUGS.values())).reproduce()
     assert broken.violations
     for run in (run_of(0).recording, run_of(1).recording, broken.recording):

@@ -11,9 +11,9 @@ from helpers.recorded_runs import SEEDS, every_run, plain, run_of
 
 from raftcore import Cluster, Config, ReadMode, Role
 from raftcore.recording import Recording
-from raftcore.recording.table_schemas import TABLES
+from raftcore.recording.table_schemas import TABLES, VALUE
 from raftcore.statemachine.command_text import format_command
-from raftcore.statemachine.entry_fields import compact_configuration
+from raftcore.statemachine.entry_fields import compact_configuration, read_only_value
 from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
@@ -49,9 +49,9 @@ def test_an_empty_run_gives_an_empty_table_with_the_same_columns_and_dtypes(name
     nothing = getattr(nothing_happened(), name)
     assert nothing.empty
     for table in (nothing, empty, full):
-        assert {column: str(dtype) for column, dtype in table.dtypes.items()} == {
-            column: description.dtype for column, description in TABLES[name].items()
-        }
+        assert list(table) == list(TABLES[name])
+        for column, description in TABLES[name].items():
+            assert description.dtype in (str(table[column].dtype), VALUE), column
 
 
 def nothing_happened() -> Recording:
@@ -321,7 +321,7 @@ def test_operations_equal_the_client_events(seed: int) -> None:
                     *key,
                     type(command).__name__.lower(),
                     command.key,
-                    getattr(command, "value", None),
+                    read_only_value(getattr(command, "value", None)),
                     format_command(command),
                     event.at_ms,
                     calls.get(key),
@@ -329,7 +329,7 @@ def test_operations_equal_the_client_events(seed: int) -> None:
                         (
                             end.at_ms,
                             words[end.ok],
-                            end.value,
+                            read_only_value(end.value),
                             end.attempts,
                             None if end.ok is None else end.at_ms - event.at_ms,
                         )
@@ -388,7 +388,7 @@ def test_operations_agree_with_the_log_and_the_messages(mode: ReadMode, sessions
     reads = table.query("operation == 'get' and outcome == 'ok'")
     assert set(reads["index"].notna()) == {mode is ReadMode.LOG}
     for key, result, read_index in plain(reads[["key", "result", "read_index"]]):
-        assert result == stores[read_index].get(key)
+        assert result == read_only_value(stores[read_index].get(key))
 
 
 @pytest.mark.slow
@@ -471,7 +471,7 @@ def test_a_read_has_a_read_index_but_no_entry() -> None:
     cluster.client("C1").set("x", 1)
     answer = answer_to(cluster, "GET x")
     read = cluster.recording.operations.iloc[-1]
-    assert (read["operation"], read["result"], read["read_index"]) == ("get", "1", answer.index)
+    assert (read["operation"], read["result"], read["read_index"]) == ("get", 1, answer.index)
     assert cluster.recording.operations["index"].isna().tolist() == [False, True]
     assert format_command(Get("x")) not in set(cluster.recording.log["command"].dropna())
 

@@ -1,10 +1,13 @@
 """The key-value stores of all servers at one moment."""
 
 from collections.abc import Iterable
+from typing import Any
 
 import pandas as pd
 from msgspec import Struct
 
+from raftcore.recording.value_columns import value_column
+from raftcore.statemachine.entry_fields import read_only_value
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
@@ -49,7 +52,7 @@ class StoreCell(Struct, frozen=True):
 
     server: ServerId
     key: str
-    value: str | None
+    value: Any
 
 
 class Stores(ShapesPanel):
@@ -70,8 +73,9 @@ class Stores(ShapesPanel):
         return layout.picture
 
     def table(self, view: ClusterView) -> pd.DataFrame:
-        types = dict.fromkeys(("server", "key", "value"), "str")
-        return cell_table(view, store_cells(view, self._shown), types)
+        cells = store_cells(view, self._shown)
+        table = cell_table(view, cells, {"server": "str", "key": "str"})
+        return table.assign(value=value_column([cell.value for cell in cells]))
 
 
 def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:
@@ -81,7 +85,7 @@ def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:
     """
     running = [server for server in view.servers.values() if server.alive]
     return [
-        StoreCell(server.id, key, server.encoded_store.get(key))
+        StoreCell(server.id, key, read_only_value(server.encoded_store.get(key)))
         for server in running
         for key in keys
     ]

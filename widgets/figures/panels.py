@@ -15,7 +15,7 @@ import pandas as pd
 import plotly.graph_objects as go
 import plotly.io as pio
 from msgspec import Struct
-from msgspec.structs import astuple, replace
+from msgspec.structs import replace
 
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
@@ -373,8 +373,8 @@ def boxes(name: str, shown: Sequence[Rectangle], height: float, **style: object)
 
 
 def cell_table(view: ClusterView, cells: Sequence[Struct], types: dict[str, str]) -> pd.DataFrame:
-    """A row for each cell, after the time of the view."""
-    rows = [(view.at_ms, *astuple(cell)) for cell in cells]
+    """A row for each cell: the time of the view, and the fields that `types` names."""
+    rows = [(view.at_ms, *(getattr(cell, name) for name in types)) for cell in cells]
     return pd.DataFrame(rows, columns=["at_ms", *types]).astype({"at_ms": "float64", **types})
 
 

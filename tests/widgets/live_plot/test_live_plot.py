@@ -59,7 +59,7 @@ def test_by_default_it_shows_logs_stores_and_commit_indexes_and_follows_a_cell(c
     plot = LivePlot(cluster)
     write(cluster, "x", "2")
     parts = dict(list(plot.data.groupby("part")))
-    assert list(parts["kv_store"]["value"]) == ["2"] * 3
+    assert list(parts["kv_store"]["value"]) == [2] * 3
     assert list(parts["logs"]["command"])[-1] == "SET x 2"
     assert parts["commit_index"]["commit_index"].max() == cluster.view.servers["S1"].commit_index
     wait_until(lambda: plot.state.get("moment") == "1,600 ms")

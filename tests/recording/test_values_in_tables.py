@@ -1,0 +1,166 @@
+"""Each column with values, results, arguments or changes has the values that clients get."""
+
+import json
+from functools import cache
+from random import Random
+
+import duckdb
+import pandas as pd
+import plotly.express as px
+import polars as pl
+import pytest
+from helpers.recorded_runs import plain
+
+from raftcore import Cluster, Recording, Refused
+from raftcore.vocabulary.errors import WrongTypeError
+from widgets import LivePlot
+
+TEXTS = ["12", "007", "Oslo", "", "null", "true", "[1]", '"a"', "1.5", "é"]
+KINDS = {
+    "integers": ("Int64", [9, 120, 1197, -1, 0, 2**63 - 1, None]),
+    "floats": ("float64", [0.1, 2.0, -1e300, None]),
+    "booleans": ("boolean", [True, False, None]),
+    "texts": ("str", [*TEXTS, None]),
+    "large integers": ("object", [1, 2**63, -(2**64) - 1, 10**400]),
+    "integers that no float holds": ("object", [2**53 + 1, 0.5]),
+    "equal in Python": ("object", [1, 1.0, True, 0, False]),
+    "lists of one length": ("object", [[1, 2], [3, "4"]]),
+    "all": ("object", [12, 0.5, True, None, [], {}, [1, [None]], {"a": {"b": "2"}}, *TEXTS]),
+}
+every_kind = pytest.mark.parametrize("kind", KINDS)
+
+
+def put(store, key: str, value):
+    store[key] = value
+    return value
+
+
+def refuse(store, why: str):
+    raise Refused(why)
+
+
+def exactly(values) -> list[str]:
+    """The values in a form that tells 1 from 1.0, True and "1"."""
+    return [json.dumps(value) for value in values]
+
+
+def cells(table: pd.DataFrame, column: str) -> list[str]:
+    return exactly(value for (value,) in plain(table[[column]]))
+
+
+@cache
+def written(kind: str) -> tuple[Cluster, list]:
+    """A cluster in which each value was set, read, and put by a custom command, in random order."""
+    values = KINDS[kind][1]
+    values = Random(kind).sample(values, len(values))
+    cluster = Cluster(size=3, seed=1, commands=[put])
+    client = cluster.client()
+    for number, value in enumerate(values):
+        client.set(f"set{number}", value)
+        assert exactly([client.get(f"set{number}")]) == exactly([value])
+        client.call("put", f"put{number}", value)
+    cluster.run_for(200)
+    return cluster, values
+
+
+@every_kind
+@pytest.mark.parametrize("is_loaded", [False, True])
+def test_tables_have_the_values_that_clients_get(kind, is_loaded, tmp_path):
+    cluster, values = written(kind)
+    run = cluster.recording
+    if is_loaded:
+        run.save(tmp_path / "run.parquet")
+        run = Recording.load(tmp_path / "run.parquet")
+    pairs = [(f"put{number}", value) for number, value in enumerate(values)]
+    log = run.log.query("server == 'S1'")
+    for table in (run.operations, run.entries, log, cluster.servers["S1"].log.to_pandas()):
+        assert str(table["value"].dtype) == KINDS[kind][0]
+        assert cells(table.query("operation == 'set'"), "value") == exactly(values)
+        assert cells(table.query("operation == 'call'"), "arguments") == exactly(pairs)
+    for table in (run.operations, run.entries):
+        calls = table.query("operation == 'call'")
+        assert cells(calls, "result") == exactly(values)
+        assert cells(calls, "changes") == exactly({key: value} for key, value in pairs)
+    assert cells(run.operations.query("operation == 'get'"), "result") == exactly(values)
+    expected = cluster.servers["S1"].kv_store
+    for table in (run.stores, run.stores_at()):
+        store = table.query("server == 'S1'")
+        assert len(store) == len(expected)
+        assert cells(store, "value") == exactly(expected[key] for key in store["key"])
+
+
+@every_kind
+@pytest.mark.parametrize("parts", [(), ("kv_store",)])
+def test_a_live_plot_has_the_values_that_clients_get(kind, parts):
+    cluster, _ = written(kind)
+    store = cluster.servers["S1"].kv_store
+    shown = LivePlot(cluster, *parts).data.dropna(subset="key")
+    assert len(shown)
+    assert cells(shown, "value") == exactly(store[key] for key in shown["key"])
+
+
+@every_kind
+def test_other_tools_read_the_exported_values(kind, tmp_path):
+    cluster, values = written(kind)
+    cluster.recording.save_tables(tmp_path)
+    cluster.recording.to_csv(tmp_path)
+    path = tmp_path / "operations.parquet"
+    for rows in (
+        plain(pd.read_parquet(path)[["operation", "value"]]),
+        pl.read_parquet(path).select("operation", "value").rows(),
+        duckdb.sql(f"SELECT operation, value FROM '{path}'").fetchall(),
+    ):
+        read = [value for operation, value in rows if operation == "set"]
+        if KINDS[kind][0] == "object":
+            read = [value and json.loads(value) for value in read]
+        assert exactly(read) == exactly(values)
+    changes = pd.read_csv(tmp_path / "operations.csv", dtype=str)["changes"].dropna()
+    assert exactly(changes.map(json.loads)) == exactly(
+        {f"put{number}": value} for number, value in enumerate(values)
+    )
+
+
+@pytest.mark.parametrize("other", [7, 0.5, None, "Oslo", True, [1], {"a": 1}, 10**30])
+def test_a_key_with_numbers_is_analysed_as_numbers_whatever_other_keys_hold(other):
+    cluster = Cluster(size=1)
+    for stock in (120, 9, 1197):
+        cluster.client().set("stock", stock)
+        cluster.client().set("other", other)
+    run = cluster.recording
+    for table in (run.stores, run.entries, run.log, run.operations):
+        stock = table.query("key == 'stock'")
+        assert stock["value"].max() == 1197
+        assert list(stock.sort_values("value")["value"]) == [9, 120, 1197]
+        assert list(stock.query("value > 100")["value"]) == [120, 1197]
+        assert stock.groupby("key")["value"].mean()["stock"] == 442
+        assert list(px.line(stock, y="value").data[0].y) == [120, 9, 1197]
+        assert len(table.query("value == 1197")) == 1
+
+
+def test_the_reason_for_a_refusal_stays_text():
+    cluster = Cluster(size=1, commands=[refuse])
+    with pytest.raises(Refused):
+        cluster.client().call("refuse", "404")
+    for table in (cluster.recording.operations, cluster.recording.entries):
+        assert list(table["result"].dropna()) == ["404"]
+
+
+def test_an_operation_has_its_arguments_and_changes_as_values():
+    operation = Cluster(size=1, commands=[put]).submit('PUT x [1, "2"]')
+    operation.result()
+    assert operation.arguments == ["x", [1, "2"]]
+    assert operation.changes == {"x": [1, "2"]}
+
+
+@every_kind
+def test_changing_a_table_does_not_change_the_recording(kind):
+    run = written(kind)[0].recording
+    before = plain(run.operations)
+    table = run.operations
+    for column in ("value", "result", "command"):
+        table.loc[table[column].first_valid_index(), column] = None
+    with pytest.raises(WrongTypeError):
+        table["arguments"].dropna().iloc[0].append(1)
+    with pytest.raises(WrongTypeError):
+        table["changes"].dropna().iloc[0].clear()
+    assert plain(run.operations) == before

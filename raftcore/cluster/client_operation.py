@@ -153,6 +153,16 @@ class ClientOperation:
         return answer.at_ms if answer else None
 
     @property
+    def from_ms(self) -> float:
+        """The same as `submitted_at_ms`."""
+        return self.submitted_at_ms
+
+    @property
+    def to_ms(self) -> float | None:
+        """The same as `returned_at_ms`."""
+        return self.returned_at_ms
+
+    @property
     def duration_ms(self) -> float:
         """How long the operation lasted, or has lasted so far; 0 if it was undone."""
         if self._is_undone:

@@ -10,7 +10,7 @@ from math import inf
 from typing import Any, TypeAlias
 
 from msgspec import Struct
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
 
 from raftcore._support.natural_order import natural_sort_key
 from raftcore.trace.selection import EventTypes
@@ -19,6 +19,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.link_state import Link
 
 Part: TypeAlias = tuple[str, ...]
 """What is affected, followed by its server or by the ends of its link.
@@ -122,6 +123,17 @@ class FaultTracker:
             case ev.ServerEvent():
                 self._change_server(event, event.server)
         return self._begun
+
+    def faulty_links(self) -> dict[tuple[Address, Address], Link]:
+        """The state of each direction of a link that has a fault, by source and target."""
+        changes: dict[tuple[Address, Address], dict[str, Any]] = {}
+        for (field, *ends), faults in self.active.items():
+            if field in Link.__struct_fields__:
+                source, target = ends
+                setting = False if field == "up" else faults[0].setting
+                changes.setdefault((source, target), {})[field] = setting
+        healthy = self.config.healthy_link
+        return {ends: replace(healthy, **fields) for ends, fields in changes.items()}
 
     def _change_server(self, event: ev.ServerEvent, server: ServerId) -> None:
         match event:

@@ -6,8 +6,8 @@ from msgspec import Struct
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from widgets.figures.canvas import BAR_LABEL, CLEAR, RED, Span, plain
-from widgets.models.commit_bars import LeadershipPeriod, in_lanes, leadership_periods
-from widgets.models.series import Fault, series_of
+from widgets.models.commit_bars import CommitBar, in_lanes, leader_bars
+from widgets.models.series import FaultBand, series_of
 from widgets.models.timeline import period as span_text
 
 
@@ -15,8 +15,8 @@ class Background(Struct, frozen=True):
     """Leaders and faults up to `end_ms`. Rival leaders get separate lanes."""
 
     end_ms: float
-    faults: tuple[Fault, ...]
-    lanes: tuple[tuple[LeadershipPeriod, ...], ...]
+    faults: tuple[FaultBand, ...]
+    lanes: tuple[tuple[CommitBar, ...], ...]
     trace: Trace
 
     def time_of(self, position: float) -> float:
@@ -27,11 +27,13 @@ class Background(Struct, frozen=True):
 def background_of(run: Run) -> Background:
     series = series_of(run)
     return Background(
-        run.now_ms, tuple(series.faults.bands), in_lanes(leadership_periods(series)), run.trace
+        run.now_ms, tuple(series.faults.bands), in_lanes(leader_bars(series)), run.trace
     )
 
 
-def fault_bars(faults: tuple[Fault, ...], window: Span, names: Span, foot: float) -> list[go.Bar]:
+def fault_bars(
+    faults: tuple[FaultBand, ...], window: Span, names: Span, foot: float
+) -> list[go.Bar]:
     """A pale band for each fault, and its name.
 
     Args:

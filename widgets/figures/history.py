@@ -195,15 +195,15 @@ class _HistoryPlot:
         hovers = []
         for _, leadership in shown:
             when = period(leadership.begin_ms, leadership.end_ms)
-            hovers.append(f"{leadership.server} led term {leadership.term}<br>{when}")
+            hovers.append(f"{leadership.leader} led term {leadership.term}<br>{when}")
         texts = {
-            "text": [f"{leadership.server} · term {leadership.term}" for _, leadership in shown],
+            "text": [f"{leadership.leader} · term {leadership.term}" for _, leadership in shown],
             "hovertext": hovers,
             "insidetextfont": {"color": GREY, "size": 11},
         }
         place = self._spans((leadership.begin_ms, leadership.end_ms) for _, leadership in shown)
         marker = {
-            "color": [term_tint(leadership.term) for _, leadership in shown],
+            "color": [term_tint(leadership.term or 0) for _, leadership in shown],
             "line": {"width": 0},
         }
         y = [lane + 0.5 for lane, _ in shown]

@@ -77,7 +77,7 @@ def timeline(run: Run) -> Figure:
     # that the bands of faults continue behind them.
     axis_end = height_px / STRETCH
     bars = [
-        replace(bar, height=axis_end) if bar.look == "fault" else bar
+        replace(bar, height=axis_end) if bar.look == "fault" else with_overhang(bar)
         for bar in drawing.bars
         if bar.top < lanes_end
     ]
@@ -112,6 +112,13 @@ def timeline(run: Run) -> Figure:
             "rangemode": "tozero",
         }
     return figure
+
+
+def with_overhang(bar: Bar) -> Bar:
+    """The bar with all the room that its label may use, since plotly writes only inside a bar."""
+    if bar.end_ms is None or bar.overhang_ms is None:
+        return replace(bar, end_ms=None)
+    return replace(bar, end_ms=bar.end_ms + bar.overhang_ms)
 
 
 def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:

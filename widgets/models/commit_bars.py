@@ -1,28 +1,18 @@
 """The bars for leaders and faults above the lines of every commit plot."""
 
 from collections.abc import Callable, Iterator, Sequence
-from itertools import groupby
-from typing import TypeVar
 
 from msgspec import Struct
 
-from raftcore.vocabulary.basic_types import Role, ServerId, Term
-from widgets.models.series import Condition, TimelineSeries
+from raftcore.trace.leaderships import Leadership
+from raftcore.vocabulary.basic_types import ServerId, Term
+from widgets.models.series import STOPS, TimelineSeries
 
-SYMBOLS = {Condition.CRASHED: "✕", Condition.PAUSED: "‖"}
+SYMBOLS = {"crash": "✕", "halt": "✕", "pause": "‖"}
 WARNING = "⚠\ufe0e"
 LETTER_PX = 6.4
 """The average width of a label's letters at 11 pixels, in a wide font."""
 INSET_PX = 3
-
-
-class LeadershipPeriod(Struct, frozen=True):
-    """A server led a term from `begin_ms` to `end_ms`; the end is infinite while it still leads."""
-
-    begin_ms: float
-    end_ms: float
-    server: ServerId
-    term: Term
 
 
 class CommitBar(Struct, frozen=True):
@@ -42,39 +32,38 @@ class CommitBar(Struct, frozen=True):
     leader: ServerId | None = None
 
 
-Period = TypeVar("Period", LeadershipPeriod, CommitBar)
-
-
 def commit_bars(series: TimelineSeries, from_ms: float, to_ms: float) -> list[list[CommitBar]]:
     """The leaders and the faults in this span of time: two lists, each in the order of time."""
-    leaders = [_leader_bar(period) for period in leadership_periods(series)]
     faults = sorted(_faults(series), key=lambda bar: bar.begin_ms)
     return [
         [bar for bar in bars if bar.begin_ms <= to_ms and from_ms < bar.end_ms]
-        for bars in (leaders, faults)
+        for bars in (leader_bars(series), faults)
     ]
 
 
-def _leader_bar(led: LeadershipPeriod) -> CommitBar:
-    labels = f"{led.server} leads term {led.term}", f"{led.server} leads", led.server
-    return CommitBar(led.begin_ms, led.end_ms, labels, led.term, led.server)
+def leader_bars(series: TimelineSeries) -> list[CommitBar]:
+    """A bar for each leadership, in the order in which they began."""
+    bars = [_leader_bar(led) for server in series.servers.values() for led in server.leaderships]
+    return sorted(bars, key=lambda bar: bar.begin_ms)
+
+
+def _leader_bar(led: Leadership) -> CommitBar:
+    labels = f"{led.leader} leads term {led.term}", f"{led.leader} leads", led.leader
+    return CommitBar(led.from_ms, led.to_ms, labels, led.term, led.leader)
 
 
 def _faults(series: TimelineSeries) -> Iterator[CommitBar]:
     """The bars of all faults. Servers that stopped and continued together share one."""
     for fault in series.faults.bands:
         yield CommitBar(fault.begin_ms, fault.end_ms, (fault.label, fault.summary, WARNING))
-    stopped: dict[tuple[float, float, Condition], list[ServerId]] = {}
+    stopped: dict[tuple[float, float, str], list[ServerId]] = {}
     for name, server in series.servers.items():
-        for condition, group in groupby(server.bands, key=lambda band: band.condition):
-            if condition is not Condition.RUNNING:
-                bands = list(group)
-                key = bands[0].begin_ms, bands[-1].end_ms, condition
-                stopped.setdefault(key, []).append(name)
-    for (begin_ms, end_ms, condition), names in stopped.items():
+        for stop in server.stops:
+            stopped.setdefault((stop.from_ms, stop.to_ms, stop.kind), []).append(name)
+    for (begin_ms, end_ms, kind), names in stopped.items():
         who = " ".join(names)
-        symbol = SYMBOLS[condition]
-        yield CommitBar(begin_ms, end_ms, (f"{who} {condition.value}", f"{symbol} {who}", symbol))
+        symbol = SYMBOLS[kind]
+        yield CommitBar(begin_ms, end_ms, (f"{who} {STOPS[kind]}", f"{symbol} {who}", symbol))
 
 
 def place_labels(
@@ -101,26 +90,9 @@ def _width(label: str) -> float:
     return LETTER_PX * len(label) + 2 * INSET_PX
 
 
-def leadership_periods(series: TimelineSeries) -> list[LeadershipPeriod]:
-    """One period for each server and term, in the order in which they began.
-
-    A pause does not end a period, a crash does.
-    """
-    periods: dict[tuple[ServerId, Term], LeadershipPeriod] = {}
-    for server, lane in series.servers.items():
-        for band in lane.bands:
-            if band.role is Role.LEADER and band.condition is not Condition.CRASHED:
-                earlier = periods.get((server, band.term))
-                begin_ms = earlier.begin_ms if earlier else band.begin_ms
-                periods[server, band.term] = LeadershipPeriod(
-                    begin_ms, band.end_ms, server, band.term
-                )
-    return sorted(periods.values(), key=lambda period: period.begin_ms)
-
-
-def in_lanes(periods: list[Period]) -> tuple[tuple[Period, ...], ...]:
+def in_lanes(periods: list[CommitBar]) -> tuple[tuple[CommitBar, ...], ...]:
     """Distribute sorted periods over lanes, each to the first in which it overlaps no other."""
-    lanes: list[list[Period]] = []
+    lanes: list[list[CommitBar]] = []
     for period in periods:
         free = next((lane for lane in lanes if lane[-1].end_ms <= period.begin_ms), None)
         if free is None:

@@ -15,24 +15,23 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.checks.explain.connectivity import connected_groups
+from raftcore.trace.faults import FAULT_EVENTS, Fault, FaultTracker
+from raftcore.trace.leaderships import LEADERSHIP_EVENTS, Leadership, LeadershipTracker
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.selection import EventTypes
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, Role, ServerId, Term
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import (
-    ClockRateChanged,
+    Acted,
     Committed,
     Completed,
-    ConfigChanged,
     ConfigurationChanged,
     Crashed,
     Created,
-    DiskChanged,
     Event,
     Halted,
     Invoked,
-    LinkChanged,
     NodeStarted,
     Paused,
     Restarted,
@@ -44,7 +43,6 @@ from raftcore.vocabulary.events import (
     TransferStarted,
 )
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.link_state import Link
 from widgets.models.memberships import MAX_KEPT, Memberships, TimelineMarker, marker_of
 from widgets.text.commands import command_text, outcome_text
 from widgets.text.faults import CUT, disk_fault_texts, link_fault_texts
@@ -63,23 +61,14 @@ STEP_MS = 10.0
 FULL_BANDS = 1_000
 FULL_STEPS = 2_000
 
-BAND_EVENTS: EventTypes = frozenset(
-    {
-        ClockRateChanged,
-        ConfigChanged,
-        Crashed,
-        Created,
-        DiskChanged,
-        Halted,
-        LinkChanged,
-        Paused,
-        Restarted,
-        Resumed,
-        RoleChanged,
-        Started,
-    }
-)
-"""The events that determine the bands of servers and faults."""
+BAND_EVENTS: EventTypes = (LEADERSHIP_EVENTS | FAULT_EVENTS | {Started}) - {Acted}
+"""The events that determine the bands of servers and faults.
+
+Actions are left out because a busy run has many. A band names a partition by the links that it cut.
+"""
+
+STOPS = {"crash": "crashed", "halt": "halted", "pause": "paused"}
+"""The kinds of faults that stop a server, each with the word for such a server."""
 
 LABEL_PARTS = 3
 """The maximum number of simultaneous faults that a label names."""
@@ -114,7 +103,7 @@ class Band(Struct, frozen=True, gc=False):
     condition: Condition
 
 
-class Fault(Struct, frozen=True, gc=False):
+class FaultBand(Struct, frozen=True, gc=False):
     """These faults lasted from `begin_ms` to `end_ms`; the end is infinite while they last.
 
     Attributes:
@@ -192,6 +181,8 @@ class ServerSeries:
         open: Its current state.
         commits: Its commit index over time.
         restarts: When it started again, and with which commit index.
+        leaderships: Its leaderships, oldest first.
+        stops: Its crashes, halts and pauses, oldest first.
     """
 
     def __init__(self, begin_ms: float, retention: Retention, commit: Index | None = 0) -> None:
@@ -200,6 +191,8 @@ class ServerSeries:
         self.open = Band(begin_ms, inf, Role.FOLLOWER, 0, Condition.RUNNING)
         self.commits = Steps((begin_ms, commit), retention)
         self.restarts: deque[tuple[float, Index]] = deque(maxlen=retention.bands)
+        self.leaderships: deque[Leadership] = deque(maxlen=retention.bands)
+        self.stops: deque[Fault] = deque(maxlen=retention.bands)
         self._breaks: deque[tuple[float, Index | None, Index | None]] = deque(
             maxlen=2 * retention.bands
         )
@@ -218,7 +211,11 @@ class ServerSeries:
         if at_ms > was.begin_ms:
             self.ended.append(replace(was, end_ms=at_ms))
         self.open = Band(at_ms, inf, role, term, condition)
-        forget_before(at_ms - self._retention.window_ms, self.ended)
+        begin_ms = at_ms - self._retention.window_ms
+        forget_before(begin_ms, self.ended)
+        for periods in (self.leaderships, self.stops):
+            while periods and periods[0].to_ms < begin_ms:
+                periods.popleft()
 
     def crash(self, at_ms: float) -> None:
         self.set_state(at_ms, self.open.role, self.open.term, Condition.CRASHED)
@@ -249,76 +246,94 @@ class FaultSeries:
     """The faults of the network, clocks and disks over time.
 
     Simultaneous faults share a band and its label, so bands never overlap.
-
-    Attributes:
-        ended: The earlier bands, oldest first.
-        open: The current band, or None while there is no fault.
-        healthy: The settings of a link without faults.
     """
 
-    def __init__(
-        self, servers: Sequence[ServerId], healthy: Link, retention: Retention = LIVE_RETENTION
-    ) -> None:
+    def __init__(self, servers: Sequence[ServerId], config: Config, retention: Retention) -> None:
         self._retention = retention
-        self.ended: deque[Fault] = deque(maxlen=retention.bands)
-        self.open: Fault | None = None
+        self._ended: deque[FaultBand] = deque(maxlen=retention.bands)
+        self._open: FaultBand | None = None
         self._servers = list(servers)
-        self.healthy = healthy
-        self._link_faults: dict[Direction, list[str]] = {}
-        self._server_faults: dict[tuple[ServerId, str], str] = {}
+        self._tracker = FaultTracker(servers, config)
+        self._changed_ms: float | None = None
+        """The time of the changes that have no band yet, or None.
+
+        A partition changes many links at one moment, and only the result needs a label.
+        """
 
     @property
-    def bands(self) -> Iterator[Fault]:
+    def ended(self) -> deque[FaultBand]:
+        """The earlier bands, oldest first."""
+        self._update_bands()
+        return self._ended
+
+    @property
+    def bands(self) -> Iterator[FaultBand]:
         yield from self.ended
-        if self.open:
-            yield self.open
+        if self._open:
+            yield self._open
 
-    def add_server(self, server: ServerId) -> None:
-        self._servers.append(server)
+    def absorb(self, event: Event) -> list[Fault]:
+        """Read an event of FAULT_EVENTS, and return the faults that it begins."""
+        if event.at_ms != self._changed_ms:
+            self._update_bands()
+        self._changed_ms = event.at_ms
+        if type(event) is Created and event.server not in self._servers:
+            self._servers.append(event.server)
+        return self._tracker.absorb(event)
 
-    def set_link(self, at_ms: float, direction: Direction, link: Link) -> None:
-        """Record the new state of one direction of a link."""
-        self._link_faults.pop(direction, None)
-        if faults := link_fault_texts(link, self.healthy):
-            self._link_faults[direction] = faults
-        self._set_label(at_ms)
-
-    def set_server_fault(self, at_ms: float, server: ServerId, part: str, fault: str) -> None:
-        """Record the fault of a server's clock or disk (`part`); "" means healthy."""
-        self._server_faults.pop((server, part), None)
-        if fault:
-            self._server_faults[server, part] = f"{server} {fault}"
-        self._set_label(at_ms)
+    def _update_bands(self) -> None:
+        if self._changed_ms is not None:
+            self._set_label(self._changed_ms)
+            self._changed_ms = None
 
     def _set_label(self, at_ms: float) -> None:
+        links = self._link_faults()
         groups = connected_groups(
-            self._servers, {link for link, faults in self._link_faults.items() if CUT in faults}
+            self._servers, {link for link, faults in links.items() if CUT in faults}
         )
         kinds = dict.fromkeys(partition_texts(groups), "partition")
-        kinds |= {text: f"{part} fault" for (_, part), text in self._server_faults.items()}
-        kinds |= dict.fromkeys(self._link_texts(groups), "link fault")
+        kinds |= self._server_texts()
+        kinds |= dict.fromkeys(link_texts(links, groups), "link fault")
         parts = list(kinds)
         more = len(parts) - LABEL_PARTS
         label = " · ".join(parts[:LABEL_PARTS]) + (f" · {more} more" if more > 0 else "")
-        if self.open and self.open.label == label:
+        if self._open and self._open.label == label:
             return
-        if self.open and at_ms > self.open.begin_ms:
-            self.ended.append(replace(self.open, end_ms=at_ms))
+        if self._open and at_ms > self._open.begin_ms:
+            self._ended.append(replace(self._open, end_ms=at_ms))
         summary = kinds[parts[0]] if len(parts) == 1 else f"{len(parts)} faults"
-        self.open = Fault(at_ms, inf, label, summary) if label else None
-        forget_before(at_ms - self._retention.window_ms, self.ended)
+        self._open = FaultBand(at_ms, inf, label, summary) if label else None
+        forget_before(at_ms - self._retention.window_ms, self._ended)
 
-    def _link_texts(self, groups: list[list[ServerId]]) -> Iterator[str]:
-        """Describe each faulty link once, leaving out the cuts between these groups."""
-        group_of = {server: number for number, group in enumerate(groups) for server in group}
-        directions: dict[str, list[Direction]] = {}
-        for (source, target), faults in self._link_faults.items():
-            is_within_group = group_of.get(source) == group_of.get(target)
-            shown = [fault for fault in faults if fault != CUT or is_within_group]
-            if shown:
-                directions.setdefault(", ".join(shown), []).append((source, target))
-        for fault, affected in directions.items():
-            yield f"{links_text(affected)} {fault}"
+    def _link_faults(self) -> dict[Direction, list[str]]:
+        """The faults of each direction of a link that has any, in words."""
+        healthy = self._tracker.config.healthy_link
+        links = self._tracker.faulty_links()
+        return {direction: link_fault_texts(link, healthy) for direction, link in links.items()}
+
+    def _server_texts(self) -> dict[str, str]:
+        """The label and the summary of each faulty clock and disk."""
+        texts = {}
+        for (part, server, *_), (fault, *_) in self._tracker.active.items():
+            if part == "clock":
+                texts[f"{server} clock {fault.setting:g}×"] = "clock fault"
+            elif part == "disk":
+                words = disk_fault_texts(fault.setting, self._tracker.config.sync_ms)
+                texts[f"{server} disk {', '.join(words)}"] = "disk fault"
+        return texts
+
+
+def link_texts(links: dict[Direction, list[str]], groups: list[list[ServerId]]) -> Iterator[str]:
+    """Describe each faulty link once, leaving out the cuts between these groups."""
+    group_of = {server: number for number, group in enumerate(groups) for server in group}
+    directions: dict[str, list[Direction]] = {}
+    for (source, target), faults in links.items():
+        is_within_group = group_of.get(source) == group_of.get(target)
+        shown = [fault for fault in faults if fault != CUT or is_within_group]
+        if shown:
+            directions.setdefault(", ".join(shown), []).append((source, target))
+    for fault, affected in directions.items():
+        yield f"{links_text(affected)} {fault}"
 
 
 def links_text(directions: list[Direction]) -> str:
@@ -380,8 +395,8 @@ class TimelineSeries:
     ) -> None:
         self.retention = retention
         self.servers = {server: ServerSeries(begin_ms, retention) for server in servers}
-        self.faults = FaultSeries(tuple(self.servers), config.healthy_link, retention)
-        self._healthy_sync_ms = config.sync_ms
+        self.faults = FaultSeries(tuple(self.servers), config, retention)
+        self._leaderships = LeadershipTracker()
         self.completed: deque[OperationSpan] = deque()
         self.pending: dict[tuple[ClientId, int], OperationSpan] = {}
         self.memberships = Memberships()
@@ -401,25 +416,36 @@ class TimelineSeries:
             SnapshotTaken: self._mark,
             TransferStarted: self._mark,
             SnapshotInstalled: self._snapshot_installed,
-            ClockRateChanged: self._clock_rate_changed,
-            DiskChanged: self._disk_changed,
             Started: self._started,
             Restarted: self._restarted,
             Paused: self._paused,
             Resumed: self._resumed,
-            LinkChanged: self._link_changed,
-            ConfigChanged: self._config_changed,
             Invoked: self._invoked,
             Completed: self._completed,
         }
+        self._relevant = BAND_EVENTS.union(self._fold)
 
     def absorb(self, *events: Event) -> None:
         # messages and timers, most of the events, change nothing
-        for event in [event for event in events if type(event) in self._fold]:
-            self._fold[type(event)](event)
+        for event in [event for event in events if type(event) in self._relevant]:
+            if type(event) in self._fold:
+                self._fold[type(event)](event)
+            if type(event) in BAND_EVENTS:
+                self.track_periods(event)
             self.changes += 1
         if events:
             self.latest_ms = events[-1].at_ms
+
+    def track_periods(self, event: Event) -> None:
+        """Record the leaderships and faults that this event begins or ends."""
+        if leadership := self._leaderships.absorb(event):
+            self.servers[leadership.leader].leaderships.append(leadership)
+        if type(event) not in FAULT_EVENTS:
+            return
+        for fault in self.faults.absorb(event):
+            if fault.kind in STOPS:
+                (server,) = fault.names
+                self.servers[server].stops.append(fault)
 
     @property
     def since_ms(self) -> float:
@@ -468,27 +494,14 @@ class TimelineSeries:
         server = self.servers.get(event.server)
         if server is None:
             self.servers[event.server] = ServerSeries(event.at_ms, self.retention)
-            self.faults.add_server(event.server)
             return
         # the new server continues in the lane of the one that it replaces
         server.restart(event.at_ms, 0, 0)
-        for part in ("clock", "disk"):
-            self.faults.set_server_fault(event.at_ms, event.server, part, "")
 
     def _snapshot_installed(self, event: SnapshotInstalled) -> None:
         server = self.servers[event.server]
         server.commits.add(event.at_ms, event.last_included_index)
         self._mark(event)
-
-    def _clock_rate_changed(self, event: ClockRateChanged) -> None:
-        self.faults.set_server_fault(
-            event.at_ms, event.server, "clock", "" if event.rate == 1 else f"clock {event.rate:g}×"
-        )
-
-    def _disk_changed(self, event: DiskChanged) -> None:
-        faults = ", ".join(disk_fault_texts(event.disk, self._healthy_sync_ms))
-        label = f"disk {faults}" if faults else ""
-        self.faults.set_server_fault(event.at_ms, event.server, "disk", label)
 
     def _crashed(self, event: Crashed | Halted) -> None:
         self.servers[event.server].crash(event.at_ms)
@@ -508,12 +521,6 @@ class TimelineSeries:
     def _resumed(self, event: Resumed) -> None:
         server = self.servers[event.server]
         server.set_state(event.at_ms, server.open.role, server.open.term, Condition.RUNNING)
-
-    def _link_changed(self, event: LinkChanged) -> None:
-        self.faults.set_link(event.at_ms, (event.source, event.target), event.link)
-
-    def _config_changed(self, event: ConfigChanged) -> None:
-        self.faults.healthy = event.config.healthy_link
 
     def _invoked(self, event: Invoked) -> None:
         if len(self.pending) >= self.retention.bands:

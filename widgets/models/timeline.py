@@ -80,7 +80,7 @@ class Bar(Struct, frozen=True, gc=False, array_like=True):
     """A rectangle from `begin_ms` to `end_ms`, None for one that has not ended.
 
     The first of `labels` that fits is written into it. `look` is a key of LOOKS, and `title` is the
-    tooltip.
+    tooltip. The label may reach `overhang_ms` beyond the end, or without limit if that is None.
     """
 
     look: str
@@ -91,6 +91,7 @@ class Bar(Struct, frozen=True, gc=False, array_like=True):
     title: str
     labels: tuple[str, ...] = ()
     term: Term = 0
+    overhang_ms: float | None = 0.0
 
 
 class Point(Struct, frozen=True, gc=False, array_like=True):
@@ -185,20 +186,22 @@ def browser_colour(name: str) -> str:
 def fault_bars(series: TimelineSeries, height: float) -> Iterator[Bar]:
     """A bar over the whole height while something is wrong with the network, a clock or a disk.
 
-    Its label may be longer than the bar.
+    Its label may reach as far as the next one, but is shown only together with the bar.
     """
     if series.since_ms > series.begin_ms:
         words = "earlier changes are not shown"
         yield Bar("forgotten", series.begin_ms, series.since_ms, 0, FAULTS, words, (words,))
     faults = list(series.faults.bands)
-    label_ends = [*(fault.begin_ms for fault in faults[1:]), None]
+    label_ends = [*(fault.begin_ms for fault in faults[1:]), inf]
     for fault, label_end_ms in zip(faults, label_ends, strict=False):
         title = f"{fault.label}\n{period(fault.begin_ms, fault.end_ms)}"
         yield Bar("fault", fault.begin_ms, ended(fault.end_ms), 0, height, title)
         labels = fault.label, fault.summary
         begin_ms = max(fault.begin_ms, series.since_ms)
         if fault.end_ms > begin_ms:
-            yield Bar("fault label", begin_ms, label_end_ms, 0, FAULTS, title, labels)
+            end_ms = ended(fault.end_ms)
+            overhang_ms = None if end_ms is None else ended(label_end_ms - end_ms)
+            yield Bar("fault label", begin_ms, end_ms, 0, FAULTS, title, labels, 0, overhang_ms)
 
 
 def violation_bar(violation: Violation, height: float) -> Bar:

@@ -1,11 +1,22 @@
 """The part of a run that a timeline shows: the latest minute, or one around a past moment."""
 
+from collections.abc import Iterator
 from math import inf
 
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import FOLLOWER
-from raftcore.vocabulary.events import ClockRateChanged, ConfigurationChanged, DiskChanged
+from raftcore.vocabulary.basic_types import FOLLOWER, LEADER
+from raftcore.vocabulary.events import (
+    ClockRateChanged,
+    ConfigurationChanged,
+    Crashed,
+    DiskChanged,
+    Event,
+    Halted,
+    LinkChanged,
+    Paused,
+    RoleChanged,
+)
 from widgets.models.series import (
     LIVE_RETENTION,
     WINDOW_MS,
@@ -71,17 +82,31 @@ def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
         return series
     for server in view.servers.values():
         series.servers[server.id] = server_series(server, at_ms)
-        if server.clock_rate != 1:
-            series.absorb(ClockRateChanged(at_ms, server.id, server.clock_rate))
-        if server.disk is not None:
-            series.absorb(DiskChanged(at_ms, server.id, server.disk))
-    for direction, link in sorted(view.links.items()):
-        series.faults.set_link(at_ms, direction, link)
+        for event in events_of_periods(server, at_ms):
+            series.track_periods(event)
+    for (source, target), link in sorted(view.links.items()):
+        series.track_periods(LinkChanged(at_ms, source, target, link))
     for operation in view.waiting:
         span = OperationSpan(operation.invoked_at_ms, inf, operation.client, operation.command)
         series.pending[operation.client, operation.sequence_num] = span
     begin_memberships(series, view, at_ms)
     return series
+
+
+def events_of_periods(server: ServerView, at_ms: float) -> Iterator[Event]:
+    """Events that begin, at this moment, the leadership and the faults that a server has."""
+    if server.role is LEADER and server.alive:
+        yield RoleChanged(at_ms, server.id, LEADER, server.current_term)
+    if server.halted:
+        yield Halted(at_ms, server.id, server.halted)
+    elif not server.alive:
+        yield Crashed(at_ms, server.id)
+    elif server.paused:
+        yield Paused(at_ms, server.id)
+    if server.clock_rate != 1:
+        yield ClockRateChanged(at_ms, server.id, server.clock_rate)
+    if server.disk is not None:
+        yield DiskChanged(at_ms, server.id, server.disk)
 
 
 def server_series(server: ServerView, at_ms: float) -> ServerSeries:

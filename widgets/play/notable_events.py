@@ -8,15 +8,14 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from typing import Literal, Self, TypeAlias, get_args
 
-from msgspec import UNSET, Struct, field
-from msgspec.structs import asdict
+from msgspec import Struct, field
 
 from raftcore._support.copying import copy_state
+from raftcore.trace.faults import FAULT_EVENTS, FaultTracker
+from raftcore.trace.leaderships import LEADERSHIP_EVENTS, LeadershipTracker
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
-from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason
@@ -39,6 +38,7 @@ NotableKind: TypeAlias = Literal[
     "membership",
     "violation",
 ]
+"""Of two kinds that an event has, the earlier one in this list counts."""
 
 KINDS: dict[type[Event], NotableKind] = {
     events.Invoked: "request",
@@ -64,17 +64,6 @@ QUIET_ACTIONS = (
 """Actions that are not notable, or whose own events are notable."""
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
-
-FAULT_ACTIONS = (
-    actions.Pause,
-    actions.Partition,
-    actions.Isolate,
-    actions.DropMessage,
-    actions.DuplicateMessage,
-    actions.DelayMessage,
-    actions.FlipBit,
-)
-"""Actions that are faults whatever their arguments."""
 
 
 class NotableEvent(Struct, frozen=True, gc=False):
@@ -140,8 +129,8 @@ class _LatestWrite(Struct):
 class _Context(Struct):
     """What earlier events decide about whether the next one is notable."""
 
-    config: Config
-    leaders: set[ServerId] = field(default_factory=set)
+    faults: FaultTracker
+    leaderships: LeadershipTracker = field(default_factory=LeadershipTracker)
     refused: dict[ServerId, Index] = field(default_factory=dict)
     """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
     inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
@@ -172,7 +161,8 @@ class NotableEvents(TraceReader[_Savepoint]):
         self._found: dict[NotableKind, list[NotableEvent]] = {
             kind: [] for kind in get_args(NotableKind)
         }
-        self._context = _Context(trace.view_after(0).config)
+        first = trace.view_after(0)
+        self._context = _Context(FaultTracker(first.servers, first.config))
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
         """Read the events up to this position. violations: all that are known."""
@@ -200,6 +190,8 @@ class NotableEvents(TraceReader[_Savepoint]):
                 if type(event.message) is ClientReply:
                     self._add_reply(event, event.message, position)
                 continue
+            if type(event) in LEADERSHIP_EVENTS:
+                self._absorb_role(event, position)
             kind = (
                 KINDS.get(type(event))
                 or self._absorb_cluster_event(event)
@@ -207,20 +199,37 @@ class NotableEvents(TraceReader[_Savepoint]):
             )
             if kind:
                 self._found[kind].append(NotableEvent(position, event.at_ms, kind))
+            if type(event) in FAULT_EVENTS and self._context.faults.absorb(event):
+                self._add_fault(event, position)
+
+    def _absorb_role(self, event: Event, position: int) -> None:
+        """Track the leaders, and add a candidacy, an election or a leader's stepping down."""
+        context = self._context
+        is_election = type(event) is events.RoleChanged and (
+            event.role is not Role.FOLLOWER or event.server in context.leaderships.current
+        )
+        if is_election:
+            self._found["election"].append(NotableEvent(position, event.at_ms, "election"))
+        if context.leaderships.absorb(event):
+            context.inherited = _InheritedEntries(context.inherited.committed)
+
+    def _add_fault(self, event: Event, position: int) -> None:
+        """Add the event that began a fault, or else the action that describes it as a whole.
+
+        That action stays in the list of actions too, because savepoints need lists that only grow.
+        """
+        taken = self._found["action"]
+        is_stop = isinstance(event, events.Crashed | events.Halted)
+        if not is_stop and taken and taken[-1].at_ms == event.at_ms:
+            position = taken[-1].position
+        fault = NotableEvent(position, event.at_ms, "fault")
+        if fault not in self._found["fault"][-1:]:
+            self._found["fault"].append(fault)
 
     def _absorb_cluster_event(self, event: Event) -> NotableKind | None:
-        """Track leaders and refusals, and return the event's kind if it is notable."""
+        """Track refusals, and return the event's kind if it is notable."""
         context = self._context
         match event:
-            case events.RoleChanged(role=Role.LEADER, server=server):
-                context.leaders.add(server)
-                context.inherited = _InheritedEntries(context.inherited.committed)
-                return "election"
-            case events.RoleChanged(role=Role.CANDIDATE):
-                return "election"
-            case events.RoleChanged(server=server) if server in context.leaders:
-                context.leaders.remove(server)
-                return "election"
             case events.VoteDenied(pre_vote=False):
                 return "refusal"
             case events.AppendRefused(server=server, prev_log_index=prev) if (
@@ -228,17 +237,12 @@ class NotableEvents(TraceReader[_Savepoint]):
             ):
                 context.refused[server] = prev
                 return "refusal"
-            case events.Crashed(server=server) | events.Halted(server=server):
-                context.leaders.discard(server)
-                return "fault"
             case events.ConfigurationChanged(server=server, index=index) if (
-                index and server in context.leaders
+                index and server in context.leaderships.current
             ):
                 return "membership"
             case events.Acted(action=action) if not isinstance(action, QUIET_ACTIONS):
-                return _action_kind(action, context.config)
-            case events.ConfigChanged(config=config):
-                context.config = config
+                return "membership" if isinstance(action, MEMBERSHIP_ACTIONS) else "action"
         return None
 
     def _absorb_log_event(self, event: Event, position: int) -> NotableKind | None:
@@ -246,7 +250,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         context = self._context
         match event:
             case events.EntriesAppended(server=server, first_index=index, entries=entries) if (
-                server in context.leaders
+                server in context.leaderships.current
             ):
                 if entries[0].command is None:
                     context.inherited.no_op = index
@@ -255,7 +259,9 @@ class NotableEvents(TraceReader[_Savepoint]):
             case events.ProgressChanged(follower=follower, match_index=index):
                 copies_inherited = context.inherited.record_copy(follower, index)
                 return "copy" if copies_inherited else None
-            case events.Committed(server=server, index=index) if server in context.leaders:
+            case events.Committed(server=server, index=index) if (
+                server in context.leaderships.current
+            ):
                 context.write.commit = NotableEvent(position, event.at_ms, "commit")
                 context.write.leader = server
                 commits_inherited = context.inherited.record_commit(index)
@@ -301,7 +307,10 @@ class NotableEvents(TraceReader[_Savepoint]):
 
     def all(self) -> Iterator[NotableEvent]:
         """All notable events, by kind."""
-        return chain.from_iterable(self._found.values())
+        faults = {fault.position for fault in self._found["fault"]}
+        for event in chain.from_iterable(self._found.values()):
+            if event.kind != "action" or event.position not in faults:
+                yield event
 
     def between(
         self, start_ms: float, end_ms: float, kind: NotableKind, most: int
@@ -312,29 +321,6 @@ class NotableEvents(TraceReader[_Savepoint]):
         end = bisect_left(found, end_ms, key=_time)
         places = thinned(range(first, end), most, lambda place: found[place].at_ms)
         return tuple(found[place] for place in places)
-
-
-def _action_kind(action: actions.TimedAction, config: Config) -> NotableKind:
-    if isinstance(action, MEMBERSHIP_ACTIONS):
-        return "membership"
-    return "fault" if _is_fault(action, config) else "action"
-
-
-def _is_fault(action: actions.TimedAction, config: Config) -> bool:
-    match action:
-        case actions.SetLink():
-            return _departs_from(config.healthy_link, action)
-        case actions.SetDisk():
-            return _departs_from(DiskState(sync_ms=config.sync_ms), action)
-        case actions.SetClockRate(rate=rate):
-            return rate != 1
-    return isinstance(action, FAULT_ACTIONS)
-
-
-def _departs_from(healthy: Struct, action: actions.TimedAction) -> bool:
-    """Whether the action sets a field of a link or a disk to another value than the healthy one."""
-    fields = asdict(healthy).items()
-    return any(getattr(action, name) not in (UNSET, usual) for name, usual in fields)
 
 
 def _position(event: NotableEvent) -> int:

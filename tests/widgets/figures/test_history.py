@@ -72,11 +72,11 @@ def test_leaders_and_faults_share_the_time_axis() -> None:
     assert first[0].begin_ms < second[0].begin_ms < first[0].end_ms, "two led at once"
     drawn = traces(history_figure(cluster))
     assert list(drawn["leaders"].text) == [
-        f"{first[0].server} · term 1",
-        f"{second[0].server} · term 2",
+        f"{first[0].leader} · term 1",
+        f"{second[0].leader} · term 2",
     ]
     assert list(drawn["fault labels"].text) == [background.faults[0].label]
-    assert background.faults[0].label == f"{first[0].server} isolated"
+    assert background.faults[0].label == f"{first[0].leader} isolated"
     assert drawn["faults"].base[0] == background.faults[0].begin_ms
 
 

@@ -31,7 +31,7 @@ from widgets.models.series import (
     WINDOW_MS,
     Band,
     Condition,
-    Fault,
+    FaultBand,
     TimelineSeries,
 )
 
@@ -114,7 +114,7 @@ def test_a_pause_keeps_role_and_term():
     ]
 
 
-def faults_of(*happenings: Callable[[Cluster], None]) -> list[Fault]:
+def faults_of(*happenings: Callable[[Cluster], None]) -> list[FaultBand]:
     """The faults in the timeline of three servers, to which these things happen at
     100 ms, 200 ms …
     """
@@ -132,8 +132,8 @@ def test_a_partition_lasts_until_the_next_one_or_until_healed():
     assert faults_of(
         lambda it: it.partition({"S1", "S2"}, {"S3"}), lambda it: it.partition({"S1"}), Cluster.heal
     ) == [
-        Fault(100.0, 200.0, "S3 isolated", "partition"),
-        Fault(200.0, 300.0, "S1 isolated", "partition"),
+        FaultBand(100.0, 200.0, "S3 isolated", "partition"),
+        FaultBand(200.0, 300.0, "S1 isolated", "partition"),
     ]
 
 
@@ -143,8 +143,8 @@ def test_a_partition_has_a_name_however_its_links_were_cut():
         Cluster.heal,
         lambda it: it.isolate("S1"),
     ) == [
-        Fault(100.0, 200.0, "S1 isolated", "partition"),
-        Fault(300.0, inf, "S1 isolated", "partition"),
+        FaultBand(100.0, 200.0, "S1 isolated", "partition"),
+        FaultBand(300.0, inf, "S1 isolated", "partition"),
     ]
 
 
@@ -174,13 +174,15 @@ def test_faults_that_overlap_share_a_band():
 @pytest.mark.parametrize("act", [lambda it: it.partition({"S1"}), lambda it: it.isolate("S1")])
 def test_a_name_holds_only_while_all_its_links_are_cut(act):
     broken, whole = (lambda it: it.mend("S1", "S2")), (lambda it: it.mend("S1", "S3"))
-    assert faults_of(act, broken, whole)[1:] == [Fault(200.0, 300.0, "S1 ↔ S3 cut", "link fault")]
+    assert faults_of(act, broken, whole)[1:] == [
+        FaultBand(200.0, 300.0, "S1 ↔ S3 cut", "link fault")
+    ]
 
 
 def test_a_link_that_is_restored_ends_its_fault():
     assert faults_of(
         lambda it: it.set_link("S1", "S2", up=False), lambda it: it.set_link("S1", "S2", up=True)
-    ) == [Fault(100.0, 200.0, "S1 → S2 cut", "link fault")]
+    ) == [FaultBand(100.0, 200.0, "S1 → S2 cut", "link fault")]
 
 
 def test_a_link_with_the_configured_delay_is_no_fault():

@@ -4,7 +4,8 @@ from raftcore import Cluster
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import Crashed, Event, RoleChanged
-from widgets.views.playback.overview import MAX_TERMS, Overview, TermSpan
+from widgets.views.playback.overview import MAX_TERMS, Overview
+from widgets.views.playback.playback_bar import term_state
 
 LEADER, FOLLOWER, CANDIDATE = Role.LEADER, Role.FOLLOWER, Role.CANDIDATE
 
@@ -25,10 +26,10 @@ def test_a_term_begins_with_its_first_server_and_is_led_until_the_leader_stops()
         RoleChanged(600.0, "S1", FOLLOWER, 2),
         Crashed(700.0, "S2"),
     )
-    assert overview.terms == [
-        TermSpan(0.0, 0),
-        TermSpan(100.0, 1, "S1", 110.0, 600.0),
-        TermSpan(500.0, 2, "S2", 510.0, 700.0),
+    assert list(map(term_state, overview.terms)) == [
+        (0.0, 0, "", None, None),
+        (100.0, 1, "S1", 110.0, 600.0),
+        (500.0, 2, "S2", 510.0, 700.0),
     ]
 
 

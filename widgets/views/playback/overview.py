@@ -5,19 +5,17 @@ Each event is read once, and memory is bounded however long the run is.
 
 from bisect import bisect_right
 from itertools import groupby
-from math import inf
 
 from msgspec import Struct
 
-from raftcore.trace.selection import EventTypes
+from raftcore.trace.leaderships import LEADERSHIP_EVENTS, Leadership, LeadershipTracker
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.basic_types import Role, ServerId, Term
-from raftcore.vocabulary.events import Crashed, Halted, RoleChanged
+from raftcore.vocabulary.basic_types import Term
+from raftcore.vocabulary.events import RoleChanged
 from widgets.models.samples import Span
 from widgets.thinning import Values, thinned
 
 MAX_TERMS = 200
-ROLE_EVENTS: EventTypes = frozenset({RoleChanged, Crashed, Halted})
 
 
 class TermSpan(Struct):
@@ -26,16 +24,12 @@ class TermSpan(Struct):
     Attributes:
         begin_ms: When the first server reached the term.
         term: The term's number.
-        leader: The server that was elected in it, or "".
-        led_ms: When it was elected, or None.
-        until_ms: When it stopped leading; None until then.
+        leadership: That of the server that was elected in it, or None.
     """
 
     begin_ms: float
     term: Term
-    leader: ServerId = ""
-    led_ms: float | None = None
-    until_ms: float | None = None
+    leadership: Leadership | None = None
 
 
 class Overview:
@@ -50,37 +44,28 @@ class Overview:
         self.terms = [TermSpan(0.0, 0)]
         self.omitted: list[Span] = []
         self._position = 0
-        self._leading: dict[ServerId, TermSpan] = {}
+        self._tracker = LeadershipTracker()
 
     def follow(self, trace: Trace, end_ms: float) -> None:
         """Read the new events of the trace, up to this time."""
         end = trace.position_at(end_ms)
-        for event in trace.select(ROLE_EVENTS, self._position, end):
-            if type(event) is RoleChanged:
-                self._end_leadership(event)
-                self._begin_role(event)
-            elif type(event) is Crashed or type(event) is Halted:
-                self._end_leadership(event)
+        for event in trace.select(LEADERSHIP_EVENTS, self._position, end):
+            leadership = self._tracker.absorb(event)
+            if type(event) is RoleChanged and event.term > self.terms[-1].term:
+                self._add_term(event)
+            if leadership is not None:
+                self._add_leadership(leadership)
         self._position = max(self._position, end)
 
-    def _end_leadership(self, event: RoleChanged | Crashed | Halted) -> None:
-        led_term = self._leading.pop(event.server, None)
-        if led_term is not None:
-            led_term.until_ms = event.at_ms
+    def _add_term(self, event: RoleChanged) -> None:
+        self.terms.append(TermSpan(event.at_ms, event.term))
+        if len(self.terms) > MAX_TERMS:
+            self._thin_out()
 
-    def _begin_role(self, event: RoleChanged) -> None:
-        if event.term > self.terms[-1].term:
-            self.terms.append(TermSpan(event.at_ms, event.term))
-            if len(self.terms) > MAX_TERMS:
-                self._thin_out()
-        if event.role is not Role.LEADER:
-            return
-        led_term = next((span for span in reversed(self.terms) if span.term == event.term), None)
-        if led_term is not None:
-            led_term.leader = event.server
-            led_term.led_ms = event.at_ms
-            led_term.until_ms = None
-            self._leading[event.server] = led_term
+    def _add_leadership(self, leadership: Leadership) -> None:
+        span = next((span for span in reversed(self.terms) if span.term == leadership.term), None)
+        if span is not None:
+            span.leadership = leadership
 
     def _thin_out(self) -> None:
         """Keep the extremes of the leaderships, and of the times without a leader before them."""
@@ -94,7 +79,8 @@ class Overview:
             return {"led": until_ms - led_ms, "waited": waits[led_ms]}
 
         extremes = thinned(self.terms, MAX_TERMS // 2, lambda span: span.begin_ms, values)
-        kept = {span.term for span in (*extremes, *self._leading.values(), self.terms[-1])}
+        kept = {span.term for span in (*extremes, self.terms[-1])}
+        kept |= {leadership.term for leadership in self._tracker.current.values()}
         self.terms = [span for span in self.terms if span.term in kept]
         self._omit([led for term, led in before.items() if term not in kept])
 
@@ -111,9 +97,9 @@ class Overview:
 def leaderships(terms: list[TermSpan]) -> dict[Term, Span]:
     """When each term had a leader. The end is infinite while it leads."""
     return {
-        span.term: (span.led_ms, inf if span.until_ms is None else span.until_ms)
+        span.term: (span.leadership.from_ms, span.leadership.to_ms)
         for span in terms
-        if span.led_ms is not None
+        if span.leadership is not None
     }
 
 

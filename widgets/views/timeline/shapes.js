@@ -6,7 +6,7 @@ import { svg, termClass } from "../../js/nodes.js";
 
 /**
  * @typedef {[look: string, begin_ms: number, end_ms: number | null, top: number, height: number,
- *   title: string, labels: string[], term: number]} Bar
+ *   title: string, labels: string[], term: number, overhang_ms: number | null]} Bar
  */
 /** @typedef {[look: string, glyph: string, at_ms: number, y: number, title: string]} Point */
 /**
@@ -28,7 +28,7 @@ const LETTER_PX = 6.8;
  * @param {Bar} bar
  */
 function drawBar(time, drawing, { unit, stretch }, now, bar) {
-  const [look, begin, end, top, height, title, labels, term] = bar;
+  const [look, begin, end, top, height, title, labels, term, overhang] = bar;
   const left = Math.max(time.x(begin), -2);
   const right = end === null ? time.width + 2 : Math.min(time.x(end), time.width + 2);
   if (right < 0 || left > time.width) return [];
@@ -45,9 +45,9 @@ function drawBar(time, drawing, { unit, stretch }, now, bar) {
     "data-title": title,
   });
   const x = Math.max(left, 0) + 6 * unit; // beside the mark of a crash
-  const label = labels.find(
-    (text) => x + (text.length * LETTER_PX + 4) * unit < Math.min(right, now),
-  );
+  const room = end === null || overhang === null ? Infinity : time.x(end + overhang);
+  const limit = Math.min(room, time.width + 2, now);
+  const label = labels.find((text) => x + (text.length * LETTER_PX + 4) * unit < limit);
   if (label === undefined) return [box];
   return [
     box,

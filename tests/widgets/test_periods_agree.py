@@ -1,0 +1,163 @@
+"""The tables, the Timeline, the scrubber and the plots show the same leaderships and faults."""
+
+from contextlib import suppress
+from itertools import pairwise
+from math import inf
+from random import Random
+
+import pytest
+from helpers.seeds import seeds
+
+from raftcore import Cluster
+from raftcore.vocabulary.errors import ControlError
+from widgets import Timeline
+from widgets.models.commit_bars import commit_bars
+from widgets.models.commit_history import BandReader
+from widgets.models.series import series_of
+from widgets.models.timeline import draw
+from widgets.models.window import Window
+from widgets.play.branch import Branch
+from widgets.views.playback.overview import Overview
+from widgets.views.playback.playback_bar import term_state
+
+STOPS = {"crash": "crashed", "halt": "halted", "pause": "paused"}
+
+HAPPENINGS = [
+    lambda it, one, _: it.crash(it.leader or one),
+    lambda it, one, _: it.pause(one),
+    lambda it, *_: [it.restart(name) for name in it.server_ids if is_down(it, name)],
+    lambda it, *_: [it.resume(name) for name in it.server_ids if is_paused(it, name)],
+    lambda it, one, _: it.isolate(it.leader or one),
+    lambda it, one, other: it.partition({one, other}),
+    lambda it, *_: it.partition(it.server_ids),
+    lambda it, one, other: it.cut(one, other),
+    lambda it, one, other: it.mend(one, other),
+    lambda it, one, other: it.set_link(one, other, loss=0.2, delay_ms=(30, 40)),
+    lambda it, one, other: it.set_link(one, other, duplication=0.2, reordering=0.2),
+    lambda it, *_: it.set_config(loss=0.2 - it.config.loss),
+    lambda it, *_: it.heal(),
+    lambda it, *_: it.heal(),
+    lambda it, *_: it.set_clock_rate("S1", 2),
+    lambda it, *_: it.set_clock_rate("S1", 1),
+    lambda it, *_: it.set_disk("S2", sync_fails=True),
+    lambda it, *_: it.set_disk("S2", sync_fails=False),
+    lambda it, one, _: it.flip_bit(one),
+    lambda it, *_: [it.drop_message(number) for number in list(it.view.messages)[:1]],
+]
+
+
+def is_down(cluster: Cluster, name: str) -> bool:
+    return not cluster.view.servers[name].alive
+
+
+def is_paused(cluster: Cluster, name: str) -> bool:
+    return cluster.view.servers[name].paused
+
+
+@pytest.fixture(scope="module", params=seeds(6, weekly=40))
+def cluster(request: pytest.FixtureRequest) -> Cluster:
+    """A random run with faults of every kind."""
+    random = Random(request.param)
+    cluster = Cluster(size=5, seed=request.param)
+    for happen in random.sample(HAPPENINGS * 3, 3 * len(HAPPENINGS)):
+        cluster.run_for(random.uniform(50, 400))
+        with suppress(ControlError):
+            happen(cluster, *random.sample(cluster.server_ids, 2))
+    cluster.run_for(100)
+    return cluster
+
+
+def rows_of(table) -> list:
+    return list(table.fillna({"to_ms": inf}).itertuples())
+
+
+def merged(spans) -> list[tuple[float, float]]:
+    """The times that these spans cover."""
+    covered: list[tuple[float, float]] = []
+    for begin_ms, end_ms in sorted(span for span in spans if span[0] < span[1]):
+        if covered and begin_ms <= covered[-1][1]:
+            covered[-1] = covered[-1][0], max(covered[-1][1], end_ms)
+        else:
+            covered.append((begin_ms, end_ms))
+    return covered
+
+
+def spans_of(bars) -> list[tuple[float, float]]:
+    return [(bar.begin_ms, inf if bar.end_ms is None else bar.end_ms) for bar in bars]
+
+
+def test_all_show_the_same_leaderships(cluster: Cluster):
+    table = rows_of(cluster.recording.leaderships)
+    expected = [(row.leader, row.term, row.from_ms, row.to_ms) for row in table]
+    for series in (series_of(cluster), BandReader().up_to(cluster.trace, cluster.now_ms)):
+        bars, _ = commit_bars(series, 0, cluster.now_ms)
+        assert [(bar.leader, bar.term, bar.begin_ms, bar.end_ms) for bar in bars] == expected
+
+    overview = Overview()
+    overview.follow(cluster.trace, cluster.now_ms)
+    led = [state[1:] for state in map(term_state, overview.terms) if state[2]]
+    shown = {(leader, term, from_ms, to_ms or inf) for term, leader, from_ms, to_ms in led}
+    assert shown == set(expected)
+
+    bars = draw(series_of(cluster)).bars
+    for server in cluster.server_ids:
+        drawn = [bar for bar in bars if bar.title.startswith(f"{server} leader")]
+        spans = [(row.from_ms, row.to_ms) for row in table if row.leader == server]
+        assert merged(spans_of(drawn)) == merged(spans)
+
+
+def test_the_scrubber_has_one_mark_where_faults_of_the_table_begin(cluster: Cluster):
+    marks = Branch(1, cluster).notable_events.between(0, inf, "fault", 1_000)
+    faults = cluster.recording.faults
+    is_halt = faults["kind"] == "halt"  # several may follow from one action
+    expected = [*faults["from_ms"][is_halt], *faults["from_ms"][~is_halt].unique()]
+    assert [mark.at_ms for mark in marks] == sorted(expected)
+
+
+def test_the_plots_show_each_stop_of_a_server_as_the_table_does(cluster: Cluster):
+    expected = {
+        (row.servers, STOPS[row.kind], row.from_ms, row.to_ms)
+        for row in rows_of(cluster.recording.faults)
+        if row.kind in STOPS
+    }
+    _, bars = commit_bars(BandReader().up_to(cluster.trace, cluster.now_ms), 0, cluster.now_ms)
+    shown = set()
+    for bar in bars:
+        *servers, word = bar.labels[0].split()
+        if word in STOPS.values():
+            shown |= {(server, word, bar.begin_ms, bar.end_ms) for server in servers}
+    assert shown == expected
+
+
+@pytest.mark.parametrize("recent_ms", [60_000, 8_000])
+@pytest.mark.parametrize("look", ["fault", "fault label"])
+def test_the_timeline_shows_faults_only_while_they_last(cluster: Cluster, look, recent_ms):
+    window = Window(cluster.trace, cluster.now_ms, cluster.now_ms, recent_ms)
+    window.follow(cluster.now_ms)
+    bars = draw(window.series).bars
+    table = rows_of(cluster.recording.faults)
+
+    def lasting(rows) -> list[tuple[float, float]]:
+        return merged((max(row.from_ms, window.begin_ms), row.to_ms) for row in rows)
+
+    bands = spans_of(bar for bar in bars if bar.look == look)
+    assert merged(bands) == lasting(row for row in table if row.kind not in STOPS)
+    assert all(one[1] <= other[0] for one, other in pairwise(bands))
+    for server in cluster.server_ids:
+        stops = [bar for bar in bars if bar.look in ("crashed", "paused")]
+        drawn = spans_of(bar for bar in stops if bar.title.startswith(server))
+        rows = [row for row in table if row.kind in STOPS and row.servers == server]
+        assert merged(drawn) == lasting(rows)
+
+
+def test_the_timeline_does_not_name_a_fault_that_ended_before_its_window():
+    cluster = Cluster(size=3, seed=7)
+    cluster.isolate("S3")
+    cluster.run_for(1_000)
+    cluster.heal()
+    cluster.run_for(25_000)
+    timeline = Timeline(cluster)
+    ends_ms = [bar[2] for bar in timeline.drawing["bars"] if bar[0] == "fault label"]
+    left_edge_ms = cluster.now_ms - timeline.state["span_ms"]
+    timeline.close()
+    assert all(end_ms is not None and end_ms < left_edge_ms for end_ms in ends_ms)

@@ -23,7 +23,8 @@ def value_column(values: Sequence[Any]) -> "pd.Series[Any]":
     """
     # NumPy would take lists of the same length for a second dimension
     objects = np.fromiter(values, object, len(values))
-    return pd.Series(objects, dtype=_dtype(values))
+    column: pd.Series[Any] = pd.Series(objects, dtype=_dtype(values))
+    return column
 
 
 def _dtype(values: Sequence[Any]) -> Any:

@@ -1,4 +1,4 @@
-"""The table of faults, and the fault with which each outage began."""
+"""The table of faults, and the table of the outages that they caused."""
 
 from collections import deque
 from math import inf
@@ -8,11 +8,10 @@ import pandas as pd
 from msgspec.structs import asdict
 
 from raftcore.recording.event_rows import Array, EventRows
-from raftcore.recording.outage_tables import find_outages
+from raftcore.recording.outage_tables import Commits, find_outages
 from raftcore.recording.table_schemas import FAULTS, OUTAGES, intervals_to_frame
 from raftcore.trace.faults import FAULT_EVENTS, Fault, FaultTracker, join_names
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, LeadershipTracker
-from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId, is_client_name
 from raftcore.vocabulary.scenario import Scenario
 
@@ -21,13 +20,10 @@ def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]
     """The tables faults and outages."""
     numbered = list(enumerate(find_faults(rows, scenario), 1))
     leaders = _leaders_at(rows, [fault.began for _, fault in numbered])
-    found = find_outages(rows, scenario.config)
-    for outage in found:
-        active = (number for number, it in numbered if it.began <= outage["position"] < it.ended)
-        outage["fault"] = max(active, default=None)
+    commits = Commits(rows)
+    found = find_outages(rows, scenario.config, commits, [fault for _, fault in numbered])
     outages = intervals_to_frame(OUTAGES, found, "from_ms", "to_ms", rows.now_ms)
     outage_ms = outages.groupby("fault")["duration_ms"].sum()
-    commits_ms = _commit_times(rows)
     faults = []
     for number, fault in numbered:
         row = asdict(fault)
@@ -36,7 +32,7 @@ def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]
         row["servers"] = join_names({name for name in fault.names if not is_client_name(name)})
         row["hit_leader"] = bool(fault.names & leaders[fault.began])
         row["outage_ms"] = outage_ms.get(number, 0.0)
-        row["longest_commit_gap_ms"] = _longest_gap(commits_ms, fault, rows.now_ms)
+        row["longest_commit_gap_ms"] = _longest_gap(commits.times_ms, fault, rows.now_ms)
         faults.append(row)
     return {
         "faults": intervals_to_frame(FAULTS, faults, "from_ms", "to_ms", rows.now_ms),
@@ -64,14 +60,6 @@ def _leaders_at(rows: EventRows, positions: list[int]) -> dict[int, set[ServerId
             tracker.absorb(event)
         leaders[position] = set(tracker.current)
     return leaders
-
-
-def _commit_times(rows: EventRows) -> Array:
-    """The times at which the highest commit index of all servers rose."""
-    at = rows.where(ev.Committed)
-    highest = np.maximum.accumulate(rows.numbers("index")[at])
-    rose = np.diff(highest, prepend=0) > 0
-    return rows.numbers("at_ms")[at[rose]]
 
 
 def _longest_gap(times_ms: Array, fault: Fault, now_ms: float) -> float:

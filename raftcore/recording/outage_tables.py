@@ -1,246 +1,181 @@
-"""The table of outages: times in which no leader could commit an entry in time.
+"""The definition of an outage: a time in which no command could be committed in time (§5.6).
 
-A leader can commit while a majority of its configuration can append, sync and answer in time. By
-the paper's timing requirement (§5.6), a sync or a message that takes as long as an election timeout
-is too slow, although entries may still be committed late.
-On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the
-leader, that begins an outage.
-`vocabulary/connection.py` decides which links are too slow, or lose too much.
-A follower that receives a snapshot can't append until it has all of it (§7).
-A full disk counts from the write that fails, since the trace does not say how much room is left.
+Either no leader had a quorum (`quorum_periods.py`), or the leader stalled: it had an entry to
+commit, and nothing was committed for an election timeout or until it was deposed.
+Each outage belongs to at most one fault. docs/use/reference/tables.md states the limits.
 """
 
-from collections.abc import Mapping
-from operator import itemgetter
+from collections.abc import Iterator, Sequence
+from math import inf
 from typing import Any
 
 import numpy as np
 from msgspec import Struct
+from msgspec.structs import asdict
 
-from raftcore.recording.event_rows import EventRows
+from raftcore.recording.event_rows import Array, EventRows
+from raftcore.recording.quorum_periods import QuorumPeriod, Trigger, find_quorum_periods
+from raftcore.trace.faults import Fault
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT, Address, Role, ServerId, Term
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.connection import link_problem
-from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.quorum import is_quorum
-
-_RELEVANT = (
-    ev.RoleChanged,
-    ev.ConfigurationChanged,
-    ev.Crashed,
-    ev.Halted,
-    ev.Restarted,
-    ev.Paused,
-    ev.Resumed,
-    ev.LinkChanged,
-    ev.Created,
-    ev.DiskChanged,
-    ev.ConfigChanged,
-    ev.ClockRateChanged,
-)
-
-_OF_THE_LEADER: Mapping[type, str] = {
-    ev.Crashed: "leader crashed",
-    ev.Halted: "leader halted",
-    ev.Paused: "leader paused",
-    ev.RoleChanged: "leader stepped down",
-    ev.ConfigurationChanged: "membership changed",
-    ev.DiskChanged: "leader's disk stuck",
-    ev.ProgressChanged: "majority waits for a snapshot",
-}
-_OF_OTHERS: Mapping[type, str] = {
-    ev.Crashed: "majority down",
-    ev.Halted: "majority down",
-    ev.Paused: "majority down",
-    ev.RoleChanged: "majority in a later term",
-    ev.LinkChanged: "links cut",
-    ev.DiskChanged: "majority's disks stuck",
-}
 
 
-def find_outages(rows: EventRows, config: Config) -> list[dict[str, Any]]:
-    """The outages in chronological order, each with the position of the event that began it."""
-    cluster = _Cluster(config)
-    found: list[dict[str, Any]] = []
+class _Outage(Struct, kw_only=True):
+    """A row of the table. `to_ms` is infinite while the outage lasts."""
+
+    from_ms: float
+    to_ms: float
+    cause: str
     leader: ServerId | None = None
-    if len(rows):
-        found.append({"from_ms": 0.0, "cause": "start", "position": -1})
-    for position, event in sorted(
-        rows.events(*_RELEVANT) + _snapshot_progress(rows), key=itemgetter(0)
-    ):
-        cluster.absorb(event)
-        able = cluster.leader_that_can_commit()
-        if leader is None and able is not None:
-            begun = found[-1]
-            begun |= {"to_ms": event.at_ms, "next_leader": able}
-            if begun["from_ms"] == event.at_ms:
-                found.pop()  # it had no duration
-        elif leader is not None and able is None:
-            found.append(
-                {
-                    "from_ms": event.at_ms,
-                    "leader": leader,
-                    "cause": _cause(event, leader, cluster),
-                    "position": position,
-                }
-            )
-        leader = able
-    return found
+    next_leader: ServerId | None = None
+    fault: int | None = None
+    ends_with_commit: bool = False
 
 
-def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
-    """The ProgressChanged events with which sending a snapshot begins or ends, and their positions.
+class Commits:
+    """When entries were committed, and how long leaders waited for that.
 
-    There are too many others to decode them all.
+    Attributes:
+        times_ms: The times at which the highest commit index of all servers rose.
     """
-    if SNAPSHOT.value not in rows.words("what"):
+
+    def __init__(self, rows: EventRows) -> None:
+        self._rows = rows
+        self._appends = rows.where(ev.EntriesAppended)
+        positions = rows.where(ev.Committed)
+        highest = np.maximum.accumulate(rows.numbers("index")[positions])
+        rose = np.diff(highest, prepend=0) > 0
+        self.times_ms = rows.numbers("at_ms")[positions[rose]]
+        self._index_before = np.append(0, highest[rose])
+
+    def waits(self, period: QuorumPeriod) -> tuple[Array, Array]:
+        """The starts and ends of the times without a commit in which the leader waited for one."""
+        to_ms = min(period.to_ms, self._rows.now_ms)
+        first, last = self.times_ms.searchsorted([period.from_ms, to_ms], side="right")
+        bounds_ms = np.concatenate([[period.from_ms], self.times_ms[first:last], [to_ms]])
+        appends = self._appends_of_leader(period)
+        indexes = self._rows.numbers("index")[appends]
+        oldest_uncommitted = indexes.searchsorted(self._index_before[first : last + 1], "right")
+        appended_ms = np.append(self._rows.numbers("at_ms")[appends], inf)
+        starts_ms = np.maximum(bounds_ms[:-1], appended_ms[oldest_uncommitted])
+        has_waited = starts_ms < bounds_ms[1:]
+        return starts_ms[has_waited], bounds_ms[1:][has_waited]
+
+    def _appends_of_leader(self, period: QuorumPeriod) -> Array:
+        """The positions at which the leader appended, from its election until the period's end."""
+        ended = int(min(period.ended, len(self._rows)))
+        first, last = self._appends.searchsorted([period.elected, ended])
+        appends = self._appends[first:last]
+        servers = self._rows.codes("server")
+        own: Array = appends[servers[appends] == servers[period.elected]]
+        return own
+
+
+def find_outages(
+    rows: EventRows, config: Config, commits: Commits, faults: Sequence[Fault]
+) -> list[dict[str, Any]]:
+    """The rows of the table in chronological order. `faults` are numbered from 1."""
+    if not len(rows):
         return []
-    positions = rows.where(ev.ProgressChanged)
-    positions = positions[
-        np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))
+    periods = find_quorum_periods(rows, config)
+    blame = _Blame(faults)
+    outages = [_Outage(from_ms=0.0, to_ms=inf, cause="start")]
+    for period in periods:
+        if outages[-1].to_ms == inf:
+            outages[-1].to_ms = period.from_ms
+            outages[-1].next_leader = period.leader
+        outages += _outages_of(period, commits, blame, rows.now_ms)
+    return [
+        asdict(outage) | {"to_ms": outage.to_ms if outage.to_ms < inf else None}
+        for outage in _joined(outages)
     ]
-    is_sending = rows.codes("what")[positions] == rows.words("what").index(SNAPSHOT.value)
-    # and the next event about the same follower
-    positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])
-    return list(
-        zip(
-            positions.tolist(),
-            rows.events_at(ev.ProgressChanged, positions),
-            strict=True,
+
+
+def _outages_of(
+    period: QuorumPeriod, commits: Commits, blame: "_Blame", now_ms: float
+) -> Iterator[_Outage]:
+    """The stalls in a period, and then the outage that follows it, whose end is not known yet."""
+    leader = period.leader
+    starts_ms, ends_ms = commits.waits(period)
+    is_stall = ends_ms - starts_ms >= period.timeout_ms
+    for from_ms, to_ms in zip(starts_ms[is_stall], ends_ms[is_stall], strict=True):
+        fault = blame.for_stall(period, from_ms)
+        is_open = to_ms == now_ms and period.to_ms == inf
+        yield _Outage(
+            from_ms=blame.not_before(fault, from_ms),
+            to_ms=inf if is_open else to_ms,
+            cause="commits stalled",
+            leader=leader,
+            next_leader=None if is_open else leader,
+            fault=fault,
+            ends_with_commit=to_ms < period.to_ms,
         )
-    )
+    if period.cause is None:
+        return
+    from_ms = period.to_ms
+    if period.trigger is None:
+        fault = blame.for_event(period.ended)
+    else:
+        fault = blame.for_timeout(period.trigger, period.timeout_ms)
+        waited_in_vain = len(ends_ms) and ends_ms[-1] == period.to_ms and not is_stall[-1]
+        if waited_in_vain:
+            from_ms = blame.not_before(fault, starts_ms[-1])
+    yield _Outage(from_ms=from_ms, to_ms=inf, cause=period.cause, leader=leader, fault=fault)
 
 
-def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
-    if type(event) is ev.ConfigChanged and not event.config.healthy_link.carries:
-        return "links cut"
-    if type(event) in (ev.ConfigChanged, ev.ClockRateChanged):
-        return cluster.what_is_too_slow(leader)
-    if type(event) is ev.LinkChanged and event.link.carries:
-        return "links too slow"
-    return (_OF_THE_LEADER if getattr(event, "server", None) == leader else _OF_OTHERS)[type(event)]
+def _joined(outages: list[_Outage]) -> list[_Outage]:
+    """Leave out empty outages, and join those that continue the one before."""
+    joined: list[_Outage] = []
+    for outage in outages:
+        if outage.from_ms == outage.to_ms:
+            continue
+        if joined and _continues(outage, joined[-1]):
+            joined[-1].to_ms = outage.to_ms
+            joined[-1].next_leader = outage.next_leader
+        else:
+            joined.append(outage)
+    return joined
 
 
-class _Server(Struct):
-    """A server's state as it affects outages. `clock_rate` is capped at 1."""
-
-    alive: bool = True
-    paused: bool = False
-    disk: DiskState | None = None
-    clock_rate: float = 1.0
-    role: Role = Role.FOLLOWER
-    term: Term = 0
-    configuration: Configuration = Configuration()
-    sends_snapshot_to: set[ServerId] = set()
+def _continues(outage: _Outage, earlier: _Outage) -> bool:
+    is_adjacent = earlier.to_ms == outage.from_ms and not earlier.ends_with_commit
+    return is_adjacent and outage.fault in (None, earlier.fault)
 
 
-class _Cluster:
-    """The part of the run's state that decides whether a leader can commit."""
+class _Blame:
+    """Finds the number of the fault that caused an outage; None if no fault did."""
 
-    def __init__(self, config: Config) -> None:
-        self.config = config
-        self.servers: dict[ServerId, _Server] = {}
-        self.links: dict[tuple[Address, Address], Link] = {}
+    def __init__(self, faults: Sequence[Fault]) -> None:
+        self._faults = dict(enumerate(faults, 1))
 
-    def _has_slow_disk(self, server: _Server) -> bool:
-        shortest_ms, longest_ms = self.config.election_timeout_ms
-        limit_ms = shortest_ms if self.config.check_quorum else longest_ms
-        disk = server.disk or DiskState(self.config.sync_ms)
-        return disk.sync_fails or disk.sync_ms * server.clock_rate >= limit_ms
-
-    def _answers(self, server: _Server) -> bool:
-        """Whether a server stores entries and answers in time."""
-        return server.alive and not (server.paused or self._has_slow_disk(server))
-
-    def absorb(self, event: Any) -> None:
-        if type(event) is ev.LinkChanged:
-            self.links[event.source, event.target] = event.link
-            return
-        if type(event) is ev.ConfigChanged:
-            self.links = {
-                ends: link for ends, link in self.links.items() if link != self.config.healthy_link
-            }
-            self.config = event.config
-            return
-        server = self._server(event.server)
-        match event:
-            case ev.RoleChanged():
-                server.role = event.role
-                server.term = event.term
-                server.sends_snapshot_to = set()
-            case ev.ProgressChanged() if event.state is SNAPSHOT:
-                server.sends_snapshot_to.add(event.follower)
-            case ev.ProgressChanged():
-                server.sends_snapshot_to.discard(event.follower)
-            case ev.ConfigurationChanged():
-                server.configuration = event.configuration
-            case ev.Crashed() | ev.Halted():
-                server.alive = False
-                server.paused = False
-                server.role = Role.FOLLOWER
-            case ev.Created():
-                self.servers[event.server] = _Server()
-            case ev.Restarted():
-                server.alive = True
-                server.term = event.current_term
-            case ev.Paused() | ev.Resumed():
-                server.paused = type(event) is ev.Paused
-            case ev.DiskChanged():
-                server.disk = event.disk
-            case ev.ClockRateChanged():
-                server.clock_rate = min(event.rate, 1.0)
-
-    def leader_that_can_commit(self) -> ServerId | None:
-        """The leader of the highest term that can exchange messages with a majority, or None."""
-        leaders = [
-            name
-            for name, server in self.servers.items()
-            if server.role is LEADER and self._answers(server)
-        ]
+    def for_event(self, position: float) -> int | None:
+        """The latest fault that was active at this position, usually one that began there."""
+        faults = self._faults.items()
         return max(
-            filter(self._reaches_majority, leaders),
-            key=lambda name: self.servers[name].term,
-            default=None,
+            (number for number, it in faults if it.began <= position < it.ended), default=None
         )
 
-    def _reaches_majority(self, leader: ServerId) -> bool:
-        configuration = self.servers[leader].configuration
-        return is_quorum(
-            configuration, {name for name in configuration.all_voters if self._reach(leader, name)}
-        )
+    def for_timeout(self, trigger: Trigger, timeout_ms: float) -> int | None:
+        """The latest fault of a suspect while the timer ran. It may be over by now (thesis 9.6)."""
+        recent = self._active_between(trigger.at_ms - timeout_ms, trigger.at_ms)
+        for servers in trigger.suspects:
+            if fault := self._latest_of(servers, recent):
+                return fault
+        return None
 
-    def _reach(self, leader: ServerId, name: ServerId) -> bool:
-        if name == leader:
-            return True
-        server = self._server(name)
-        leading = self.servers[leader]
-        can_append = server.term <= leading.term and name not in leading.sends_snapshot_to
-        return can_append and self._connected(leader, name) and self._answers(server)
+    def for_stall(self, period: QuorumPeriod, from_ms: float) -> int | None:
+        """The latest fault around the start of a stall, preferably one of the leader."""
+        near = self._active_between(from_ms - period.timeout_ms, from_ms + period.timeout_ms)
+        return self._latest_of({period.leader}, near) or max(near, default=None)
 
-    def what_is_too_slow(self, leader: ServerId) -> str:
-        """What keeps this leader from committing after timeouts, clocks or delays have changed."""
-        if not self._answers(self.servers[leader]):
-            return "leader's disk stuck"
-        configuration = self.servers[leader].configuration
-        connected = {
-            name
-            for name in configuration.all_voters
-            if name == leader or self._connected(leader, name)
-        }
-        return "majority's disks stuck" if is_quorum(configuration, connected) else "links too slow"
+    def not_before(self, fault: int | None, at_ms: float) -> float:
+        """This time, or the fault's start if that is later: until then, the wait was normal."""
+        return at_ms if fault is None else max(at_ms, self._faults[fault].from_ms)
 
-    def _connected(self, leader: ServerId, follower: ServerId) -> bool:
-        problem = link_problem(
-            self.config,
-            self.links.get((leader, follower)),
-            self.links.get((follower, leader)),
-            self._server(leader).clock_rate,
-            self._server(follower).clock_rate,
-        )
-        return problem is None
+    def _active_between(self, from_ms: float, to_ms: float) -> list[int]:
+        faults = self._faults.items()
+        return [number for number, it in faults if it.from_ms <= to_ms and from_ms <= it.to_ms]
 
-    def _server(self, name: ServerId) -> _Server:
-        return self.servers.setdefault(name, _Server())
+    def _latest_of(self, servers: set[ServerId], numbers: list[int]) -> int | None:
+        return max((it for it in numbers if self._faults[it].names & servers), default=None)

@@ -299,7 +299,7 @@ class Recording(RunHandle):
     @property
     @_document_columns
     def outages(self) -> pd.DataFrame:
-        """One row for each period in which no leader could commit in time (§5.6).
+        """One row for each period in which no command could be committed in time (§5.6).
 
         Rows are in order of `from_ms`. The first begins with the run.
         """

@@ -334,6 +334,7 @@ CAUSES = (
     "majority waits for a snapshot",
     "links cut",
     "links too slow",
+    "commits stalled",
 )
 
 PRE_VOTE_OUTCOMES = (
@@ -404,13 +405,7 @@ REMOVALS: Columns = {
 }
 
 OUTAGES: Columns = {
-    "from_ms": Column(
-        TIME,
-        (
-            "when the outage began: no leader could reach a majority whose syncs and messages "
-            "take less than an election timeout"
-        ),
-    ),
+    "from_ms": Column(TIME, "when the outage began"),
     "to_ms": Column(TIME, "when it ended; none if it is still going on when the recording ends"),
     **INTERVAL,
     "leader": Column(TEXT, "the leader before the outage"),
@@ -418,11 +413,13 @@ OUTAGES: Columns = {
     "cause": category(
         (
             "the start, the leader, a majority (down, in a later term, or receiving a snapshot), "
-            "disks, or links"
+            "disks, links, or commits that stalled although the leader had a majority"
         ),
         CAUSES,
     ),
-    "fault": Column(COUNT, "the latest of the faults that were active when it began"),
+    "fault": Column(
+        COUNT, "the fault that caused it, even if it had been repaired; none if no fault did"
+    ),
 }
 
 FAULT_KINDS = (
@@ -444,7 +441,7 @@ FAULTS: Columns = {
     "to_ms": Column(TIME, "when it was fully repaired or replaced; a bit flip ends at once"),
     **INTERVAL,
     "outage_ms": Column(
-        TIME, "the total duration of the outages attributed to this fault; 0 if there are none"
+        TIME, "the total duration of the outages that it caused, also after its repair; 0 if none"
     ),
     "longest_commit_gap_ms": Column(
         TIME,

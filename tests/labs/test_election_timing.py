@@ -42,7 +42,7 @@ def test_downtime_follows_the_timeout(names):
 
 def test_short_timeouts_replace_healthy_leaders(names):
     assert [elections for _, elections, _ in names["rows"]] == [319, 21, 1, 1, 1]
-    assert names["rows"][0][2] == "95%"
+    assert names["rows"][0][2] == "100%"
 
 
 def test_a_timer_that_refusals_reset_makes_the_worst_case_worse(names):

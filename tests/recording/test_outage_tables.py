@@ -76,7 +76,11 @@ def test_an_outage_lasts_as_long_as_no_leader_can_commit(seed: int) -> None:
     moments = sorted({event.at_ms for event in cluster.trace})
     for moment in moments[:: max(1, len(moments) // 150)]:
         out = (outages["from_ms"] <= moment) & ~(outages["to_ms"] <= moment)
-        assert out.any() == (not can_commit(cluster, moment)), moment
+        if not can_commit(cluster, moment):
+            assert out.any(), moment
+        elif out.any():  # the leader has a quorum, but waits for a commit
+            leaders = cluster.trace.view_at(moment).leaders
+            assert any(it.commit_index < it.log.last_index for it in leaders), moment
     assert all(before.to_ms <= after.from_ms for before, after in pairwise(outages.itertuples()))
     assert (outages["duration_ms"].dropna() > 0).all()
 

@@ -1,0 +1,321 @@
+"""The periods in which a leader had a quorum that could append, sync and answer in time.
+
+By the paper's timing requirement (§5.6), a sync or a message that takes as long as an election
+timeout is too slow, although entries may still be committed late.
+On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the
+leader, that ends the period.
+`vocabulary/connection.py` decides which links are too slow, or lose too much.
+A follower that receives a snapshot can't append until it has all of it (§7).
+A full disk counts from the write that fails, since the trace does not say how much room is left.
+"""
+
+from collections.abc import Mapping
+from math import inf
+from operator import itemgetter
+from typing import Any
+
+import numpy as np
+from msgspec import Struct
+
+from raftcore.recording.event_rows import EventRows
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT, Address, Role, ServerId, Term
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.connection import link_problem
+from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.quorum import is_quorum
+
+_RELEVANT = (
+    ev.RoleChanged,
+    ev.ConfigurationChanged,
+    ev.Crashed,
+    ev.Halted,
+    ev.Restarted,
+    ev.Paused,
+    ev.Resumed,
+    ev.LinkChanged,
+    ev.Created,
+    ev.DiskChanged,
+    ev.ConfigChanged,
+    ev.ClockRateChanged,
+)
+
+_OF_THE_LEADER: Mapping[type, str] = {
+    ev.Crashed: "leader crashed",
+    ev.Halted: "leader halted",
+    ev.Paused: "leader paused",
+    ev.RoleChanged: "leader stepped down",
+    ev.ConfigurationChanged: "membership changed",
+    ev.DiskChanged: "leader's disk stuck",
+    ev.ProgressChanged: "majority waits for a snapshot",
+}
+_OF_OTHERS: Mapping[type, str] = {
+    ev.Crashed: "majority down",
+    ev.Halted: "majority down",
+    ev.Paused: "majority down",
+    ev.RoleChanged: "majority in a later term",
+    ev.LinkChanged: "links cut",
+    ev.DiskChanged: "majority's disks stuck",
+}
+
+
+class Trigger(Struct, frozen=True):
+    """A timeout that deposed a leader, at once or much later.
+
+    Attributes:
+        at_ms: When the timer ran out.
+        suspects: Groups of servers whose faults could explain that, the most likely first.
+    """
+
+    at_ms: float
+    suspects: tuple[set[ServerId], ...]
+
+
+class QuorumPeriod(Struct):
+    """A leader had a quorum from `from_ms` to `to_ms`, which is infinite while it still has.
+
+    Attributes:
+        elected: The position in the trace at which the leader was elected.
+        timeout_ms: The longest election timeout on the slowest clock. If it changes, so does the
+            period.
+        ended: The position at which the period ended; infinite while it lasts.
+        cause: Why no leader had a quorum afterwards; None if another period follows at once.
+        trigger: The timeout behind that cause, if the leader was deposed.
+    """
+
+    leader: ServerId
+    elected: int
+    timeout_ms: float
+    from_ms: float
+    to_ms: float = inf
+    ended: float = inf
+    cause: str | None = None
+    trigger: Trigger | None = None
+
+
+def find_quorum_periods(rows: EventRows, config: Config) -> list[QuorumPeriod]:
+    """The periods in chronological order. They don't overlap."""
+    cluster = _Cluster(config)
+    periods: list[QuorumPeriod] = []
+    current: QuorumPeriod | None = None
+    for position, event in sorted(
+        rows.events(*_RELEVANT) + _snapshot_progress(rows), key=itemgetter(0)
+    ):
+        cluster.absorb(event, position)
+        leader = cluster.leader_that_can_commit()
+        if current is not None:
+            if leader == current.leader and cluster.timeout_ms() == current.timeout_ms:
+                continue
+            current.to_ms = event.at_ms
+            current.ended = position
+            if leader is None:
+                current.cause = _cause(event, current.leader, cluster)
+                current.trigger = cluster.trigger_of(event, current.leader)
+            current = None
+        if leader is not None:
+            elected = cluster.servers[leader].elected
+            current = QuorumPeriod(leader, elected, cluster.timeout_ms(), event.at_ms)
+            periods.append(current)
+    return periods
+
+
+def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
+    """The ProgressChanged events with which sending a snapshot begins or ends, and their positions.
+
+    There are too many others to decode them all.
+    """
+    if SNAPSHOT.value not in rows.words("what"):
+        return []
+    positions = rows.where(ev.ProgressChanged)
+    positions = positions[
+        np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))
+    ]
+    is_sending = rows.codes("what")[positions] == rows.words("what").index(SNAPSHOT.value)
+    # and the next event about the same follower
+    positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])
+    return list(
+        zip(
+            positions.tolist(),
+            rows.events_at(ev.ProgressChanged, positions),
+            strict=True,
+        )
+    )
+
+
+def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
+    if type(event) is ev.ConfigChanged and not event.config.healthy_link.carries:
+        return "links cut"
+    if type(event) in (ev.ConfigChanged, ev.ClockRateChanged):
+        return cluster.what_is_too_slow(leader)
+    if type(event) is ev.LinkChanged and event.link.carries:
+        return "links too slow"
+    return (_OF_THE_LEADER if getattr(event, "server", None) == leader else _OF_OTHERS)[type(event)]
+
+
+class _Server(Struct):
+    """A server's state as it affects quorums.
+
+    Attributes:
+        clock_rate: The speed of its clock, capped at 1.
+        elected: The position in the trace at which it last became the leader.
+        led_term: The term that it won then.
+    """
+
+    alive: bool = True
+    paused: bool = False
+    disk: DiskState | None = None
+    clock_rate: float = 1.0
+    role: Role = Role.FOLLOWER
+    term: Term = 0
+    elected: int = 0
+    led_term: Term = 0
+    configuration: Configuration = Configuration()
+    sends_snapshot_to: set[ServerId] = set()
+
+
+class _Cluster:
+    """The part of the run's state that decides whether a leader can commit."""
+
+    def __init__(self, config: Config) -> None:
+        self.config = config
+        self.servers: dict[ServerId, _Server] = {}
+        self.links: dict[tuple[Address, Address], Link] = {}
+        self.candidacies: dict[Term, dict[ServerId, float]] = {}
+        """The servers that started each term by themselves, and when they did."""
+
+    def timeout_ms(self) -> float:
+        """The longest election timeout, on the slowest clock."""
+        slowest = min(server.clock_rate for server in self.servers.values())
+        return self.config.election_timeout_ms[1] / slowest
+
+    def _has_slow_disk(self, server: _Server) -> bool:
+        shortest_ms, longest_ms = self.config.election_timeout_ms
+        limit_ms = shortest_ms if self.config.check_quorum else longest_ms
+        disk = server.disk or DiskState(self.config.sync_ms)
+        return disk.sync_fails or disk.sync_ms * server.clock_rate >= limit_ms
+
+    def _answers(self, server: _Server) -> bool:
+        """Whether a server stores entries and answers in time."""
+        return server.alive and not (server.paused or self._has_slow_disk(server))
+
+    def absorb(self, event: Any, position: int) -> None:
+        if type(event) is ev.LinkChanged:
+            self.links[event.source, event.target] = event.link
+            return
+        if type(event) is ev.ConfigChanged:
+            self.links = {
+                ends: link for ends, link in self.links.items() if link != self.config.healthy_link
+            }
+            self.config = event.config
+            return
+        server = self._server(event.server)
+        match event:
+            case ev.RoleChanged():
+                self._change_role(server, event, position)
+            case ev.ProgressChanged() if event.state is SNAPSHOT:
+                server.sends_snapshot_to.add(event.follower)
+            case ev.ProgressChanged():
+                server.sends_snapshot_to.discard(event.follower)
+            case ev.ConfigurationChanged():
+                server.configuration = event.configuration
+            case ev.Crashed() | ev.Halted():
+                server.alive = False
+                server.paused = False
+                server.role = Role.FOLLOWER
+            case ev.Created():
+                self.servers[event.server] = _Server()
+            case ev.Restarted():
+                server.alive = True
+                server.term = event.current_term
+            case ev.Paused() | ev.Resumed():
+                server.paused = type(event) is ev.Paused
+            case ev.DiskChanged():
+                server.disk = event.disk
+            case ev.ClockRateChanged():
+                server.clock_rate = min(event.rate, 1.0)
+
+    def _change_role(self, server: _Server, event: ev.RoleChanged, position: int) -> None:
+        server.role = event.role
+        server.term = event.term
+        server.sends_snapshot_to = set()
+        if event.role is LEADER:
+            server.elected = position
+            server.led_term = event.term
+        # Some other Rafts don't report candidates, only terms.
+        if event.role is Role.CANDIDATE or event.term not in self.candidacies:
+            self.candidacies.setdefault(event.term, {})[event.server] = event.at_ms
+
+    def leader_that_can_commit(self) -> ServerId | None:
+        """The leader of the highest term that can exchange messages with a majority, or None."""
+        leaders = [
+            name
+            for name, server in self.servers.items()
+            if server.role is LEADER and self._answers(server)
+        ]
+        return max(
+            filter(self._reaches_majority, leaders),
+            key=lambda name: self.servers[name].term,
+            default=None,
+        )
+
+    def _reaches_majority(self, leader: ServerId) -> bool:
+        configuration = self.servers[leader].configuration
+        return is_quorum(
+            configuration, {name for name in configuration.all_voters if self._reach(leader, name)}
+        )
+
+    def _reach(self, leader: ServerId, name: ServerId) -> bool:
+        if name == leader:
+            return True
+        server = self._server(name)
+        leading = self.servers[leader]
+        can_append = server.term <= leading.term and name not in leading.sends_snapshot_to
+        return can_append and self._connected(leader, name) and self._answers(server)
+
+    def trigger_of(self, event: ev.Event, leader: ServerId) -> Trigger | None:
+        """The timeout that led to this event, if it is a change of role or term."""
+        if not isinstance(event, ev.RoleChanged):
+            return None
+        if event.server == leader and event.term == self.servers[leader].led_term:
+            return self._trigger_of_stepping_down(leader, event.at_ms)
+        candidacies = self.candidacies[event.term]
+        # A candidate that is still cut off can't be the source of the term.
+        candidate = max(
+            candidacies, key=lambda name: (self._carries(name, event.server), candidacies[name])
+        )
+        return Trigger(candidacies[candidate], ({candidate}, {leader}))
+
+    def _trigger_of_stepping_down(self, leader: ServerId, at_ms: float) -> Trigger:
+        """A leader steps down in its own term if it misses a quorum, or has been removed."""
+        voters = set(self.servers[leader].configuration.all_voters)
+        return Trigger(at_ms, ({leader}, voters) if leader in voters else ())
+
+    def _carries(self, source: ServerId, target: ServerId) -> bool:
+        return self.links.get((source, target), self.config.healthy_link).carries
+
+    def what_is_too_slow(self, leader: ServerId) -> str:
+        """What keeps this leader from committing after timeouts, clocks or delays have changed."""
+        if not self._answers(self.servers[leader]):
+            return "leader's disk stuck"
+        configuration = self.servers[leader].configuration
+        connected = {
+            name
+            for name in configuration.all_voters
+            if name == leader or self._connected(leader, name)
+        }
+        return "majority's disks stuck" if is_quorum(configuration, connected) else "links too slow"
+
+    def _connected(self, leader: ServerId, follower: ServerId) -> bool:
+        problem = link_problem(
+            self.config,
+            self.links.get((leader, follower)),
+            self.links.get((follower, leader)),
+            self._server(leader).clock_rate,
+            self._server(follower).clock_rate,
+        )
+        return problem is None
+
+    def _server(self, name: ServerId) -> _Server:
+        return self.servers.setdefault(name, _Server())

@@ -1,0 +1,159 @@
+"""Outages agree with the gaps between commits, and belong to the faults that caused them."""
+
+from itertools import pairwise
+from typing import get_args
+
+import pytest
+from helpers.seeds import seeds
+
+from raftcore import PRODUCTION, Cluster, Config, Recording
+from raftcore.vocabulary.actions import FaultKind
+
+CONFIGS = {"default": Config(), "production": PRODUCTION}
+KINDS = get_args(FaultKind)
+TIMEOUT_MS = Config().election_timeout_ms[1]
+FIRST_SEED, *MORE_SEEDS = seeds(6, weekly=30)
+
+every_nemesis = pytest.mark.parametrize(
+    "kind, config, seed",
+    [
+        pytest.param(kind, config, seed, marks=[pytest.mark.slow] if seed in MORE_SEEDS else [])
+        for seed in (FIRST_SEED, *MORE_SEEDS)
+        for kind in (*KINDS, "all")
+        for config in CONFIGS
+    ],
+)
+
+
+def under_load(kind: str, config: str, seed: int) -> Recording:
+    cluster = Cluster(size=5 - 2 * (seed % 2), seed=seed, config=CONFIGS[config])
+    cluster.run_until_elected()
+    # With enough clients, some are free to send while others wait for a server that is down.
+    cluster.start_workload(rate=50, read_share=0, clients=60)
+    cluster.run_for(500)
+    cluster.start_nemesis(KINDS if kind == "all" else kind, every_ms=2_000)
+    cluster.run_for(12_900)
+    return cluster.recording
+
+
+def commit_times(run: Recording) -> list[float]:
+    return sorted(set(run.entries["committed_at_ms"].dropna()))
+
+
+def check_that_long_gaps_are_outages(run: Recording) -> None:
+    """Outside outages, a leader's entry waits less than an election timeout for the next commit.
+
+    The time before a command reaches a leader is not counted: clients need it to find the leader.
+    """
+    outages = run.outages.fillna({"to_ms": run.now_ms})
+    proposals_ms = run.entries["proposed_at_ms"]
+    for last_ms, next_ms in pairwise([*commit_times(run), run.now_ms]):
+        if next_ms - last_ms < TIMEOUT_MS:
+            continue
+        from_ms = proposals_ms[proposals_ms >= last_ms].min()
+        if not from_ms < next_ms:
+            continue
+        within = outages[["from_ms", "to_ms"]].clip(from_ms, next_ms)
+        outage_ms = (within["to_ms"] - within["from_ms"]).sum()
+        assert next_ms - from_ms - outage_ms < TIMEOUT_MS, (last_ms, next_ms)
+
+
+def check_that_outages_are_gaps(run: Recording) -> None:
+    """No entry is both proposed and committed in an outage. Replies on their way may still come."""
+    entries = run.entries
+    for outage in run.outages.fillna({"to_ms": run.now_ms}).itertuples():
+        proposed = entries["proposed_at_ms"] > outage.from_ms
+        committed = entries["committed_at_ms"] < outage.to_ms
+        assert not (proposed & committed).any(), outage
+
+
+def check_that_faults_add_up(run: Recording) -> None:
+    for earlier, later in pairwise(run.outages.itertuples()):
+        assert earlier.from_ms < earlier.to_ms <= later.from_ms
+    outages = run.outages.query("cause != 'start'")
+    assert outages["fault"].notna().all()
+    # The nemesis leaves a second between faults, so each outage follows from the latest one.
+    for outage in outages.itertuples():
+        begun = run.faults[run.faults["from_ms"] <= outage.from_ms]
+        assert outage.fault == begun["fault"].max()
+    by_kind = run.faults.groupby("kind", observed=True)["outage_ms"].sum()
+    assert by_kind.sum() == pytest.approx(outages["duration_ms"].sum())
+
+
+@every_nemesis
+def test_outages_agree_with_the_gaps_between_commits(kind: str, config: str, seed: int) -> None:
+    run = under_load(kind, config, seed)
+    assert len(run.faults) >= 5
+    check_that_long_gaps_are_outages(run)
+    check_that_outages_are_gaps(run)
+    check_that_faults_add_up(run)
+
+
+def with_isolated_follower(config: str = "default") -> Cluster:
+    cluster = Cluster(size=5, seed=7, config=CONFIGS[config])
+    cluster.client().set("city", "Oslo")
+    cluster.run_for(200)
+    cluster.partition({cluster.followers[0]})
+    cluster.run_for(3_000)
+    return cluster
+
+
+@pytest.mark.parametrize("config, is_harmful", [("default", True), ("production", False)])
+def test_a_rejoining_server_s_outage_belongs_to_its_partition(
+    config: str, is_harmful: bool
+) -> None:
+    cluster = with_isolated_follower(config)
+    cluster.heal()
+    cluster.run_for(2_000)
+    run = cluster.recording
+    lost_ms = run.outages.query("cause != 'start'")["duration_ms"].sum()
+    assert (lost_ms > 0) == is_harmful
+    assert run.faults["outage_ms"].tolist() == [lost_ms]
+
+
+def test_an_entry_that_waits_for_an_election_timeout_is_an_outage() -> None:
+    cluster = Cluster(size=3, seed=1, config=Config(pre_vote=True, leader_guard=True))
+    cluster.client().set("city", "Oslo")
+    cluster.run_for(200)
+    for follower in cluster.followers:
+        cluster.set_link(follower, cluster.leader, delay_ms=(299, 299))
+    cluster.run_for(1_000)
+    assert len(cluster.recording.outages) == 1, "an idle leader does not stall"
+    cluster.client().set("city", "Rome")
+    run = cluster.recording
+    stall = run.outages.iloc[-1]
+    entry = run.entries.query("command == 'SET city Rome'").iloc[0]
+    assert stall["cause"] == "commits stalled"
+    assert stall["from_ms"] == entry["proposed_at_ms"]
+    assert stall["to_ms"] == entry["committed_at_ms"]
+    assert run.faults["outage_ms"].tolist() == [stall["duration_ms"]]
+
+
+def test_a_later_harmless_fault_is_not_blamed_for_a_rejoining_server() -> None:
+    cluster = with_isolated_follower()
+    cluster.set_clock_rate(cluster.leader, 1.01)
+    cluster.heal()
+    cluster.run_for(2_000)
+    partition, clock = cluster.recording.faults.itertuples()
+    assert partition.outage_ms > 0
+    assert clock.outage_ms == 0
+
+
+def test_a_transfer_of_leadership_is_not_blamed_on_a_fault_elsewhere() -> None:
+    cluster = with_isolated_follower()
+    cluster.transfer_leadership(cluster.followers[-1])
+    cluster.run_for(1_000)
+    run = cluster.recording
+    assert run.outages["fault"].isna().tolist() == [True, True]
+    assert run.faults["outage_ms"].tolist() == [0]
+
+
+def test_of_simultaneous_faults_the_one_that_stopped_the_leader_is_blamed() -> None:
+    cluster = Cluster(size=5, seed=7)
+    cluster.client().set("city", "Oslo")
+    leader = cluster.leader
+    cluster.crash(cluster.followers[0])
+    cluster.crash(leader)
+    cluster.set_clock_rate(leader, 1.01)
+    cluster.run_for(1_000)
+    assert (cluster.recording.faults["outage_ms"] > 0).tolist() == [False, True, False]

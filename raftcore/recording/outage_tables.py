@@ -6,6 +6,7 @@ Each outage belongs to at most one fault. docs/use/reference/tables.md states th
 """
 
 from collections.abc import Iterator, Sequence
+from itertools import zip_longest
 from math import inf
 from typing import Any
 
@@ -14,7 +15,7 @@ from msgspec import Struct
 from msgspec.structs import asdict
 
 from raftcore.recording.event_rows import Array, EventRows
-from raftcore.recording.quorum_periods import QuorumPeriod, Trigger, find_quorum_periods
+from raftcore.recording.quorum_periods import LATER_TERM, QuorumPeriod, Trigger, find_quorum_periods
 from raftcore.trace.faults import Fault
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
@@ -49,6 +50,11 @@ class Commits:
         self.times_ms = rows.numbers("at_ms")[positions[rose]]
         self._index_before = np.append(0, highest[rose])
 
+    def latest_until(self, at_ms: float) -> float:
+        """The time of the last commit up to this moment; minus infinity if there is none."""
+        count = self.times_ms.searchsorted(at_ms, side="right")
+        return float(self.times_ms[count - 1]) if count else -inf
+
     def waits(self, period: QuorumPeriod) -> tuple[Array, Array]:
         """The starts and ends of the times without a commit in which the leader waited for one."""
         to_ms = min(period.to_ms, self._rows.now_ms)
@@ -79,6 +85,7 @@ def find_outages(
     if not len(rows):
         return []
     periods = find_quorum_periods(rows, config)
+    _extend_to_late_commits(periods, commits)
     blame = _Blame(faults)
     outages = [_Outage(from_ms=0.0, to_ms=inf, cause="start")]
     for period in periods:
@@ -90,6 +97,17 @@ def find_outages(
         asdict(outage) | {"to_ms": outage.to_ms if outage.to_ms < inf else None}
         for outage in _joined(outages)
     ]
+
+
+def _extend_to_late_commits(periods: list[QuorumPeriod], commits: Commits) -> None:
+    """A leader whose majority is in a later term still commits with the replies on their way."""
+    for period, following in zip_longest(periods, periods[1:]):
+        if period.cause != LATER_TERM:
+            continue
+        limit_ms = period.to_ms + period.timeout_ms
+        if following is not None:
+            limit_ms = min(limit_ms, following.from_ms)
+        period.to_ms = max(period.to_ms, commits.latest_until(limit_ms))
 
 
 def _outages_of(
@@ -109,7 +127,7 @@ def _outages_of(
             leader=leader,
             next_leader=None if is_open else leader,
             fault=fault,
-            ends_with_commit=to_ms < period.to_ms,
+            ends_with_commit=commits.latest_until(to_ms) == to_ms,
         )
     if period.cause is None:
         return
@@ -118,8 +136,8 @@ def _outages_of(
         fault = blame.for_event(period.ended)
     else:
         fault = blame.for_timeout(period.trigger, period.timeout_ms)
-        waited_in_vain = len(ends_ms) and ends_ms[-1] == period.to_ms and not is_stall[-1]
-        if waited_in_vain:
+        waited_in_vain = len(ends_ms) and commits.latest_until(period.to_ms) < ends_ms[-1]
+        if waited_in_vain and not is_stall[-1]:
             from_ms = blame.not_before(fault, starts_ms[-1])
     yield _Outage(from_ms=from_ms, to_ms=inf, cause=period.cause, leader=leader, fault=fault)
 

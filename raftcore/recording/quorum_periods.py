@@ -42,6 +42,8 @@ _RELEVANT = (
     ev.ClockRateChanged,
 )
 
+LATER_TERM = "majority in a later term"
+
 _OF_THE_LEADER: Mapping[type, str] = {
     ev.Crashed: "leader crashed",
     ev.Halted: "leader halted",
@@ -55,7 +57,7 @@ _OF_OTHERS: Mapping[type, str] = {
     ev.Crashed: "majority down",
     ev.Halted: "majority down",
     ev.Paused: "majority down",
-    ev.RoleChanged: "majority in a later term",
+    ev.RoleChanged: LATER_TERM,
     ev.LinkChanged: "links cut",
     ev.DiskChanged: "majority's disks stuck",
 }

@@ -43,14 +43,16 @@ def commit_times(run: Recording) -> list[float]:
 def check_that_long_gaps_are_outages(run: Recording) -> None:
     """Outside outages, a leader's entry waits less than an election timeout for the next commit.
 
-    The time before a command reaches a leader is not counted: clients need it to find the leader.
+    The time before a command reaches the current leader is not counted: clients must find it.
     """
     outages = run.outages.fillna({"to_ms": run.now_ms})
-    proposals_ms = run.entries["proposed_at_ms"]
+    entries = run.entries
     for last_ms, next_ms in pairwise([*commit_times(run), run.now_ms]):
         if next_ms - last_ms < TIMEOUT_MS:
             continue
-        from_ms = proposals_ms[proposals_ms >= last_ms].min()
+        term = entries.loc[entries["committed_at_ms"] == last_ms, "term"].max()
+        waiting = entries[(entries["proposed_at_ms"] >= last_ms) & (entries["term"] >= term)]
+        from_ms = waiting["proposed_at_ms"].min()
         if not from_ms < next_ms:
             continue
         within = outages[["from_ms", "to_ms"]].clip(from_ms, next_ms)
@@ -87,6 +89,13 @@ def test_outages_agree_with_the_gaps_between_commits(kind: str, config: str, see
     check_that_long_gaps_are_outages(run)
     check_that_outages_are_gaps(run)
     check_that_faults_add_up(run)
+
+
+@pytest.mark.parametrize("kind, seed", [("delay", 501), ("loss", 503)])
+def test_an_outage_begins_after_the_last_commit_of_a_deposed_leader(kind: str, seed: int) -> None:
+    run = under_load(kind, "default", seed)
+    assert "majority in a later term" in set(run.outages["cause"])
+    check_that_outages_are_gaps(run)
 
 
 def with_isolated_follower(config: str = "default") -> Cluster:

@@ -40,6 +40,7 @@ def test_a_recipe_is_opened_by_mouse_and_by_keys_and_the_run_before_stays(notebo
         )
 
     button(lab, "more-controls").press("Enter")
+    expect(button(lab, "recipes")).to_be_visible(timeout=LIMIT_MS)
     button(lab, "recipes").press("Enter")
     expect(choice(lab, "Leader crash")).to_be_focused(timeout=LIMIT_MS)
     lab.keyboard.press("ArrowDown")

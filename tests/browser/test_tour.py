@@ -52,6 +52,8 @@ def test_play_leads_from_one_violation_to_the_next_until_there_are_two_leaders(n
     for _ in range(6):  # violations may be less than a millisecond apart
         click(notebook, "Play")  # the button is called Pause until the next violation
         notebook.wait_for_timeout(500)
+        play = notebook.get_by_role("button", name="Play", exact=True).first
+        expect(play).to_be_visible(timeout=LIMIT_MS)
         if leaders.count() == 2:
             break
     expect(leaders).to_have_count(2)

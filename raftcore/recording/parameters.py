@@ -138,9 +138,9 @@ def _describe_rule(rule: CustomRule) -> str:
 
 
 def _remaining_actions(actions: Sequence[act.Action]) -> Parameters:
-    """Changes of settings in full, and only the kinds of the other actions.
+    """Changes of settings with their values, and only the kinds of the other actions.
 
-    The times, targets and numbers of the others often follow from the seed, as in `crash(leader)`.
+    After the start, times and servers often follow from the seed, as in `crash(leader)`.
     """
     kinds: tuple[type[act.Action], ...] = _CHANGES_OF_SETTINGS
     if any(isinstance(action, act.SetLink) for action in actions):
@@ -148,23 +148,32 @@ def _remaining_actions(actions: Sequence[act.Action]) -> Parameters:
     changes = [action for action in actions if isinstance(action, kinds)]
     others = {type(action).__name__ for action in actions if not isinstance(action, kinds)}
     return {
-        "setup": _listed(_describe(change) for change in changes if change.at_ms == 0),
+        "setup": _listed(_describe(it, asdict(it)) for it in changes if it.at_ms == 0),
         "later_changes": _listed(
-            f"{_describe(change)} at {change.at_ms:.10g} ms"
-            for change in changes
-            if change.at_ms > 0
+            _describe(it, _without_servers(it)) for it in changes if it.at_ms > 0
         ),
         "other_actions": _listed(sorted(others)),
     }
 
 
-def _describe(action: act.Action) -> str:
-    fields = ", ".join(
-        f"{name}={value}"
+def _without_servers(action: act.Action) -> dict[str, object]:
+    """The fields of the action that name no server. `server=None` stays, since it means all."""
+    if isinstance(action, act.SetTimers):
+        return {"remaining_ms": sorted(action.remaining_ms.values())}
+    return {
+        name: value
         for name, value in asdict(action).items()
+        if name not in ("server", "source", "target") or value is None
+    }
+
+
+def _describe(action: act.Action, fields: dict[str, object]) -> str:
+    arguments = ", ".join(
+        f"{name}={value}"
+        for name, value in fields.items()
         if name != "at_ms" and value is not UNSET
     )
-    return f"{type(action).__name__}({fields})"
+    return f"{type(action).__name__}({arguments})"
 
 
 def _listed(items: Iterable[str]) -> str:

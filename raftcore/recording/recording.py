@@ -33,7 +33,7 @@ from raftcore.recording.server_tables import printed_frame, servers_frame
 from raftcore.recording.sources import FileSource, Source
 from raftcore.recording.store_tables import stores_frame
 from raftcore.recording.table_schemas import TABLES, describe_columns, describe_key
-from raftcore.recording.value_columns import objects_as_json
+from raftcore.recording.value_columns import parquet_table
 from raftcore.recording.violation_tables import violations_frame
 from raftcore.trace.handle import RunHandle, fixed_run
 from raftcore.trace.trace import Trace
@@ -184,8 +184,8 @@ class Recording(RunHandle):
           first nemesis, whenever they began.
         - `rules`, `node`, `commands` and `invariants`, by name; `initial_logs` and `initial_term`.
         - `setup`: other settings that were made at 0 ms, such as those of one link or disk.
-        - `later_changes`: settings that you changed later, with their times. The faults of a
-          nemesis are only in `faults`.
+        - `later_changes`: settings that you changed later, in order. Their times and servers are
+          only in `scenario`, and the faults of a nemesis only in `faults`.
         - `other_actions`: the kinds of all other actions, such as "Crash, Submit".
 
         In a live run, the seed, the settings of simulated links and disks, and the entries that
@@ -502,7 +502,9 @@ class Recording(RunHandle):
         """Write each table to its own Parquet file, for pandas, polars, DuckDB and others.
 
         pandas restores the same dtypes, except for categories in empty tables. A column with
-        lists, dicts or values of several types is written as JSON text.
+        lists, dicts or values of several types is written as JSON text, and named in the table's
+        `attrs["json_columns"]`. The added columns `value_number` and `result_number` have the
+        numbers in `value` and `result` as floats.
 
         Args:
             folder: Where to write events.parquet and the rest. It is created if necessary.
@@ -545,7 +547,7 @@ def _from_bytes(data: bytes, name: str) -> Recording:
 
 def _parquet_bytes(table: pd.DataFrame) -> bytes:
     with Uninterrupted():  # pyarrow's writer loses interrupts
-        return objects_as_json(table).to_parquet(index=False)
+        return parquet_table(table).to_parquet(index=False)
 
 
 def _write_bytes(file: Path, data: bytes) -> None:

@@ -84,7 +84,10 @@ OPERATION = category(
 COMMAND: Columns = {
     "operation": OPERATION,
     "key": Column(TEXT, "the key of the command"),
-    "value": Column(VALUE, "the value that the command sets or appends"),
+    "value": Column(
+        VALUE,
+        "what the command asked to set or append, even if it failed; run.stores has what was stored",
+    ),
     "function": Column(TEXT, "the name of a custom command, such as TRANSFER"),
     "arguments": Column(OBJECT, "the arguments of a custom command, as a list"),
 }
@@ -125,7 +128,8 @@ EVENTS: Columns = {
         ),
     ),
     "ballot": category(
-        "vote or pre-vote, for a VoteGranted, VoteDenied or VoteCounted", ("vote", "pre-vote")
+        "vote or pre-vote, for a VoteDenied or VoteCounted; a VoteGranted is always a vote",
+        ("vote", "pre-vote"),
     ),
 }
 
@@ -354,7 +358,7 @@ PRE_VOTES: Columns = {
     "term": Column(COUNT, "the term of the election that it wants to start"),
     "from_ms": Column(TIME, "when it asked"),
     "granted": Column(COUNT, "the number of pre-votes received, including its own"),
-    "denied": Column(COUNT, "the number of servers that refused"),
+    "denied": Column(COUNT, "the number of servers that refused before the round ended"),
     "outcome": category(
         "stood for election, asked again, withdrew, heard a leader, won the previous election, "
         "later term, crashed, halted, "

@@ -56,3 +56,25 @@ def objects_as_json(table: pd.DataFrame, *, quote_strings: bool = True) -> pd.Da
         if column.dtype == object
     }
     return table.assign(**texts)
+
+
+def parquet_table(table: pd.DataFrame) -> pd.DataFrame:
+    """The table as `Recording.save_tables` writes it."""
+    values = {name: table[name] for name in ("value", "result") if name in table}
+    # These get Parquet's null type. As text, they would turn the numbers of other runs into text.
+    all_missing = {name: column for name, column in values.items() if column.isna().all()}
+    # Also beside a column of numbers, so that one query fits the files of all runs.
+    numbers = {f"{name}_number": _numbers(column) for name, column in values.items()}
+    exported = objects_as_json(table).assign(**all_missing, **numbers)
+    exported.attrs["json_columns"] = [
+        name for name, column in table.items() if column.dtype == object and name not in all_missing
+    ]
+    return exported
+
+
+def _numbers(column: "pd.Series[Any]") -> "pd.Series[float]":
+    # By way of text, an integer that is too large for a float becomes infinite instead of raising.
+    numbers = [
+        float(str(value)) if type(value) in (int, float) else np.nan for value in column.tolist()
+    ]
+    return pd.Series(numbers, index=column.index, dtype="float64")

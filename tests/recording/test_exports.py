@@ -21,7 +21,7 @@ from raftcore import Cluster
 from raftcore.checks.linearizability import Operation, Verdict, check, history
 from raftcore.recording.exports import edn_text
 from raftcore.recording.table_schemas import TABLES
-from raftcore.recording.value_columns import objects_as_json
+from raftcore.recording.value_columns import parquet_table
 from raftcore.vocabulary.commands import Append, Cas, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Invoked
@@ -254,7 +254,7 @@ def test_each_table_becomes_a_parquet_file(made, tmp_path):
     for name in TABLES:
         path, table = tmp_path / "new" / "folder" / f"{name}.parquet", getattr(run, name)
         read = pd.read_parquet(path)
-        table = objects_as_json(table)
+        table = parquet_table(table)
         assert list(map(str, read.dtypes)) == list(map(str, table.dtypes))
         pd.testing.assert_frame_equal(
             read, table, check_dtype=False, check_categorical=len(table) > 0
@@ -302,7 +302,7 @@ def test_polars_reads_the_tables(tmp_path):
     for name in TABLES:
         theirs, ours = (
             pl.read_parquet(tmp_path / f"{name}.parquet"),
-            objects_as_json(getattr(run, name)),
+            parquet_table(getattr(run, name)),
         )
         assert theirs.rows() == [
             tuple(None if pd.isna(value) else value for value in row)
@@ -316,7 +316,7 @@ def test_duckdb_reads_the_tables(tmp_path):
     for name in TABLES:
         theirs, ours = (
             duckdb.sql(f"SELECT * FROM '{tmp_path}/{name}.parquet'").fetchall(),
-            objects_as_json(getattr(run, name)),
+            parquet_table(getattr(run, name)),
         )
         assert theirs == [
             tuple(None if pd.isna(value) else value for value in row)

@@ -241,8 +241,8 @@ def test_the_documented_code_avoids_the_common_mistakes() -> None:
     assert names["longest_gap_ms"] == pytest.approx(2_000, abs=50)
     assert (names["per_100_ms"].sum(), names["per_100_ms"].min()) == (3, 0)
     assert list(names["during_fault"]) == [False, False, False, True]
-    assert list(names["changes"]["value"]) == ["free", "a", "free"]
-    assert names["changes"]["held_ms"].iloc[1] == pytest.approx(2_000, abs=50)
+    assert list(names["held"]["value"]) == ["free", "a", "free"]
+    assert names["held"]["duration_ms"].iloc[1] == pytest.approx(2_000, abs=50)
 
 
 def test_no_column_has_numbers_as_text() -> None:

@@ -148,13 +148,35 @@ def test_a_later_change_has_its_own_entry(change: Change, tmp_path: Path):
     cluster = run_with(change)
     parameters = cluster.recording.parameters
     assert differences(parameters) == {"later_changes"}
-    assert "400 ms" in parameters["later_changes"]
     assert len(parameters["later_changes"]) < 250
 
     cluster.recording.save(tmp_path / "run.parquet")
     assert Recording.load(tmp_path / "run.parquet").parameters == parameters
     assert cluster.fork().recording.parameters == parameters
     assert cluster.fork(300).recording.parameters == USUAL
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        *CHANGES,
+        lambda it: (it.start_nemesis(), it.stop_nemesis()),
+        lambda it: it.set_disk(it.leader, sync_ms=5),
+        lambda it: it.set_link(it.leader, it.followers[0], loss=0.1),
+        lambda it: it.set_clock_rate(it.leader, 1.1),
+        lambda it: it.set_timers({it.followers[0]: 50}),
+    ],
+)
+def test_the_time_and_servers_of_a_later_change_do_not_split_runs(change: Change):
+    clusters = [Cluster(size=3, seed=seed) for seed in range(4)]
+    for cluster in clusters:
+        cluster.client().set("x", 1)
+        change(cluster)
+    assert len({cluster.now_ms for cluster in clusters}) > 1
+    assert len({str(cluster.leader) for cluster in clusters}) > 1
+    first, *others = (cluster.recording.parameters for cluster in clusters)
+    assert first["later_changes"] != "none"
+    assert all(differences(other, first) == {"seed"} for other in others)
 
 
 def test_a_second_workload_is_a_later_change():

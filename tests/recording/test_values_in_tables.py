@@ -120,6 +120,46 @@ def test_other_tools_read_the_exported_values(kind, tmp_path):
     )
 
 
+@every_kind
+def test_an_export_names_the_columns_to_restore_from_json(kind, tmp_path):
+    run = written(kind)[0].recording
+    run.save_tables(tmp_path)
+    table = pd.read_parquet(tmp_path / "operations.parquet")
+    for name in table.attrs["json_columns"]:
+        table[name] = pd.Series(map(json.loads, table[name].fillna("null")), dtype=object)
+    for name in ("value", "result", "arguments", "changes"):
+        assert cells(table, name) == cells(run.operations, name)
+
+
+def export(folder, values: list) -> str:
+    """The file of the stores of a run in which a key had these values."""
+    cluster = Cluster(size=1)
+    for value in values:
+        cluster.client().set("x", value)
+    cluster.recording.save_tables(folder)
+    return str(folder / "stores.parquet")
+
+
+def test_exported_numbers_are_numbers_whatever_else_the_runs_hold(tmp_path):
+    runs = [[], [9, 100], [0.5], ["12", "Oslo"], [True], [7, "8", True, [1], None, -(10**400)]]
+    files = [export(tmp_path / str(number), values) for number, values in enumerate(runs)]
+    expected = [-float("inf"), 0.5, 7, 9, 100]
+    assert sorted(pd.concat(map(pd.read_parquet, files))["value_number"].dropna()) == expected
+    numbers = duckdb.read_parquet(files, union_by_name=True).df()["value_number"]
+    assert sorted(numbers.dropna()) == expected
+
+
+@pytest.mark.parametrize("nothing", [[], [None]])
+@pytest.mark.parametrize("values", [[9, 100], [0.5], [True], ["Oslo"]])
+def test_a_run_without_values_does_not_change_those_of_another(nothing, values, tmp_path):
+    files = [export(tmp_path / "without", nothing), export(tmp_path / "with", values)]
+    assert cells(pd.concat(map(pd.read_parquet, files)).dropna(subset="value"), "value") == exactly(
+        values
+    )
+    rows = duckdb.read_parquet(files, union_by_name=True).select("value").fetchall()
+    assert exactly(value for (value,) in rows if value is not None) == exactly(values)
+
+
 @pytest.mark.parametrize("other", [7, 0.5, None, "Oslo", True, [1], {"a": 1}, 10**30])
 def test_a_key_with_numbers_is_analysed_as_numbers_whatever_other_keys_hold(other):
     cluster = Cluster(size=1)

@@ -21,6 +21,9 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 
+_GRADUAL = ("delay", "loss", "reordering", "disk")
+"""The kinds of faults that can delay commits at any time, although the leader has a quorum."""
+
 
 class _Outage(Struct, kw_only=True):
     """A row of the table. `to_ms` is infinite while the outage lasts."""
@@ -133,9 +136,9 @@ def _outages_of(
         return
     from_ms = period.to_ms
     if period.trigger is None:
-        fault = blame.for_event(period.ended)
+        fault = blame.for_event(period)
     else:
-        fault = blame.for_timeout(period.trigger, period.timeout_ms)
+        fault = blame.for_timeout(period, period.trigger)
         waited_in_vain = len(ends_ms) and commits.latest_until(period.to_ms) < ends_ms[-1]
         if waited_in_vain and not is_stall[-1]:
             from_ms = blame.not_before(fault, starts_ms[-1])
@@ -167,33 +170,60 @@ class _Blame:
     def __init__(self, faults: Sequence[Fault]) -> None:
         self._faults = dict(enumerate(faults, 1))
 
-    def for_event(self, position: float) -> int | None:
-        """The latest fault that was active at this position, usually one that began there."""
-        faults = self._faults.items()
-        return max(
-            (number for number, it in faults if it.began <= position < it.ended), default=None
-        )
+    def for_event(self, period: QuorumPeriod) -> int | None:
+        """The fault that began with the period's end, or else the latest one of a suspect."""
+        active = []
+        for number, fault in self._faults.items():
+            if fault.began == period.ended:
+                return number
+            if fault.began < period.ended < fault.ended and _can_harm(fault, period.config):
+                active.append(number)
+        return self._latest_of(period.suspects, active)
 
-    def for_timeout(self, trigger: Trigger, timeout_ms: float) -> int | None:
+    def for_timeout(self, period: QuorumPeriod, trigger: Trigger) -> int | None:
         """The latest fault of a suspect while the timer ran. It may be over by now (thesis 9.6)."""
-        recent = self._active_between(trigger.at_ms - timeout_ms, trigger.at_ms)
+        from_ms = trigger.at_ms - period.timeout_ms
+        recent = self._harmful_between(from_ms, trigger.at_ms, period.config)
         for servers in trigger.suspects:
             if fault := self._latest_of(servers, recent):
                 return fault
         return None
 
     def for_stall(self, period: QuorumPeriod, from_ms: float) -> int | None:
-        """The latest fault around the start of a stall, preferably one of the leader."""
-        near = self._active_between(from_ms - period.timeout_ms, from_ms + period.timeout_ms)
+        """The latest fault that can explain a stall, preferably one of the leader."""
+        window = from_ms - period.timeout_ms, from_ms + period.timeout_ms
+        near = [
+            number
+            for number in self._harmful_between(*window, period.config)
+            if _can_stall(self._faults[number], *window)
+        ]
         return self._latest_of({period.leader}, near) or max(near, default=None)
 
     def not_before(self, fault: int | None, at_ms: float) -> float:
         """This time, or the fault's start if that is later: until then, the wait was normal."""
         return at_ms if fault is None else max(at_ms, self._faults[fault].from_ms)
 
-    def _active_between(self, from_ms: float, to_ms: float) -> list[int]:
-        faults = self._faults.items()
-        return [number for number, it in faults if it.from_ms <= to_ms and from_ms <= it.to_ms]
+    def _harmful_between(self, from_ms: float, to_ms: float, config: Config) -> list[int]:
+        return [
+            number
+            for number, fault in self._faults.items()
+            if fault.from_ms <= to_ms and from_ms <= fault.to_ms and _can_harm(fault, config)
+        ]
 
     def _latest_of(self, servers: set[ServerId], numbers: list[int]) -> int | None:
         return max((it for it in numbers if self._faults[it].names & servers), default=None)
+
+
+def _can_harm(fault: Fault, config: Config) -> bool:
+    """Duplicates can't, nor can a clock with which two heartbeats still fit into every timeout."""
+    if fault.kind == "clock":
+        skew: float = max(fault.setting, 1 / fault.setting)
+        return 2 * config.heartbeat_ms * skew >= config.election_timeout_ms[0]
+    return fault.kind != "duplication"
+
+
+def _can_stall(fault: Fault, from_ms: float, to_ms: float) -> bool:
+    """A fault such as a crash delays commits only when it begins or ends: others must catch up."""
+    if fault.kind in _GRADUAL:
+        return True
+    return from_ms <= fault.from_ms <= to_ms or from_ms <= fault.to_ms <= to_ms

@@ -40,6 +40,7 @@ _RELEVANT = (
     ev.DiskChanged,
     ev.ConfigChanged,
     ev.ClockRateChanged,
+    ev.TransferStarted,
 )
 
 LATER_TERM = "majority in a later term"
@@ -82,19 +83,23 @@ class QuorumPeriod(Struct):
         elected: The position in the trace at which the leader was elected.
         timeout_ms: The longest election timeout on the slowest clock. If it changes, so does the
             period.
+        config: The cluster's settings when the period ended, or else the latest ones.
         ended: The position at which the period ended; infinite while it lasts.
         cause: Why no leader had a quorum afterwards; None if another period follows at once.
         trigger: The timeout behind that cause, if the leader was deposed.
+        suspects: Without a trigger, the servers whose faults could have taken the quorum away.
     """
 
     leader: ServerId
     elected: int
     timeout_ms: float
     from_ms: float
+    config: Config
     to_ms: float = inf
     ended: float = inf
     cause: str | None = None
     trigger: Trigger | None = None
+    suspects: set[ServerId] = set()
 
 
 def find_quorum_periods(rows: EventRows, config: Config) -> list[QuorumPeriod]:
@@ -108,6 +113,7 @@ def find_quorum_periods(rows: EventRows, config: Config) -> list[QuorumPeriod]:
         cluster.absorb(event, position)
         leader = cluster.leader_that_can_commit()
         if current is not None:
+            current.config = cluster.config
             if leader == current.leader and cluster.timeout_ms() == current.timeout_ms:
                 continue
             current.to_ms = event.at_ms
@@ -115,10 +121,13 @@ def find_quorum_periods(rows: EventRows, config: Config) -> list[QuorumPeriod]:
             if leader is None:
                 current.cause = _cause(event, current.leader, cluster)
                 current.trigger = cluster.trigger_of(event, current.leader)
+                current.suspects = cluster.suspects_of(event, current.leader)
             current = None
         if leader is not None:
             elected = cluster.servers[leader].elected
-            current = QuorumPeriod(leader, elected, cluster.timeout_ms(), event.at_ms)
+            current = QuorumPeriod(
+                leader, elected, cluster.timeout_ms(), event.at_ms, cluster.config
+            )
             periods.append(current)
     return periods
 
@@ -163,6 +172,7 @@ class _Server(Struct):
         clock_rate: The speed of its clock, capped at 1.
         elected: The position in the trace at which it last became the leader.
         led_term: The term that it won then.
+        transfer: The latest transfer of leadership to this server.
     """
 
     alive: bool = True
@@ -173,6 +183,7 @@ class _Server(Struct):
     term: Term = 0
     elected: int = 0
     led_term: Term = 0
+    transfer: ev.TransferStarted | None = None
     configuration: Configuration = Configuration()
     sends_snapshot_to: set[ServerId] = set()
 
@@ -233,6 +244,8 @@ class _Cluster:
                 server.term = event.current_term
             case ev.Paused() | ev.Resumed():
                 server.paused = type(event) is ev.Paused
+            case ev.TransferStarted():
+                self._server(event.target).transfer = event
             case ev.DiskChanged():
                 server.disk = event.disk
             case ev.ClockRateChanged():
@@ -287,7 +300,24 @@ class _Cluster:
         candidate = max(
             candidacies, key=lambda name: (self._carries(name, event.server), candidacies[name])
         )
-        return Trigger(candidacies[candidate], ({candidate}, {leader}))
+        at_ms = candidacies[candidate]
+        transfer = self._server(candidate).transfer
+        if (
+            transfer
+            and transfer.server == leader
+            and transfer.at_ms <= at_ms <= transfer.deadline_ms
+        ):
+            return Trigger(at_ms, ())  # the leader asked for this election
+        return Trigger(at_ms, ({candidate}, {leader}))
+
+    def suspects_of(self, event: ev.Event, leader: ServerId) -> set[ServerId]:
+        """The servers whose faults could explain that the leader has no quorum after this event."""
+        if isinstance(event, ev.ConfigChanged):
+            return set()
+        if isinstance(event, ev.LinkChanged):
+            return {event.source, event.target}
+        voters = self.servers[leader].configuration.all_voters
+        return {name for name in voters if not self._reach(leader, name)}
 
     def _trigger_of_stepping_down(self, leader: ServerId, at_ms: float) -> Trigger:
         """A leader steps down in its own term if it misses a quorum, or has been removed."""

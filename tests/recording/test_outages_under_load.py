@@ -166,3 +166,53 @@ def test_of_simultaneous_faults_the_one_that_stopped_the_leader_is_blamed() -> N
     cluster.set_clock_rate(leader, 1.01)
     cluster.run_for(1_000)
     assert (cluster.recording.faults["outage_ms"] > 0).tolist() == [False, True, False]
+
+
+def busy(size: int = 5) -> Cluster:
+    cluster = Cluster(size=size, seed=7)
+    cluster.run_until_elected()
+    cluster.start_workload(rate=20, read_share=0)
+    cluster.run_for(500)
+    return cluster
+
+
+def check_that_no_fault_is_blamed(run: Recording) -> None:
+    assert len(run.outages) > 1
+    assert run.outages["fault"].isna().all()
+
+
+@pytest.mark.parametrize("loss", [0.6, 1.0])
+def test_harmless_faults_are_not_blamed_for_a_lossy_config(loss: float) -> None:
+    cluster = busy()
+    cluster.crash(cluster.followers[0])
+    for server in cluster.server_ids:
+        cluster.set_clock_rate(server, 1.01)
+    cluster.run_for(2_000)
+    cluster.set_config(loss=loss)
+    cluster.run_for(2_000)
+    check_that_no_fault_is_blamed(cluster.recording)
+
+
+def test_a_transfer_is_not_blamed_on_faults_of_the_leader_or_the_target() -> None:
+    cluster = busy()
+    target = cluster.followers[0]
+    cluster.set_clock_rate(cluster.leader, 1.01)
+    cluster.crash(target)
+    cluster.run_for(1_000)
+    cluster.restart(target)
+    cluster.run_for(200)
+    cluster.transfer_leadership(target)
+    cluster.run_for(1_000)
+    check_that_no_fault_is_blamed(cluster.recording)
+
+
+def test_a_crash_is_blamed_when_a_change_of_membership_needs_its_server() -> None:
+    cluster = busy(size=3)
+    crashed, removed = cluster.followers
+    cluster.crash(crashed)
+    cluster.run_for(500)
+    cluster.set_clock_rate(cluster.leader, 1.01)
+    cluster.run_for(1_000)
+    cluster.remove_server(removed)
+    cluster.run_for(1_000)
+    assert cluster.recording.faults["outage_ms"].tolist() == pytest.approx([1_000, 0])

@@ -46,6 +46,9 @@ STRETCH = 2.05
 NARROW = 0.2
 """A bar shorter than this share of the run gets its shortest label."""
 
+CHARACTER = 0.012
+"""The share of the run that a character of a label takes in a figure of the usual width."""
+
 
 @public_function
 def timeline(run: Run) -> Figure:
@@ -77,7 +80,7 @@ def timeline(run: Run) -> Figure:
     # that the bands of faults continue behind them.
     axis_end = height_px / STRETCH
     bars = [
-        replace(bar, height=axis_end) if bar.look == "fault" else with_overhang(bar)
+        replace(bar, height=axis_end) if bar.look == "fault" else with_overhang(bar, end_ms)
         for bar in drawing.bars
         if bar.top < lanes_end
     ]
@@ -114,11 +117,14 @@ def timeline(run: Run) -> Figure:
     return figure
 
 
-def with_overhang(bar: Bar) -> Bar:
-    """The bar with all the room that its label may use, since plotly writes only inside a bar."""
-    if bar.end_ms is None or bar.overhang_ms is None:
-        return replace(bar, end_ms=None)
-    return replace(bar, end_ms=bar.end_ms + bar.overhang_ms)
+def with_overhang(bar: Bar, run_ms: float) -> Bar:
+    """The bar with the room that its label needs, since plotly writes only inside a bar."""
+    if bar.end_ms is None or bar.overhang_ms == 0:
+        return bar
+    limit_ms = run_ms if bar.overhang_ms is None else bar.end_ms + bar.overhang_ms
+    label = label_of(bar, limit_ms - bar.begin_ms > NARROW * run_ms)
+    needed_ms = bar.begin_ms + (len(label) + 1) * CHARACTER * run_ms
+    return replace(bar, end_ms=min(max(bar.end_ms, needed_ms), limit_ms), labels=(label,))
 
 
 def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:
@@ -128,6 +134,8 @@ def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:
         [(end_ms if bar.end_ms is None else bar.end_ms) - bar.begin_ms for bar in shown]
     )
     paints = [LOOKS[bar.look] for bar in shown]
+    # A label may outlast its fault, whose own bar has the tooltip.
+    hovers = ["skip" if bar.look == "fault label" else "text" for bar in shown]
     return go.Bar(
         name="bars",
         orientation="h",
@@ -157,7 +165,7 @@ def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:
         },
         hovertext=[hover_text(bar.title) for bar in shown],
         showlegend=False,
-        **BAR_LABEL,
+        **BAR_LABEL | {"hoverinfo": hovers},
     )
 
 

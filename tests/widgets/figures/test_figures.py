@@ -175,6 +175,20 @@ def test_a_commit_line_of_the_timeline_reaches_the_crash_and_has_a_ring_at_the_r
     assert (rings.x, rings.y) == ((2_000,), (0,))
 
 
+def test_the_label_of_a_repaired_fault_takes_only_the_room_it_needs_and_has_no_tooltip():
+    cluster = Cluster(size=3, seed=1)
+    cluster.partition({"S1"})
+    cluster.run_for(100)
+    cluster.heal()
+    cluster.run_for(10_000)
+    bars = trace(timeline(cluster), "bars")
+    band, label = (place for place, text in enumerate(bars.hovertext) if text == bars.hovertext[0])
+    assert (bars.x[band], bars.hoverinfo[band]) == (100, "text")
+    assert bars.text[label]
+    assert 100 < bars.x[label] < 5_000
+    assert bars.hoverinfo[label] == "skip"
+
+
 def test_the_timeline_marks_crashes_and_names_faults():
     figure = timeline(recorded())
     points = trace(figure, "points")

@@ -86,7 +86,7 @@ COMMAND: Columns = {
     "key": Column(TEXT, "the key of the command"),
     "value": Column(
         VALUE,
-        "what the command asked to set or append, even if it failed; run.stores has what was stored",
+        "what the command asked to set or append, even if it failed; run.stores has stored values",
     ),
     "function": Column(TEXT, "the name of a custom command, such as TRANSFER"),
     "arguments": Column(OBJECT, "the arguments of a custom command, as a list"),

@@ -17,6 +17,7 @@ from warnings import catch_warnings
 import msgspec
 from msgspec.structs import asdict
 
+from raftcore._support.console import unattended
 from raftcore._support.reprs import shortened
 from raftcore.cli.subcommands import Subcommands
 from raftcore.cluster.client_calls import value_or_default
@@ -296,7 +297,7 @@ def _server(wanted: argparse.Namespace) -> int:
     output = logging.StreamHandler()
     output.setFormatter(JsonLines(wanted.id))
     logging.basicConfig(level=logging.INFO, handlers=[output])
-    with asyncio.Runner(loop_factory=_fastest_loop()) as runner:
+    with unattended(), asyncio.Runner(loop_factory=_fastest_loop()) as runner:
         return runner.run(
             serve(open_cluster(wanted.data), wanted.id, wanted.until_eof, wanted.rules_from)
         )

@@ -27,6 +27,7 @@ from typing import TYPE_CHECKING, Self, TypeAlias, cast
 from msgspec.structs import replace
 
 from raftcore._support.arguments import takes_no_arguments, takes_one_argument
+from raftcore._support.console import unattended
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr, summary
 from raftcore.checks.monitor import check_trace
@@ -576,8 +577,9 @@ class Cluster(ActionMethods, RunHandle):
                 f"the run is already at {self.now_ms:,g} ms; fork(at_ms={at_ms:g}) creates a run "
                 "that continues from there"
             )
-        simulation.run_to(at_ms)
         relations = simulation.relations
+        with unattended() if relations.replayed else nullcontext():
+            simulation.run_to(at_ms)
         if relations.replayed and relations.origin and relations.origin.at_ms == at_ms:
             self._complete_fork(relations.replayed)
         require_same_run(simulation, self._simulation)
@@ -916,10 +918,11 @@ def begin_fork(
     rules = replace(
         simulation.initial_rules, functions=functions, programs=programs, reference=reference
     )
-    fork = cluster.from_scenario(
-        simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
-    )
-    simulation_of(fork).begin_replay(simulation, savepoints, inherited)
+    with unattended():
+        fork = cluster.from_scenario(
+            simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
+        )
+        simulation_of(fork).begin_replay(simulation, savepoints, inherited)
     relations = simulation_of(fork).relations
     find_parent = partial(_cluster_unless_freed, weakref.ref(simulation))
     relations.origin = ForkPoint(find_parent, at_ms, len(inherited))
@@ -1008,6 +1011,7 @@ def run_until_view(
     cluster.run_until(is_reached, limit_ms, after)
 
 
+@unattended()
 def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:
     """Repeat a run only for the calls of its custom code, which may raise as it did before."""
     with suppress(Exception), Cluster.from_scenario(scenario, rules, checks=False) as cluster:

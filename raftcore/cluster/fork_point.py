@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable
 from raftcore._support.reprs import summary
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.events import Event, Printed
+from raftcore.vocabulary.events import ClientPrinted, Event, Printed
 
 
 class ForkPoint:
@@ -26,7 +26,7 @@ class ForkPoint:
 
 
 def has_same_past(fork: Trace, origin: Trace, at_ms: float) -> bool:
-    """Whether a fork has its origin's events before `at_ms`, apart from what nodes print."""
+    """Whether a fork has its origin's events before `at_ms`, apart from printed lines."""
     start = fork.inherited
     past = origin[start : origin.position_before(at_ms)]
     if fork[start : start + len(past)] == past:
@@ -36,4 +36,4 @@ def has_same_past(fork: Trace, origin: Trace, at_ms: float) -> bool:
 
 
 def _not_printed(events: Iterable[Event]) -> list[Event]:
-    return [event for event in events if type(event) is not Printed]
+    return [event for event in events if not isinstance(event, Printed | ClientPrinted)]

@@ -24,6 +24,7 @@ from raftcore.cluster.world import SimWorld
 from raftcore.custom_rules.application import describe_error
 from raftcore.custom_rules.client_programs import program_title
 from raftcore.custom_rules.errors import error_at
+from raftcore.custom_rules.printing import PrintRecorder
 from raftcore.custom_rules.timeout import limited
 from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWorkload
 from raftcore.vocabulary.basic_types import ClientId
@@ -116,6 +117,7 @@ class ProgramRunner:
             limited, timeout_s=world.rules.timeout_s, title=program_title(program)
         )
         self._limited_advance = self._limited(self._advance)
+        self._recorder = PrintRecorder(client, world.clock, world.emit)
         self._coroutine: Coroutine[object, Completed | None, object] | None = None
         """Created in the first step, since Python warns of one that never starts."""
         self._wait: Wait | None = None
@@ -132,7 +134,7 @@ class ProgramRunner:
     def stop(self) -> None:
         """End the program where it waits. A command that it has sent still finishes."""
         self._is_stopped = True
-        self._limited(self._close)()
+        self._recorder.call(self._limited(self._close))
 
     def _close(self) -> None:
         if self._coroutine:
@@ -149,7 +151,7 @@ class ProgramRunner:
                 _without_asyncio(partial(self._note_mistake, NOT_SIMULATED)),
                 _reporting_unawaited(self._note_mistake),
             ):
-                outcome = self._limited_advance(answer)
+                outcome = self._recorder.call(self._limited_advance, answer)
         except RuleError as error:
             raise self._mistake or error from None
         if self._mistake:

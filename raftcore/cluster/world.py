@@ -6,6 +6,7 @@ its name. apply_action.py applies actions.
 """
 
 from collections.abc import Callable
+from functools import partial
 from operator import call
 from random import Random
 from typing import cast
@@ -21,6 +22,7 @@ from raftcore.custom_rules.application import CommandSet, StoreInvariants
 from raftcore.custom_rules.comparison import RuleComparison
 from raftcore.custom_rules.names import refuse_missing
 from raftcore.custom_rules.node_plugin import Adapter
+from raftcore.custom_rules.printing import PrintRecorder, called_through
 from raftcore.custom_rules.rulebook import CORRECT, Rulebook
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
@@ -273,8 +275,16 @@ class SimWorld:
             )
         self.servers[server.id] = server
         self.network.join(server.id, server.receive, server.inbox)
-        server.use_application(self.commands.of_server(server.id), self._invariants)
+        self._give_application(server)
         server.start()
+
+    def _give_application(self, server: Server) -> None:
+        recorded = PrintRecorder(server.id, self.clock, self.emit).call
+        commands = self.commands.of_server(server.id)
+        server.use_application(
+            {verb: partial(recorded, command) for verb, command in commands.items()},
+            partial(recorded, self._invariants) if self._invariants else None,
+        )
 
     def _recover(self, name: ServerId, disk: SimDisk | None = None) -> Server:
         """Recover a server from its own disk, or from `disk`."""
@@ -295,7 +305,9 @@ class SimWorld:
 
     def _rules_of(self, name: ServerId) -> Rules:
         rules = self.rules.of_server(name)
-        return self._comparison.watch(rules, name, self.clock) if self._comparison else rules
+        if self._comparison:
+            rules = self._comparison.watch(rules, name, self.clock)
+        return called_through(PrintRecorder(name, self.clock, self.emit).call, rules)
 
     def _halt(self, name: ServerId, reason: str) -> None:
         """Handle a server that stopped because of its disk.

@@ -12,6 +12,7 @@ from zlib import crc32
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.console import unattended
 from raftcore._support.progress_line import progress_callback, silent
 from raftcore._support.reprs import short_repr
 from raftcore.checks.causes import (
@@ -201,7 +202,8 @@ def check_node(
     planned = [_planned(*run, rules, left_out) for run in _chosen_runs(only, seed, runs)]
     jobs = [job for job in planned if job.is_applicable]
     count = count_cores(cores)
-    Cluster(3, rules=rules).close()
+    with unattended():
+        Cluster(3, rules=rules).close()
     with progress_callback(on_progress) as show:
         outcomes = _run_all(jobs, count, show, on_first_failure)
         results = _results(jobs, outcomes)
@@ -347,6 +349,7 @@ def _run(jobs: Sequence[ScenarioResult], place: int) -> tuple[Outcome, int, bool
     return None, attempt, False
 
 
+@unattended()
 def _run_once(job: ScenarioResult, config: Config = CONFIG) -> tuple[Outcome, bool]:
     """The outcome, and whether the premise occurred. A random run needs none."""
     ignored = job.left_out.ignored

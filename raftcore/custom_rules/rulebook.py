@@ -10,6 +10,7 @@ from typing import Any, TypeAlias, TypeGuard
 from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import asdict, replace
 
+from raftcore._support.console import call_unattended
 from raftcore._support.reprs import changed_fields, short_repr
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.application import (
@@ -39,6 +40,7 @@ from raftcore.custom_rules.node_plugin import (
     is_node_type,
     plugin_of,
 )
+from raftcore.custom_rules.printing import called_through
 from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited, with_timeout
 from raftcore.custom_rules.timer_check import with_timer_check
 from raftcore.server import Server
@@ -299,8 +301,10 @@ class Rulebook(Struct, frozen=True):
         return self._supervised(self.by_server.get(name, self.everywhere))
 
     def supervised_reference(self) -> Rules | None:
-        """The reference rules, with the same validation and timeout."""
-        return self._supervised(self.reference) if self.reference else None
+        """The reference rules, with the same validation and timeout, and without any output."""
+        if self.reference is None:
+            return None
+        return called_through(call_unattended, self._supervised(self.reference))
 
     def _supervised(self, rules: Rules) -> Rules:
         return with_timeout(with_timer_check(guarded(rules)), self.timeout_s)

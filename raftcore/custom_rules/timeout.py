@@ -20,6 +20,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore._support.console import DEBUGGERS
 from raftcore._support.source_lines import code_of, is_user_code
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.errors import (
@@ -41,9 +42,6 @@ TICK_S = 0.05
 
 IDLE_TICKS = 20
 """The watchdog's thread ends after this many ticks without a call."""
-
-DEBUGGERS = ("bdb", "pydevd", "_pydevd_bundle.pydevd_frame")
-"""Debuggers that may pause a rule. Then the timeout starts again."""
 
 MONITORING_TOOL = 4
 """One of the two sys.monitoring ids that Python does not reserve for any kind of tool."""
@@ -87,7 +85,7 @@ class TimedCall:
         innermost = sys._current_frames().get(thread)  # noqa: SLF001  it is documented
         frames = [frame for frame, _ in walk_stack(innermost)] if innermost else []
         if any(frame.f_globals.get("__name__") in DEBUGGERS for frame in frames):
-            return False
+            return False  # the timeout starts again
         self.error = self._error(frames)
         return True
 

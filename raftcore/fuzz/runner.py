@@ -12,6 +12,7 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.console import unattended
 from raftcore.checks.causes import likely_cause, with_last_message
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS, Invariant
@@ -119,6 +120,7 @@ class RunResult(Struct, frozen=True):
         return "undecided" if self.undecided else "no violation"
 
 
+@unattended()
 def run_seed(
     seed: int,
     rules: AnyRules = None,
@@ -197,6 +199,7 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
     return counted_replay(scenario, rules, wanted, until_ms)[0]
 
 
+@unattended()
 def counted_replay(
     scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float, max_commands: float = inf
 ) -> tuple[Failure | None, int]:
@@ -240,6 +243,7 @@ def run_past_refusals(cluster: Cluster, scenario: Scenario, until_ms: float) -> 
     cluster.run_to(until_ms)
 
 
+@unattended()
 def run_and_check(
     cluster: Cluster,
     run: Callable[[Callable[[], object]], None],

@@ -20,6 +20,7 @@ from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS, why_no_
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
+from raftcore.custom_rules.printing import PrintRecorder, called_through
 from raftcore.custom_rules.rulebook import CORRECT, Rulebook
 from raftcore.live.addresses import ServerAddress
 from raftcore.live.cluster_file import NEW, DataDirectory, start_clock, trace_file
@@ -124,12 +125,13 @@ class ServerProcess:
         self._changes = self._given_up = 0
         self._has_nodes = bool(book.nodes)
         self._first_voters = data.cluster.first_voters
+        recorder = PrintRecorder(server_id, self._clock, self._emit)
         self._server = GuardedServer(
             server_id,
             Configuration(self._first_voters),
             data.cluster.config,
             SystemRandom().random,
-            book.of_server(server_id),
+            called_through(recorder.call, book.of_server(server_id)),
             self._disk,
             self._clock,
             self._send,

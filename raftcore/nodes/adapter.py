@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeAlias
 
+from raftcore._support.console import printed_lines
 from raftcore._support.reprs import short_repr
 from raftcore.consensus.base_state import refuse
 from raftcore.consensus.node_io import (
@@ -24,7 +25,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.node_plugin import MAX_QUOTED, Emit, NodeStep
 from raftcore.nodes import protocol
 from raftcore.nodes.budget import CLOCK, StepBudget
-from raftcore.nodes.errors import EMPTY_SNAPSHOT, MAX_PRINTED, node_error
+from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
 from raftcore.nodes.steps.check import StepCheck
@@ -265,8 +266,7 @@ class NodeAdapter:
 
     def _emit_printed(self, printed: str) -> None:
         if self._emit:
-            kept = printed if len(printed) <= MAX_PRINTED else f"{printed[:MAX_PRINTED]}…"
-            for line in kept.encode(errors="replace").decode().splitlines():
+            for line in printed_lines(printed):
                 self._emit(ev.Printed(self.state.now_ms, self.state.id, line))
 
     # ---- outputs

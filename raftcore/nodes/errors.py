@@ -13,9 +13,6 @@ INVALID_OUTPUT = "Invalid output"
 EMPTY_SNAPSHOT = "Empty snapshot"
 """The name of the problem that an MIT Raft applies a snapshot without data."""
 
-MAX_PRINTED = 20_000
-"""How many characters of a node's printed output are kept for each step."""
-
 
 def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:
     """Build a RuleError that a hunt can shrink. `finding` names it, independent of the server."""

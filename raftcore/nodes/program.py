@@ -22,9 +22,10 @@ from typing import ClassVar
 
 import msgspec
 
+from raftcore._support.console import MAX_PRINTED
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.stopwatch import Stopwatch
-from raftcore.nodes.errors import MAX_PRINTED, node_error
+from raftcore.nodes.errors import node_error
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, ConfigError, RuleError

@@ -326,7 +326,7 @@ class Recording(RunHandle):
     @property
     @_document_columns
     def printed(self) -> pd.DataFrame:
-        """One row for each line that a node printed, in order of `at_ms`."""
+        """One row for each line that your code printed, in order of `at_ms`."""
         return self._frame("printed", printed_frame)
 
     def servers_at(

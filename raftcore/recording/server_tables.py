@@ -222,4 +222,6 @@ def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
 
 
 def printed_frame(rows: EventRows) -> pd.DataFrame:
-    return rows_to_frame(PRINTED, [asdict(event) for _, event in rows.events(ev.Printed)])
+    events = rows.events(ev.Printed, ev.ClientPrinted)
+    lines = [{"server": None, "client": None} | asdict(event) for _, event in events]
+    return rows_to_frame(PRINTED, lines)

@@ -467,7 +467,8 @@ VIOLATIONS: Columns = {
 
 PRINTED: Columns = {
     "at_ms": Column(TIME, "when it was printed"),
-    "server": Column(TEXT, "the server whose node printed it"),
+    "server": Column(TEXT, "the server whose code printed it; missing for a client"),
+    "client": Column(TEXT, "the client whose program printed it; missing for a server"),
     "text": Column(TEXT, "the line"),
 }
 

@@ -304,7 +304,9 @@ def _with_membership_request(view: ClusterView) -> ClusterView:
     )
 
 
-def _not_shown(view: ClusterView, event: ev.Queued | ev.ProgramFailed) -> ClusterView:
+def _not_shown(
+    view: ClusterView, event: ev.Queued | ev.ProgramFailed | ev.ClientPrinted
+) -> ClusterView:
     """Ignore the event: views do not show queued commands or the state of programs."""
     return replace(view, at_ms=event.at_ms)
 
@@ -381,6 +383,7 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     ev.Acted: _acted,
     ev.Queued: _not_shown,
     ev.ProgramFailed: _not_shown,
+    ev.ClientPrinted: _not_shown,
     ev.Invoked: _invoked,
     ev.Completed: _completed,
 }

@@ -334,7 +334,7 @@ class NodeStarted(ServerEvent, frozen=True, gc=False, tag=True, omit_defaults=Tr
 
 
 class Printed(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server's node printed a line."""
+    """A rule, a command, an invariant or a node printed a line on this server."""
 
     text: str
 
@@ -575,6 +575,13 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     latency_ms: float
 
 
+class ClientPrinted(Event, frozen=True, gc=False, tag=True):
+    """A client program printed a line."""
+
+    client: ClientId
+    text: str
+
+
 class ProgramFailed(Event, frozen=True, gc=False, tag=True):
     """A client program ended with a failed assert or another exception.
 
@@ -645,4 +652,5 @@ AnyEvent: TypeAlias = (
     | Called
     | InvariantChecked
     | ProgramFailed
+    | ClientPrinted
 )

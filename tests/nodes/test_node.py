@@ -182,7 +182,7 @@ def test_what_a_node_prints_is_an_event_and_what_other_threads_print_is_not(caps
     won = next(event for event in events(cluster, ev.RoleChanged) if event.role is Role.LEADER)
     lines = [ev.Printed(won.at_ms, won.server, text) for text in ("I lead", "term 1", "now")]
     assert events(cluster, ev.Printed) == lines
-    assert capsys.readouterr() == ("a cell\n", "")
+    assert capsys.readouterr() == ("I lead\nterm 1\na cell\n", "now\n")
 
 
 def test_a_node_may_print_something_else_in_a_fork():

@@ -7,10 +7,10 @@ from typing import Any
 from IPython.display import display
 
 from raftcore import FIGURE_2, Cluster, Rules
+from raftcore._support.console import unattended
 from raftcore.cluster.cluster import run_until_view
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.first_difference import run_before_difference
-from raftcore.course.grading.solution import DiscardedOutput
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError, RuleError
@@ -60,7 +60,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     if server is not None:
         run.swap_rules(Rules())  # the others may still follow rules of an earlier try
     run.swap_rules(table, server)
-    other = None if server else DiscardedOutput().during(_other_run, run, table)
+    other = None if server else _other_run(run, table)
     if other is None:
         who = f"Only {server} follows" if server else "All servers follow"
         text = (
@@ -79,6 +79,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     display({"text/markdown": text, "text/plain": text}, raw=True)
 
 
+@unattended()
 def _other_run(run: Cluster, rules: Rules) -> Cluster | None:
     """Find another run in which the rules are about to differ from Raft's, if this one won't."""
     exercise = next(

@@ -17,11 +17,13 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import (
     AnyEvent,
+    ClientPrinted,
     Event,
     MessageDelivered,
     MessageDropped,
     MessageRescheduled,
     MessageSent,
+    Printed,
     QuorumHeard,
     TimerSet,
 )
@@ -79,9 +81,10 @@ def build_replay_data(run: Run) -> ReplayData:
     marks = ValueIndex[tuple[Any, ...]]()
     messages, drops, omitted_messages = messages_of(run, names, texts, marks)
     lines, omitted_lines = feed_lines_of(run, names, texts)
+    has_printed = any(isinstance(event, Printed | ClientPrinted) for event in run.trace)
     return {
         "end": microseconds(run.now_ms),
-        "kinds": shown_kinds(run.trace.view()),
+        "kinds": shown_kinds(run.trace.view(), has_printed=has_printed),
         **view_states,
         "messages": messages,
         "drops": drops,

@@ -2,6 +2,7 @@
 
 It uses a thread, or an asyncio task where Python has no threads (Pyodide). The function does a
 short piece of work, and returns how many seconds may pass before the next call, or None to stop.
+No cell waits for these calls, so a user's code is unattended in them.
 """
 
 import asyncio
@@ -12,6 +13,8 @@ from contextlib import suppress
 from queue import Empty, SimpleQueue
 from threading import Thread, current_thread
 from typing import Protocol, TypeAlias
+
+from raftcore._support.console import unattended
 
 Tick: TypeAlias = Callable[[bool], float | None]
 """A pacer's function. Its argument says whether `wake` was called since the previous tick."""
@@ -59,6 +62,7 @@ class ThreadPacer:
         if current_thread() is not self._thread:
             self._thread.join()
 
+    @unattended()
     def _run(self) -> None:
         woken = False
         while (wait_s := self._tick(woken)) is not None:
@@ -92,7 +96,8 @@ class AsyncioPacer:
 
     async def _run(self) -> None:
         woken = False
-        while (wait_s := self._tick(woken)) is not None:
+        tick = unattended()(self._tick)
+        while (wait_s := tick(woken)) is not None:
             await asyncio.sleep(LOCK_RELEASE_S)
             with suppress(TimeoutError):
                 await asyncio.wait_for(self._wakeup.wait(), wait_s)

@@ -313,6 +313,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.LinkChanged: ("faults", link_changed),
     events.ConfigChanged: ("faults", lambda e: f"timing: {timing_text(e.config)}"),
     events.Acted: ("faults", lambda e: f"action: {action_text(e.action)}"),
+    events.ClientPrinted: (PRINTED, lambda e: f"{e.client} prints: {printable(clip(e.text))}"),
     events.ProgramFailed: ("clients", lambda e: f"the program {e.name} of {e.client} {e.sentence}"),
     events.Queued: (
         "clients",

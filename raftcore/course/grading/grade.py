@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from msgspec import Struct
 from msgspec.structs import asdict, replace
 
+from raftcore._support.console import unattended
 from raftcore._support.reprs import short_repr
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.cluster_runs import (
@@ -34,7 +35,7 @@ from raftcore.course.grading.recorded_calls import (
 )
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.grading.sentences import explain
-from raftcore.course.grading.solution import DiscardedOutput, Endless, Solution, Ungradable
+from raftcore.course.grading.solution import Endless, Solution, Ungradable
 from raftcore.custom_rules.comparison import REFERENCE_RULE, differences, is_same
 from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH, Effects
 from raftcore.fuzz import Counterexample
@@ -68,6 +69,7 @@ def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
     return grade_solution(exercise, Solution(exercise, solution[exercise.rule]), seed)
 
 
+@unattended()
 def grade_solution(exercise: Exercise, tested: Solution, seed: int) -> Report:
     """Grade a function of this process, or one that answers from a sandbox."""
     try:
@@ -76,8 +78,8 @@ def grade_solution(exercise: Exercise, tested: Solution, seed: int) -> Report:
             wrong_play = comparison.why_no_points
             runs = ClusterRuns(mistake=comparison.why_no_points)
         else:
-            wrong_play = DiscardedOutput().during(first_wrong_play, exercise, tested)
-            runs = DiscardedOutput().during(run_clusters, exercise, tested, (seed + 1) * 1_000)
+            wrong_play = first_wrong_play(exercise, tested)
+            runs = run_clusters(exercise, tested, (seed + 1) * 1_000)
         results = (
             *comparison.results(),
             _stage_result(FIGURES, FIGURE_POINTS, wrong_play, f"{len(PLAYS)} plays"),
@@ -267,6 +269,7 @@ def _stage_result(name: str, points: int, mistake: str, tested: str) -> Result:
     return Result(name, "", points, points, tested)
 
 
+@unattended()
 def _counterexample(
     exercise: Exercise, solution: Solution, comparison: Comparison, runs: ClusterRuns
 ) -> Counterexample | None:

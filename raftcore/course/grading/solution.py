@@ -2,12 +2,11 @@
 graded at all.
 """
 
-import io
-import sys
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
+from raftcore._support.console import call_unattended
 from raftcore._support.source_lines import code_of
 from raftcore._support.stopwatch import processor_seconds
 from raftcore.consensus.rule_table import Rules
@@ -20,8 +19,6 @@ from raftcore.custom_rules.guard import guarded
 from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.custom_rules.timeout import with_timeout
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
-
-Result = TypeVar("Result")
 
 TIMEOUT_S = 4.0
 """Processor time after which a call counts as endless.
@@ -53,25 +50,6 @@ def _endless(finding: str) -> str:
     return {"RecursionError": "recurses endlessly", "MemoryError": "runs out of memory"}.get(
         finding.partition(" ")[0], ""
     )
-
-
-class DiscardedOutput(io.StringIO):
-    """Discards standard output while a solution is called thousands of times."""
-
-    def write(self, text: str) -> int:
-        return len(text)
-
-    def during(self, act: Callable[..., Result], *arguments: Any) -> Result:
-        """Call `act(*arguments)` with its output discarded.
-
-        An interrupt can keep `redirect_stdout` from restoring the output.
-        """
-        before = sys.stdout
-        try:
-            sys.stdout = self
-            return act(*arguments)
-        finally:
-            sys.stdout = before
 
 
 class Solution:
@@ -108,7 +86,7 @@ class Solution:
 
         effects = {}
         try:
-            effects = DiscardedOutput().during(RuleCall(call.arguments).try_on_copy, until_error)
+            effects = call_unattended(RuleCall(call.arguments).try_on_copy, until_error)
         except Exception:
             if not raised:  # otherwise the error has left a state that can't be read
                 raise

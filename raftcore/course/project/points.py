@@ -10,6 +10,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from raftcore._support.console import unattended
 from raftcore.cluster.cluster import Cluster
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.conformance.scenarios import SCENARIOS
@@ -42,6 +43,7 @@ CHECKED_LAST = (*LIVENESS, NOT_FOLLOWING, WRONG_TIMER)
 
 
 @public_function
+@unattended()
 def grade_part(
     node: NodeType,
     part: str,

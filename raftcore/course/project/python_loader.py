@@ -37,7 +37,7 @@ PUBLIC_NAMES = {
 }
 """What it can import from `raftcore.nodes`, and from `raftcore` as in the exercises."""
 
-INTERACTIVE = ("display", "get_ipython", "input", "breakpoint", "help", "exit", "quit")
+INTERACTIVE = ("display", "get_ipython", "input", "help", "exit", "quit")
 
 STEP_S = 2.0
 """Processor time to load the files, and for one step, as in a notebook."""

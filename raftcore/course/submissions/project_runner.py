@@ -15,6 +15,7 @@ from typing import Annotated, BinaryIO, NoReturn
 
 import msgspec
 
+from raftcore._support.console import ignore_breakpoint
 from raftcore.course.project.python_loader import STEP_S, load_node
 from raftcore.custom_rules.errors import error_at, raised_error, rule_wrapper, running_place
 from raftcore.nodes.errors import checked_output
@@ -96,6 +97,7 @@ def main() -> NoReturn:
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)
     sys.stdout = sys.stderr
+    sys.breakpointhook = ignore_breakpoint
     runner = Runner(Path(sys.argv[1]).absolute(), inputs, answers)
     try:
         runner.run("--greet" in sys.argv)

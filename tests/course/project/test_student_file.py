@@ -138,3 +138,9 @@ def test_a_traceback_shows_the_line_as_it_was_loaded(python_file: Path):
     with pytest.raises(ZeroDivisionError) as raised:
         node.divide(None)
     assert traceback.extract_tb(raised.tb)[-1].line == "return 1 / 0"
+
+
+def test_a_loaded_node_may_have_a_breakpoint(python_file: Path, monkeypatch):
+    monkeypatch.setattr(sys, "breakpointhook", lambda: print("stopped"))
+    edit(python_file, "self.log = []", "self.log = []; breakpoint()")
+    assert printed_by(load_raft(python_file)) == {"stopped"}

@@ -201,3 +201,15 @@ def test_a_copy_of_the_labs_rule_is_flagged_also_with_other_names(
     files = written(tmp_path, election=inspect.getsource(election).replace("unspent", name))
     found = find_definition(read_submission(files), VOTE)
     assert remarks(found, VOTE) == ("copy of the lab's own rule",)
+
+
+def test_debug_lines_cost_no_points_in_a_notebook_or_in_the_sandbox(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    head, body = RIGHT.split(":\n", 1)
+    text = f"{head}:\n    print(request)\n    breakpoint()\n{body}"
+    monkeypatch.setattr("sys.breakpointhook", lambda: pytest.fail("it stopped"))
+    report = grade(answer_request_vote=compiled("mine.py", text, VOTE.rule))
+    assert report.points == report.max_points
+    assert not capsys.readouterr().out
+    assert graded(tmp_path, IMPORTS + text).grade.points == report.points

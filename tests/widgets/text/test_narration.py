@@ -27,6 +27,7 @@ SILENT = (
     ev.QuorumHeard,
     ev.NodeStarted,
     ev.Printed,
+    ev.ClientPrinted,
     ev.LogSaved,
     ev.RecognitionStarted,
     ev.RecognitionEnded,

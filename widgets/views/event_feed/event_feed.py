@@ -91,7 +91,7 @@ class EventFeed(View):
 
     def view_state(self, frame: Frame) -> EventFeedState:
         return {
-            "kinds": shown_kinds(frame.view),
+            "kinds": shown_kinds(frame.view, has_printed=bool(self._lines[PRINTED])),
             "servers": list(frame.view.servers),
             "lines": self._newest_first(),
             "playing": frame.lab.playing,
@@ -104,9 +104,10 @@ class EventFeed(View):
         )
 
 
-def shown_kinds(view: ClusterView) -> list[str]:
-    """The kinds that the user can filter by. STEPS and PRINTED occur only with other Rafts."""
-    return [kind for kind in KINDS if kind not in (STEPS, PRINTED) or view.has_nodes]
+def shown_kinds(view: ClusterView, *, has_printed: bool) -> list[str]:
+    """The kinds that the user can filter by. Most runs have neither STEPS nor PRINTED."""
+    occurs = {STEPS: view.has_nodes, PRINTED: has_printed}
+    return [kind for kind in KINDS if occurs.get(kind, True)]
 
 
 def hidden_events(view: ClusterView) -> tuple[type, ...]:

@@ -1,0 +1,183 @@
+"""Decides what `print` and `breakpoint` do in a user's code.
+
+What a call prints is collected, so that the run can record it. It is also shown as usual, and a
+breakpoint stops as usual, unless the call is `unattended`.
+
+Python has one `sys.stdout`, `sys.stderr` and `sys.breakpointhook` for all threads. They are replaced
+only while such a call is running, by stand-ins that pass on everything from other threads.
+"""
+
+import inspect
+import sys
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from threading import Lock, get_ident
+from types import FrameType
+from typing import Any, TypeVar
+
+Result = TypeVar("Result")
+
+MAX_PRINTED = 20_000
+"""How many characters are kept of what one call, or one step of a node, prints."""
+
+DEBUGGERS = ("bdb", "pdb", "pydevd", "_pydevd_bundle.pydevd_frame")
+"""The modules that are on the stack while a debugger has paused a call."""
+
+_is_unattended = ContextVar("is_unattended", default=False)
+
+
+@contextmanager
+def unattended() -> Iterator[None]:
+    """Within this block or function, captured calls show no output and ignore breakpoints."""
+    token = _is_unattended.set(True)
+    try:
+        yield
+    finally:
+        _is_unattended.reset(token)
+
+
+def ignore_breakpoint(*_arguments: object, **_keywords: object) -> None:
+    """The `sys.breakpointhook` for code that nobody can answer."""
+
+
+def printed_lines(printed: str) -> list[str]:
+    """Split a call's output into lines of valid text, of at most MAX_PRINTED characters in all."""
+    kept = printed if len(printed) <= MAX_PRINTED else f"{printed[:MAX_PRINTED]}…"
+    return kept.encode(errors="replace").decode().splitlines()
+
+
+class Capture:
+    """Collects in `printed` what the functions that it calls write to stdout and stderr."""
+
+    def __init__(self) -> None:
+        self.printed = ""
+
+    def call(self, function: Callable[..., Result], *arguments: Any) -> Result:
+        """Return `function(*arguments)`."""
+        outer = _captures.get(get_ident())
+        try:
+            _set_capture(self)
+            result = function(*arguments)
+            _set_capture(outer)  # not in `finally`, where an interrupt could prevent it
+        except BaseException:
+            _set_capture(outer)
+            raise
+        return result
+
+    def add(self, text: str) -> None:
+        if len(self.printed) <= MAX_PRINTED:
+            self.printed += text
+
+
+def call_unattended(function: Callable[..., Result], *arguments: Any) -> Result:
+    """Return `function(*arguments)`, discarding its output and ignoring its breakpoints."""
+    with unattended():
+        return Capture().call(function, *arguments)
+
+
+# ---- the stand-ins
+
+
+class _StandIn:
+    """Takes the place of an attribute of `sys`.
+
+    Its original never changes. So it does no harm if another thread saves it and puts it back
+    later, as `redirect_stdout` does.
+    """
+
+    def __init__(self, original: Any) -> None:
+        self.original = original
+
+
+class _Stream(_StandIn):
+    def write(self, text: str) -> int:
+        capture = _captures.get(get_ident())
+        if capture and not _is_debugger_writing():
+            capture.add(text)
+            if _is_unattended.get():
+                return len(text)
+        if self.original is not None:  # as under pythonw
+            self.original.write(text)
+        return len(text)
+
+    def writelines(self, lines: Iterable[str]) -> None:
+        for line in lines:
+            self.write(line)
+
+    def flush(self) -> None:
+        # a kernel's flush waits for another thread
+        if self.original is not None and not _is_muted():
+            self.original.flush()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self.original, name)
+
+
+class _BreakpointHook(_StandIn):
+    @property
+    def __call__(self) -> Any:
+        """The hook to call. A debugger stops in its caller, so no method of ours may call it."""
+        return ignore_breakpoint if _is_muted() else self.original
+
+
+def _is_muted() -> bool:
+    return _is_unattended.get() and get_ident() in _captures
+
+
+def _is_debugger_writing() -> bool:
+    """Whether a debugger has paused the captured call. Its dialogue is not part of the run."""
+    frame: FrameType | None = inspect.currentframe()
+    while frame and frame.f_code is not Capture.call.__code__:
+        if frame.f_globals.get("__name__") in DEBUGGERS:
+            return True
+        frame = frame.f_back
+    return False
+
+
+_STAND_IN_TYPES = {"stdout": _Stream, "stderr": _Stream, "breakpointhook": _BreakpointHook}
+
+_captures: dict[int, Capture] = {}
+"""The innermost capture of each thread that is in a captured call."""
+
+_recent_stand_ins: deque[_StandIn] = deque(maxlen=12)
+"""Keeps them alive: Python 3.11 crashes if a stream is freed while another thread prints to it."""
+
+_lock = Lock()
+"""Held only to change `_captures` and `sys`, so that a paused call blocks no other thread."""
+
+
+def _set_capture(capture: Capture | None) -> None:
+    """Choose this thread's capture. The stand-ins are in place as long as any thread has one."""
+    with _lock:
+        if capture:
+            _captures[get_ident()] = capture
+            _install_stand_ins()
+        else:
+            _captures.pop(get_ident(), None)
+            if not _captures:
+                _remove_stand_ins()
+
+
+def _install_stand_ins() -> None:
+    for name, kind in _STAND_IN_TYPES.items():
+        current = getattr(sys, name)
+        if type(current) is not kind:
+            setattr(sys, name, _stand_in_for(current, kind))
+
+
+def _remove_stand_ins() -> None:
+    for name, kind in _STAND_IN_TYPES.items():
+        current = getattr(sys, name)
+        if type(current) is kind:
+            setattr(sys, name, current.original)
+
+
+def _stand_in_for(original: object, kind: type[_StandIn]) -> _StandIn:
+    for stand_in in _recent_stand_ins:
+        if stand_in.original is original:
+            return stand_in
+    stand_in = kind(original)
+    _recent_stand_ins.appendleft(stand_in)
+    return stand_in

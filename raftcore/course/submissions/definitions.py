@@ -9,6 +9,7 @@ import __future__
 
 import ast
 import linecache
+import re
 import sys
 from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import suppress
@@ -22,8 +23,10 @@ from msgspec import Struct
 
 from raftcore._support.reprs import shortened
 from raftcore.course.grading.exercise import Exercise
+from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.course.submissions.source_text import SourceCell
 from raftcore.course.submissions.submitted_modules import SubmittedModules
+from raftcore.course.submissions.syntax_errors import BrokenBlock, split_at_errors
 
 MODULE = "submission"
 
@@ -44,6 +47,7 @@ class Statement(Struct, frozen=True, eq=False):
     binds, needs: the names that it assigns, and those that it or its functions read. changes: the
     names whose objects it changes.
     is_empty: whether it is a function without code, or the one that students are given.
+    error: the syntax error of the lines that it stands for. Such a statement is empty.
     """
 
     cell: SourceCell
@@ -53,6 +57,7 @@ class Statement(Struct, frozen=True, eq=False):
     needs: frozenset[str]
     changes: frozenset[str]
     is_empty: bool
+    error: str = ""
 
     @property
     def file(self) -> Path:
@@ -117,31 +122,56 @@ def find_definition(cells: list[SourceCell], exercise: Exercise) -> Definition:
         raise NotFound("The submission has no notebook and no Python file.")
     rule = exercise.rule
     statements = list(_statements(cells, exercise))
+    names = list(_names_for(statements, rule))
     written = (
         (name, statements[at])
-        for name in _names_for(cells, rule)
+        for name in names
         if (at := _last(statements, name, written=True)) is not None
     )
     found = next(written, None)
     if found is None:
-        defined = dict.fromkeys(
-            it.node.name
-            for it in statements
-            if isinstance(it.node, ast.FunctionDef) and not it.is_empty
-        )
-        renamed = f" The submission defines {', '.join(defined)}." if defined else ""
-        errors = "".join(f" {cell.error}." for cell in cells if cell.error)
-        raise NotFound(f"The function {rule} is missing or empty.{renamed}{errors}")
+        _check_syntax(it for it in reversed(statements) if it.binds.intersection(names))
+        raise NotFound(_why_missing(cells, statements, rule))
     name, statement = found
     file = statement.file
     modules = SubmittedModules(cells, file, partial(_execute_module, exercise))
     needed = tuple(_needed(_seen_from(file, statements, modules), name, modules))
+    given = exercise.given_names().keys()
+    _check_syntax(it for it in needed if it.binds.isdisjoint(given))
     others = tuple(
         it
         for it in statements
-        if it.binds & {name, rule} and not (it in needed or it.is_empty or it.is_import)
+        if it.binds & {name, rule}
+        and (it.error or not (it in needed or it.is_empty or it.is_import))
     )
     return Definition(name, statement, needed, others, modules)
+
+
+def _check_syntax(statements: Iterable[Statement]) -> None:
+    """Raise NotFound for the first statement that has a syntax error."""
+    for statement in statements:
+        if statement.error:
+            raise NotFound(f"{statement.error}.")
+
+
+def _why_missing(cells: list[SourceCell], statements: list[Statement], rule: str) -> str:
+    """Say that there is no function, and what may be the reason. Other exercises are left out."""
+    sentences = [f"The function {rule} is missing or empty"]
+    defined = dict.fromkeys(
+        it.node.name
+        for it in statements
+        if isinstance(it.node, ast.FunctionDef) and not it.is_empty and it.node.name not in SUITABLE
+    )
+    if defined:
+        sentences.append(f"The submission defines {', '.join(defined)}")
+    sentences += [cell.error for cell in cells if cell.error and not cell.text]  # unreadable files
+    # such as a misspelt `def`
+    sentences += [it.error for it in statements if it.error and rule in _first_line(it)][-1:]
+    return " ".join(f"{sentence}." for sentence in sentences)
+
+
+def _first_line(statement: Statement) -> str:
+    return re.split(r"\r\n?|\n", statement.cell.text)[statement.node.lineno - 1]
 
 
 def check_imports(found: Definition, own_modules: Container[str]) -> None:
@@ -159,15 +189,9 @@ def check_imports(found: Definition, own_modules: Container[str]) -> None:
                 )
 
 
-def _names_for(cells: list[SourceCell], rule: str) -> Iterator[str]:
+def _names_for(statements: list[Statement], rule: str) -> Iterator[str]:
     yield rule
-    calls = [
-        node
-        for cell in cells
-        if cell.tree
-        for node in ast.walk(cell.tree)
-        if isinstance(node, ast.Call)
-    ]
+    calls = [node for it in statements for node in ast.walk(it.node) if isinstance(node, ast.Call)]
     given = [keyword.value for call in calls for keyword in call.keywords if keyword.arg == rule]
     yield from (
         it.id if isinstance(it, ast.Name) else it.attr
@@ -185,12 +209,15 @@ def _statements(cells: list[SourceCell], exercise: Exercise) -> Iterator[Stateme
             cell.text.splitlines(keepends=True),
             cell.place,
         )
-        for node in cell.tree.body if cell.tree else ():
+        for node in split_at_errors(cell):
+            if isinstance(node, BrokenBlock):
+                yield _in_place_of(node, cell)
+                continue
             try:
                 code = compile(ast.Module([node], []), cell.place, "exec", LAZY_TYPES)
                 scope = symtable(LAZY_IMPORT + ast.unparse(node), cell.place, "exec")
             except (SyntaxError, ValueError, RecursionError):
-                # such as `return` outside of a function
+                # such as `await` outside of a function
                 continue
             is_empty = isinstance(node, ast.FunctionDef) and (
                 ast.dump(node) in given or all(map(_does_nothing, node.body))
@@ -200,6 +227,13 @@ def _statements(cells: list[SourceCell], exercise: Exercise) -> Iterator[Stateme
             changes = frozenset(_changed(parts))
             needs = changes.union(_globals_used(scope))
             yield Statement(cell, node, code, binds, needs, changes, is_empty)
+
+
+def _in_place_of(block: BrokenBlock, cell: SourceCell) -> Statement:
+    """A statement that does nothing, and keeps the names and the error of a broken block."""
+    node = ast.Pass(lineno=block.line, col_offset=0, end_lineno=block.line, end_col_offset=0)
+    code = compile("", cell.place, "exec")
+    return Statement(cell, node, code, block.names, frozenset(), frozenset(), True, block.error)
 
 
 def _globals_used(scope: SymbolTable) -> Iterator[str]:
@@ -260,7 +294,8 @@ def _last(
     """The position of the last statement that binds a name, or None.
 
     A function that is written in the submission comes before an empty one, and before an import,
-    since that file may have been renamed.
+    since that file may have been renamed. A syntax error comes last, since it defines nothing in a
+    notebook either.
 
     written: accept nothing else.
     modules: the submitted ones, whose imports count as written.
@@ -270,7 +305,8 @@ def _last(
     best = [
         position for position in filled if not _is_foreign_import(statements[position], modules)
     ]
-    return next(reversed(best if best or written else found), None)
+    valid = [position for position in found if not statements[position].error]
+    return next(reversed(best if best or written else valid or found), None)
 
 
 def _is_foreign_import(statement: Statement, modules: Container[str]) -> bool:

@@ -13,10 +13,14 @@ MAX_OTHERS = 5
 
 def counted(found: Definition) -> str:
     """Which definition was graded, such as "line 1 of b.py, and not line 4 of a.py"."""
-    others = [statement.place for statement in found.others]
+    others = [_place_and_error(statement) for statement in found.others]
     named = " or ".join(others[-MAX_OTHERS:])
     more = f" or {len(others) - MAX_OTHERS} more" * (len(others) > MAX_OTHERS)
     return f"{found.statement.place}{f', and not {named}{more}' * bool(others)}"
+
+
+def _place_and_error(statement: Statement) -> str:
+    return f"{statement.place} ({statement.error})" if statement.error else statement.place
 
 
 def sources(found: Definition, exercise: Exercise) -> dict[str, str]:

@@ -22,6 +22,8 @@ MAX_PARTS = 20
 Python would take hours.
 """
 
+PARSE_ERRORS = (SyntaxError, ValueError, RecursionError, MemoryError)
+
 
 class SourceCell(Struct, frozen=True):
     """A cell of a notebook, or a whole Python file.
@@ -128,14 +130,17 @@ def parsed(cell: SourceCell) -> SourceCell:
     for text in (cell.text, MAGIC.sub("", cell.text)):
         try:
             return SourceCell(cell.file, cell.place, text, cell.is_code, parse_quietly(text))
-        except (SyntaxError, ValueError, RecursionError, MemoryError) as problem:
-            line = getattr(problem, "lineno", None) or 1
-            error = (
-                f"Line {line} of {cell.place} has a syntax error: "
-                f"{getattr(problem, 'msg', type(problem).__name__)}"
-            )
+        except PARSE_ERRORS as problem:
+            error = describe_error(problem, cell.place)
     tree = _parse_indented(text) if cell.is_code else None
     return SourceCell(cell.file, cell.place, cell.text, cell.is_code, tree, "" if tree else error)
+
+
+def describe_error(problem: Exception, place: str, first_line: int = 1) -> str:
+    """A sentence about one of PARSE_ERRORS. It names `first_line` if the error has no line."""
+    line = getattr(problem, "lineno", None) or first_line
+    message = getattr(problem, "msg", type(problem).__name__)
+    return f"Line {line} of {place} has a syntax error: {message}"
 
 
 def _parse_indented(text: str) -> ast.Module | None:
@@ -145,7 +150,7 @@ def _parse_indented(text: str) -> ast.Module | None:
     """
     try:
         block = parse_quietly(f"if True:\n{text}").body
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except PARSE_ERRORS:
         return None
     body = block[0].body if len(block) == 1 and isinstance(block[0], ast.If) else []
     if not any(isinstance(node, ast.FunctionDef) for node in body) or any(

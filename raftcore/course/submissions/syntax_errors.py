@@ -1,0 +1,121 @@
+"""Limits a syntax error to the definition that has it.
+
+A cell or a file may hold the functions of several exercises, and each is graded on its own.
+"""
+
+import ast
+import re
+import warnings
+from textwrap import dedent
+
+from msgspec import Struct
+
+from raftcore.course.submissions.source_text import (
+    MAGIC,
+    MAX_PARTS,
+    PARSE_ERRORS,
+    SourceCell,
+    describe_error,
+    parse_quietly,
+)
+
+BLOCK_START = re.compile(r"""^(?!(?:else|elif|except|finally)\b)(?=[\w@"'])""", re.MULTILINE)
+"""The start of a line that may begin a statement outside of functions."""
+
+DEFINED = re.compile(r"\s*(?:(?:async\s+)?def|class)\s+(\w+)|(\w+)\s*(?::.*)?=")
+IMPORTED = re.compile(r"(?:from\s+\S+\s+)?import\b(.*)", re.DOTALL)
+
+
+class BrokenBlock(Struct, frozen=True):
+    """Lines with a syntax error.
+
+    line: the number of the first one. names: what they were meant to define.
+    """
+
+    line: int
+    names: frozenset[str]
+    error: str
+
+
+def split_at_errors(cell: SourceCell) -> list[ast.stmt | BrokenBlock]:
+    """The valid statements and the broken blocks of a cell, in their order."""
+    if cell.tree and _compiles(cell.tree):
+        return list(cell.tree.body)
+    text = dedent(MAGIC.sub("", re.sub(r"\r\n?", "\n", cell.text)))
+    blocks = [block for block in BLOCK_START.split(text) if block]
+    parts: list[ast.stmt | BrokenBlock] = []
+    position = 0
+    line = 1
+    while position < len(blocks):
+        count = _count_valid(blocks[position : position + MAX_PARTS]) or 1
+        block = "".join(blocks[position : position + count])
+        _add_block(parts, block, line, cell.place)
+        position += count
+        line += block.count("\n")
+    return parts
+
+
+def _count_valid(blocks: list[str]) -> int:
+    """How many blocks make up the first statement, such as a long string; 0 if it is broken."""
+    for count in range(1, len(blocks) + 1):
+        try:
+            parse_quietly("".join(blocks[:count]))
+        except PARSE_ERRORS:
+            continue
+        return count
+    return 0
+
+
+def _add_block(parts: list[ast.stmt | BrokenBlock], text: str, line: int, place: str) -> None:
+    try:
+        tree = ast.increment_lineno(parse_quietly(text), line - 1)
+    except PARSE_ERRORS:
+        tree = None
+    if tree and _compiles(tree):
+        parts += tree.body
+        return
+    try:
+        _compile("\n" * (line - 1) + text.rstrip())  # Python's messages may name other lines
+    except PARSE_ERRORS as problem:
+        broken = BrokenBlock(line, _names_in(text), describe_error(problem, place, line))
+        if _has_lost_indentation(text, problem):
+            _break_last_function(parts, broken.error)
+        parts.append(broken)
+
+
+def _has_lost_indentation(text: str, problem: Exception) -> bool:
+    """Whether a block is the rest of the function before it."""
+    if text.startswith(("def ", "async ", "class ", "@")) or not isinstance(problem, SyntaxError):
+        return False
+    return problem.msg in ("unexpected indent", "'return' outside function")
+
+
+def _break_last_function(parts: list[ast.stmt | BrokenBlock], error: str) -> None:
+    for position in reversed(range(len(parts))):
+        part = parts[position]
+        if isinstance(part, ast.FunctionDef):
+            parts[position] = BrokenBlock(part.lineno, frozenset({part.name}), error)
+            return
+        if isinstance(part, BrokenBlock):  # the function is broken already
+            return
+
+
+def _names_in(text: str) -> frozenset[str]:
+    if defined := DEFINED.match(text):
+        return frozenset({defined[1] or defined[2]})
+    imported = IMPORTED.match(text)
+    return frozenset(re.findall(r"\w+", imported[1]) if imported else ())
+
+
+def _compiles(tree: ast.Module) -> bool:
+    """Only the compiler finds some syntax errors, such as `break` outside of a loop."""
+    try:
+        _compile(tree)
+    except PARSE_ERRORS:
+        return False
+    return True
+
+
+def _compile(source: str | ast.Module) -> None:
+    with warnings.catch_warnings(action="ignore"):
+        compile(source, "<submission>", "exec", ast.PyCF_ALLOW_TOP_LEVEL_AWAIT)

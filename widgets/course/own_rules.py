@@ -32,8 +32,9 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     where the first call did.
 
     If all servers use an exercise's rule and no difference appears within a simulated second, this
-    searches random runs with faults for one, and shows the moment before it. So your rule is called
-    more often than the lab shows.
+    searches for one: first in runs of three servers with plain writes, and then in larger random
+    runs. It shows the moment before the difference. So your rule is called more often than the lab
+    shows.
 
     Args:
         server: The only server that uses your rules. By default, all do.
@@ -82,12 +83,11 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
 @unattended()
 def _other_run(run: Cluster, rules: Rules) -> Cluster | None:
     """Find another run in which the rules are about to differ from Raft's, if this one won't."""
-    exercise = next(
-        (candidate for candidate in EXERCISES.values() if candidate.rule in rules.custom), None
-    )
-    return (
-        None if exercise is None or _differs_soon(run) else run_before_difference(exercise, rules)
-    )
+    exercises = [exercise for exercise in EXERCISES.values() if exercise.rule in rules.custom]
+    if not exercises or _differs_soon(run):
+        return None
+    # as in grading, a teacher's exercise replaces the built-in one on the same rule
+    return run_before_difference(exercises[-1], rules)
 
 
 def _differs_soon(run: Cluster) -> bool:

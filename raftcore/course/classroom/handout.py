@@ -38,6 +38,24 @@ Your id determines the situations below. Work done with another id gets no point
 
 This notebook needs the installed lab, which saves the files that you hand in."""
 
+TRY_IT = """## Try it
+
+The next cell opens a small cluster in which all servers use your function. Click **Play**. The \
+lab pauses as soon as your function behaves differently from Raft's own, and says how. If this run \
+shows no difference, the cell looks for one that does. Then change your function, and run both \
+cells again."""
+
+TRY_IT_CODE = """from raftcore import Cluster
+from raftcore.course import EXERCISES
+from widgets import Lab
+from widgets.course import try_it
+
+cluster = Cluster(3, seed=2, config=EXERCISES[{number}].config)
+for value in (1, 2, 3):
+    cluster.submit(f"SET x {{value}}")
+lab = Lab(cluster, playing=False).dock()
+try_it({rule}={rule})"""
+
 PREDICTIONS = """## Predictions
 
 Run each cell, and answer its question. Your first answer counts. After it, you see the reason, \
@@ -183,6 +201,9 @@ def _exercise_cells(exercise: Exercise, imports: Sequence[str]) -> Iterator[dict
         f"Write the rule `{exercise.rule}` ({exercise.section}). You get points for:\n{criteria}",
     )
     yield new_cell("code", exercise.given.strip())
+    yield new_cell("markdown", TRY_IT)
+    trial = TRY_IT_CODE.format(number=_quoted(exercise.number), rule=exercise.rule)
+    yield new_cell("code", "\n".join([*imports, trial]))
     yield new_cell("markdown", "## Grade it")
     lines = [*imports, "from raftcore.course import grade", ""]
     call = f"report = grade({exercise.rule}={exercise.rule})\nreport"

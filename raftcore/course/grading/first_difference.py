@@ -1,14 +1,19 @@
 """Finds a moment when a student's function differs from Raft's rule, fast enough for every try."""
 
+from collections.abc import Callable
 from contextlib import suppress
-from typing import Any
+from typing import Any, TypeAlias
+
+from msgspec.structs import replace
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise, RecordedCall
 from raftcore.course.grading.recorded_calls import case_of, recorded_config
+from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.custom_rules.rulebook import RAFT, Rulebook
 from raftcore.fuzz.workload import RandomRun
+from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.scenario import Scenario
 
@@ -19,13 +24,20 @@ ROUNDS = 30
 LEAD_MS = 40.0
 """Simulated time before the difference: enough to see the message that leads to it."""
 
+NEEDED_WEIGHT = 5
+"""The weight in a small run of the faults without which a rule has nothing to decide."""
+
+PLAIN_WRITES = tuple(Set("x", value) for value in "123")
+
+MakeRun: TypeAlias = Callable[[Exercise, Rulebook, int], RandomRun]
+
 
 def run_before_difference(exercise: Exercise, rules: Rules) -> Cluster | None:
     """A cluster just before these rules first differ from Raft's; None if no run shows that."""
-    found = [one for seed in range(RUNS) if (one := _difference(exercise, rules, seed))]
-    if not found:
+    found = _earliest(exercise, rules, _small_run) or _earliest(exercise, rules, _large_run)
+    if found is None:
         return None
-    at_ms, scenario = min(found, key=lambda one: one[0])  # the earliest has the fewest faults
+    at_ms, scenario = found
     cluster = Cluster.from_scenario(
         scenario.until(at_ms), Rulebook(everywhere=rules, reference=Rules())
     )
@@ -33,7 +45,27 @@ def run_before_difference(exercise: Exercise, rules: Rules) -> Cluster | None:
     return cluster
 
 
-def _difference(exercise: Exercise, rules: Rules, seed: int) -> tuple[float, Scenario] | None:
+def _small_run(exercise: Exercise, rules: Rulebook, seed: int) -> RandomRun:
+    """Three servers with empty logs and plain writes, and only faults that are easy to see."""
+    faults = replace(exercise.faults, links=0, pauses=0, messages=0, timers=0, leader_faults=0)
+    # in so short a run, what the rule is about would otherwise rarely happen
+    faults = replace(faults, **dict.fromkeys(SUITABLE[exercise.rule].faults, NEEDED_WEIGHT))
+    return RandomRun(seed, rules, faults, 3, exercise.config, checks=False, requests=PLAIN_WRITES)
+
+
+def _large_run(exercise: Exercise, rules: Rulebook, seed: int) -> RandomRun:
+    return RandomRun(seed, rules, exercise.faults, 5, recorded_config(exercise, seed), checks=False)
+
+
+def _earliest(exercise: Exercise, rules: Rules, make_run: MakeRun) -> tuple[float, Scenario] | None:
+    """The earliest difference in runs of one kind, since it has the fewest faults before it."""
+    found = (_difference(exercise, rules, make_run, seed) for seed in range(RUNS))
+    return min(filter(None, found), key=lambda one: one[0], default=None)
+
+
+def _difference(
+    exercise: Exercise, rules: Rules, make_run: MakeRun, seed: int
+) -> tuple[float, Scenario] | None:
     """When the rules first differ in a random run, and its scenario.
 
     None if never, at once, or in a call that is not in the exercise.
@@ -50,9 +82,7 @@ def _difference(exercise: Exercise, rules: Rules, seed: int) -> tuple[float, Sce
 
     references: dict[str, Any] = {exercise.rule: reference}
     compared = Rulebook(everywhere=rules, reference=Rules(**references))
-    run = RandomRun(
-        seed, compared, exercise.faults, 5, recorded_config(exercise, seed), checks=False
-    )
+    run = make_run(exercise, compared, seed)
     with suppress(RuleError):  # it is a difference, too
         run.run_faults(lambda: run.cluster.rule_difference, ROUNDS)
     difference = run.cluster.rule_difference

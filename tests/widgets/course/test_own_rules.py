@@ -3,18 +3,23 @@ Raft.
 """
 
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
+from helpers.notebooks import code_cells
 from solutions.exercises import solutions
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.consensus.state import NodeState
-from raftcore.course.grading import EXERCISES, Grade, Report
+from raftcore.course.classroom.course_file import Assignment, Course
+from raftcore.course.classroom.handout import write_handout
+from raftcore.course.grading import EXERCISES, Criterion, Exercise, Grade, Report
 from raftcore.course.grading.cluster_runs import run_that_stops
 from raftcore.course.grading.first_difference import run_before_difference
 from raftcore.course.grading.solution import Solution
-from raftcore.vocabulary.actions import SwapRules
+from raftcore.vocabulary.actions import Submit, SwapRules
+from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import AppendRefused
 from raftcore.vocabulary.messages import AppendEntriesReply, RequestVote, RequestVoteReply
@@ -125,6 +130,68 @@ def test_a_right_function_is_shown_no_other_run(number: str) -> None:
     assert (
         run_before_difference(EXERCISES[number], Rules(**{EXERCISES[number].rule: right})) is None
     )
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "number, mistake",
+    [
+        ("01", "ignores the logs"),
+        ("02", "tells its own term"),
+        ("03", "does nothing"),
+        ("04", "never commits"),
+        ("05", "ignores refusals"),
+        ("06", "waits for all"),
+        ("07", "applies nothing"),
+        ("08", "answers at once"),
+        ("09", "never installs"),
+    ],
+)
+def test_a_common_mistake_is_shown_in_a_small_run_with_plain_writes(
+    number: str, mistake: str
+) -> None:
+    exercise = EXERCISES[number]
+    wrong = dict(solutions(number, "WRONG"))[mistake]
+    cluster = run_before_difference(exercise, Rules(**{exercise.rule: wrong}))
+    assert cluster is not None
+    cluster.run_for(50)
+    assert cluster.rule_difference is not None
+    assert len(cluster.server_ids) == 3
+    commands = [it.command for it in cluster.scenario.actions if isinstance(it, Submit)]
+    assert all(isinstance(command, Set | Get) for command in commands)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "rule, body, differs",
+    [
+        ("has_lost_majority", "return False", True),
+        (
+            "has_lost_majority",
+            "return me.now_ms - me.leader_state.quorum_heard_ms > me.max_timeout_ms",
+            False,
+        ),
+        ("start_leading", "me.become_leader()", True),
+        ("is_removed", "return False", True),
+    ],
+)
+def test_the_notebook_of_a_teachers_exercise_tries_the_function(
+    rule: str, body: str, differs: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    criterion = Criterion("Do as Raft does", "the paper says so", "§5", 15, lambda _call: True)
+    given = f"def {rule}(me):\n    pass"
+    exercise = Exercise(
+        number="10", rule=rule, title="Ours", section="§5", given=given, criteria=(criterion,)
+    )
+    monkeypatch.setitem(EXERCISES, "10", exercise)
+    write_handout(Course(assignments=(Assignment("a", exercises=("10",)),)), tmp_path / "handout")
+    starter, trial, _grade = code_cells(str(tmp_path / f"handout/a/10_{rule}.ipynb"))
+    names: dict[str, Any] = {}
+    exec(f"{starter.replace('pass', body)}\n{trial}", names)
+    with names["lab"] as lab:
+        play(lab, 1_000)
+        assert (rule in lab.notice) == differs
+    dock_pane.close()
 
 
 def test_a_wrong_refusal_is_not_explained_by_a_conflict_that_does_not_exist() -> None:

@@ -3,8 +3,8 @@
 What a call prints is collected, so that the run can record it. It is also shown as usual, and a
 breakpoint stops as usual, unless the call is `unattended`.
 
-Python has one `sys.stdout`, `sys.stderr` and `sys.breakpointhook` for all threads. They are replaced
-only while such a call is running, by stand-ins that pass on everything from other threads.
+Python has one `sys.stdout`, `sys.stderr` and `sys.breakpointhook` for all threads. They are
+replaced only during such a call, by stand-ins that pass on everything from other threads.
 """
 
 import inspect

@@ -150,24 +150,37 @@ def test_a_hunt_shows_nothing_and_never_stops(kind, stops, capsys):
     assert "hello" not in capsys.readouterr().out
 
 
+@pytest.fixture
+def debugger(monkeypatch):
+    """Makes breakpoints open pdb, which reads from `sys.stdin`."""
+    tracer = sys.gettrace()  # of a coverage tool, which pdb removes
+    monkeypatch.setattr(
+        sys,
+        "breakpointhook",
+        lambda: pdb.Pdb(nosigint=True, readrc=False).set_trace(sys._getframe(1)),
+    )
+    yield
+    sys.settrace(tracer)
+
+
+@pytest.mark.slow
+@pytest.mark.real_time
+@pytest.mark.usefixtures("debugger")
+def test_the_timeout_waits_for_a_debugger(monkeypatch):
+    answers = "import time; time.sleep(1.5)\n" + "continue\n" * 20
+    monkeypatch.setattr(sys, "stdin", io.StringIO(answers))
+    rules = Rulebook(everywhere=with_rule(hello_and_stop)["rules"], timeout_s=0.3)
+    assert run({"rules": rules}).leader
+
+
+@pytest.mark.usefixtures("debugger")
 @every_kind
 def test_a_debugger_shows_its_prompt_which_is_not_recorded(kind, monkeypatch, capsys):
-    class Debugger(pdb.Pdb):
-        def set_continue(self):
-            """Leave the tracing of a coverage tool as it was."""
-            super().set_continue()
-            sys.settrace(tracer)
-
-    def debug():
-        Debugger(nosigint=True, readrc=False).set_trace(sys._getframe(1))
-
     def act():
         secret = 6 * 7  # noqa: F841  the debugger reads it
         breakpoint()  # noqa: T100  it is under test
         print("hello")
 
-    tracer = sys.gettrace()
-    monkeypatch.setattr(sys, "breakpointhook", debug)
     monkeypatch.setattr(sys, "stdin", io.StringIO("p secret\ncontinue\n" * 20))
     cluster = run(kind(act))
     assert "(Pdb) 42" in capsys.readouterr().out

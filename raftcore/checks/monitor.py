@@ -10,7 +10,7 @@ from typing import Self
 from raftcore._support.copying import copy_state
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
-from raftcore.checks.invariants import INVARIANTS
+from raftcore.checks.invariants import MOST_DIRECT_FIRST
 from raftcore.checks.invariants.commands import (
     DeterministicCommands,
     violation_of_invariant,
@@ -35,7 +35,8 @@ class Monitor:
     """Checks a run event by event, from its start with the servers `server_ids`.
 
     Attributes:
-        violations: The first few of each property, in order of detection. The list only grows.
+        violations: The first few of each property, in order of detection. Of those that one event
+            shows, the most direct comes first. The list only grows.
         coverage: The situations that have occurred.
         state: What the events so far have shown, such as the committed entries.
     """
@@ -62,9 +63,8 @@ class Monitor:
         """How often each property was violated."""
         self._dispatch: dict[type, Handler] = {}
         """For each event type, its only handler, or `_check_all` if it has several."""
-        self._invariants = [
-            invariant(state) for invariant in (*INVARIANTS, OpaqueVoteOnce, DeterministicCommands)
-        ]
+        invariants = *MOST_DIRECT_FIRST, OpaqueVoteOnce, DeterministicCommands
+        self._invariants = [invariant(state) for invariant in invariants]
         self._select_handlers()
 
     def _select_handlers(self) -> None:

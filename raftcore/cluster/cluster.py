@@ -422,7 +422,7 @@ class Cluster(ActionMethods, RunHandle):
 
     @property
     def violations(self) -> tuple[Violation, ...]:
-        """The first few violations of each invariant so far, oldest first.
+        """The first few violations of each invariant so far, oldest and most direct first.
 
         Raises:
             ControlError: The cluster was created with `checks=False` or `trace=False`.

@@ -627,7 +627,7 @@ def _why_no_leader(group: Group, view: ClusterView) -> str:
         if server not in followers and leader.known < Facts.FIGURE_2:
             return f"{server} is not in term {leader.current_term}, which {name} leads"
         if server not in followers:
-            return f"{server} does not report {name} as the leader of term {leader.current_term}"
+            return f"{server} does not follow {name}, the leader of term {leader.current_term}"
     return ""
 
 

@@ -8,6 +8,8 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from typing import NamedTuple, TypeAlias
 
+from msgspec.structs import replace
+
 from raftcore._support.console import printed_lines
 from raftcore._support.reprs import short_repr
 from raftcore.consensus.base_state import refuse
@@ -29,6 +31,7 @@ from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output, RunningNode
 from raftcore.nodes.steps.check import StepCheck
+from raftcore.nodes.steps.step import LEADER_REQUESTS
 from raftcore.nodes.translation import (
     entries_for_node,
     entry_of_node,
@@ -39,7 +42,7 @@ from raftcore.nodes.translation import (
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import extension_messages as ext
 from raftcore.vocabulary import messages as lab
-from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, ServerId
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import RUNAWAY, RuleError
@@ -102,6 +105,8 @@ class NodeAdapter:
         self._error: RuleError | None = None
         self._offers: deque[Snapshot] = deque(maxlen=MAX_OFFERS)
         self._reported_commit = self._given_to_store = self.state.commit_index
+        self._names_leader = False
+        """Whether the node's latest report had a leader_id, which the protocol leaves optional."""
 
     def start(self, now_ms: float) -> Ready:
         """Launch the node, and give it what the disk holds."""
@@ -202,7 +207,9 @@ class NodeAdapter:
             elif me.role is LEADER:
                 self._call(protocol.OnCommand(me.own_ms(me.now_ms), self._command(request)))
             else:
-                leader = me.leader_id if me.leader_id != me.id else None
+                # without a name, the client tries the next server
+                names_leader = self._names_leader and me.leader_id != me.id
+                leader = me.leader_id if names_leader else None
                 me.send(request.client_id, refuse(me, request, Reason.NOT_LEADER, leader))
 
     def _offer_snapshot(self, ready: SnapshotReady) -> None:
@@ -284,7 +291,9 @@ class NodeAdapter:
         steps_down = me.role is LEADER and state.role is not LEADER
         if steps_down and me.current_term == state.current_term:
             me.note_commit(state.commit_index)  # it has committed before it stepped down
-        me.note_role(state)
+        leader = state.leader_id or self._unnamed_leader(output, request)
+        self._names_leader = bool(state.leader_id)
+        me.note_role(state if leader == state.leader_id else replace(state, leader_id=leader))
         applies = output.apply
         for record in output.save:
             if isinstance(record, protocol.SaveEntries):
@@ -307,6 +316,20 @@ class NodeAdapter:
         source = given.source if type(given) is protocol.OnMessage else None
         for send in output.send:
             self._send(send.target, send.message, request if send.target == source else None)
+
+    def _unnamed_leader(self, output: Output, request: lab.Rpc | None) -> ServerId | None:
+        """The leader of its term that a follower has answered, if it reports no leader_id."""
+        me = self.state
+        state = output.state
+        if state.role is not FOLLOWER:
+            return None
+        if isinstance(request, LEADER_REQUESTS) and request.term == state.current_term:
+            is_answered = any(send.target == request.leader_id for send in output.send)
+            if is_answered:
+                return request.leader_id
+        is_unchanged = me.role is FOLLOWER and me.current_term == state.current_term
+        has_withdrawn_name = self._names_leader
+        return me.leader_id if is_unchanged and not has_withdrawn_name else None
 
     def _is_offered(self, saved: Snapshot, request: lab.Rpc | None) -> bool:
         """Whether a snapshot comes from the store. The leader's may be equal to one that does."""

@@ -201,7 +201,8 @@ class State(_Value, frozen=True, kw_only=True):
         role: The node's current role.
         current_term: The latest term that it has seen.
         voted_for: The candidate that it voted for in that term, or None.
-        leader_id: The leader of that term, if known. Clients are redirected there.
+        leader_id: The leader of that term, if known. Clients are redirected there; without it,
+            they try the next server.
         commit_index: The highest index known to be committed.
         last_log_index: The last index of the log in memory, which must match the saved log.
         next_index: A leader's nextIndex by follower. Shown as unknown if missing or invalid.

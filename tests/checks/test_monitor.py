@@ -106,7 +106,7 @@ def test_only_the_first_violations_of_each_property_are_kept() -> None:
         2.0 + number for number in range(MAX_VIOLATIONS_PER_PROPERTY)
     ]
     trace.emit(ev.Committed, "S2", 3)
-    assert trace.violated == ["Monotonic Term", "Commit Only Own Term", "Monotonic Commit"]
+    assert trace.violated == ["Monotonic Term", "Monotonic Commit", "Commit Only Own Term"]
 
 
 def test_a_violation_as_text() -> None:
@@ -235,7 +235,7 @@ def test_a_leader_that_lowers_its_commit_index_is_found() -> None:
     trace.emit(ev.Committed, "S1", 2)
     assert [violation.sentence for violation in trace.found("Monotonic Commit")] == [
         "S1 committed index 9 but has written its log only up to 1",
-        "S1 committed index 2 after index 9",
+        "S1 lowered its commitIndex from 9 to 2",
     ]
 
 

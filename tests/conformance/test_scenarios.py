@@ -28,7 +28,7 @@ CAUGHT = [
     (mistakes.CandidateWithoutTimer, "no-majority", "there is no leader"),
     (mistakes.DeposedLeaderWithoutTimer, "lagging-follower", "there is no leader"),
     (mistakes.AnswersEachReply, "idle-messages", "messages in 2,000 ms without commands"),
-    (mistakes.LowersCommitIndex, "overtaken-messages", "committed index .* after index"),
+    (mistakes.LowersCommitIndex, "overtaken-messages", "lowered its commitIndex from"),
     (mistakes.SuccessMeansWholeLog, "agreement", "committed index 1, but .* only S. has it"),
     (mistakes.RepliesWithoutMatchIndex, "agreement", "a majority has it: its matchIndex .* only 0"),
     (mistakes.RepliesWithoutMatchIndex, "divergent-logs", "after 1,... ms.*no answer"),

@@ -218,7 +218,7 @@ def test_decreasing_commit_index_is_found() -> None:
     cluster.submit(Set("x", "1"))
     cluster.run_for(500)
     violation = next(found for found in cluster.violations if found.property == "Monotonic Commit")
-    assert re.fullmatch("S. committed index 1 after index 2", violation.sentence)
+    assert re.fullmatch("S. lowered its commitIndex from 2 to 1", violation.sentence)
 
 
 def commit_at_once(me: NodeState) -> None:

@@ -80,6 +80,11 @@ class CountsStaleVotes(PlainRaft):
         super().handle_request_vote_reply(replace(reply, term=self.current_term))
 
 
+class CountsRefusals(PlainRaft):
+    def handle_request_vote_reply(self, reply):
+        super().handle_request_vote_reply(replace(reply, vote_granted=True))
+
+
 class IgnoresLogsInVotes(PlainRaft):
     def answer_request_vote(self, request):
         return super().answer_request_vote(replace(request, last_log_term=request.term))
@@ -163,6 +168,12 @@ class LowersCommitIndex(PlainRaft):
         if reply.success and is_ahead:
             self.commit_index = min(request.leader_commit, reply.match_index)
         return reply
+
+
+class LeaderResetsCommitIndex(PlainRaft):
+    def broadcast(self):
+        super().broadcast()
+        self.commit_index = 0
 
 
 class SuccessMeansWholeLog(PlainRaft):

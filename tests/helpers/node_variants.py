@@ -243,4 +243,11 @@ class LongLogCompactionRaft(LateCompactionRaft):
             self.compact()
 
 
+class NamelessRaft(PlainRaft):
+    """Never reports who leads, so its refusals don't tell a client whom to ask."""
+
+    def report(self):
+        return replace(super().report(), leader_id=None)
+
+
 CORRECT_NODES = (PlainRaft, NoOpRaft, BatchingRaft, PipeliningRaft, BacktrackingRaft)

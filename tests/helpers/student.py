@@ -32,6 +32,13 @@ class Student:
         self._slice_ms = slice_ms
 
     @property
+    def violated(self) -> set[str]:
+        """The properties that are violated at the moment shown."""
+        shown = self._player.playhead.moments[0]
+        reports = shown.branch.checker.violations_at(shown.position)
+        return {report.violation.property for report in reports}
+
+    @property
     def view(self) -> ClusterView:
         """The moment on the screen."""
         return self._player.playhead.view

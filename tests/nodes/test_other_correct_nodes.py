@@ -1,9 +1,14 @@
 """Correct nodes may reply and apply at other moments than PlainRaft does."""
 
+import pytest
+from helpers.node_variants import NamelessRaft
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster, Config
+from raftcore.conformance import check_node
+from raftcore.conformance.suite import PARTS
+from raftcore.fuzz import silent
 from raftcore.nodes import AppendEntriesReply, InstallSnapshot
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import messages as lab
@@ -110,3 +115,21 @@ def test_a_node_may_apply_entries_in_the_step_in_which_it_then_saves_a_snapshot(
     cluster.run_for(500)
     assert cluster.view.servers["S3"].encoded_store
     assert cluster.violations == ()
+
+
+@pytest.mark.parametrize("leader", ["S1", "S2", "S3", "S4", "S5"])
+def test_a_client_tries_the_next_server_if_a_refusal_names_no_leader(leader):
+    cluster = Cluster(size=5, node=NamelessRaft)
+    cluster.time_out(leader)
+    cluster.client("C1").set("x", 1)
+    sent = [event.message for event in cluster.trace if type(event) is ev.MessageSent]
+    refusals = [one for one in sent if type(one) is lab.ClientReply and not one.is_answer]
+    assert {refusal.leader_id for refusal in refusals} <= {None}
+    assert cluster.leader == leader
+    assert not [event for event in cluster.trace if type(event) is ev.Departed]
+
+
+@pytest.mark.slow
+def test_a_node_that_never_names_its_leader_passes_all_scenarios():
+    results = check_node(NamelessRaft, PARTS, runs=1, shrink=False, cores=1, on_progress=silent)
+    assert [result for result in results if not result.passed] == []

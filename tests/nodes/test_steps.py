@@ -297,6 +297,36 @@ def test_a_refusal_does_not_hide_the_stale_vote_that_was_counted():
     assert "term=2" in found.sentence
 
 
+def refused(voter) -> RequestVoteReply:
+    return RequestVoteReply(3, voter, False)
+
+
+def test_a_refusal_is_blamed_only_if_counting_it_has_made_the_leader():
+    class LeadsAtFirstReply(PlainRaft):
+        def handle_request_vote_reply(self, reply):
+            self.start_leading()
+
+    class NeedsTwoVotes(PlainRaft):
+        def is_majority(self, count):
+            return count >= 2
+
+    [found] = findings(mistakes.CountsRefusals, TIMEOUT, vote("S2"), refused("S3"))
+    assert "vote_granted=False" in found.sentence
+    assert findings(LeadsAtFirstReply, TIMEOUT, refused("S3")) == []
+    assert findings(NeedsTwoVotes, TIMEOUT, refused("S3"), vote("S2")) == []
+
+
+def test_a_request_of_an_earlier_term_is_not_called_a_reply():
+    class RaisesMatchIndex(PlainRaft):
+        def answer_request_vote(self, request):
+            self.match_index[request.candidate_id] = request.last_log_index
+            return super().answer_request_vote(request)
+
+    [found] = findings(RaisesMatchIndex, *ELECTED, RequestVote(2, "S4", 3, 2))
+    assert found.rule is SafetyRule.MATCH_INDEX
+    assert "earlier term" not in found.sentence
+
+
 REFUSAL = AppendEntriesReply(3, "S2", False, prev_log_index=3)
 
 DEPARTURES = [
@@ -305,7 +335,7 @@ DEPARTURES = [
     (StaysInTerm, [vote("S2")], ProgressRule.ADOPT_TERM, "term=3"),
     (without("on_message"), [RequestVote(3, "S2", 3, 2)], ProgressRule.ANSWER_CANDIDATE, "S2"),
     (without("on_message"), [append(2, 3, 2)], ProgressRule.ANSWER_LEADER, "S2"),
-    (without("on_message"), [snapshot(5, 2), append(2, 3, 2)], ProgressRule.FOLLOW, "None"),
+    (mistakes.StaysCandidate, [TIMEOUT, append(3, 3, 2)], ProgressRule.FOLLOW, "candidate"),
     (without("apply"), [append(2, 3, 2, commit=2)], ProgressRule.APPLY, "commitIndex 2"),
     (without("commit_to"), [append(2, 3, 2, commit=2)], ProgressRule.FOLLOWER_COMMIT, "commit=2"),
     (without("count_votes"), ELECTED, ProgressRule.LEAD, "S1, S2, S3"),

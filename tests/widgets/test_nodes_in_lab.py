@@ -253,7 +253,9 @@ def test_a_leader_that_never_was_a_candidate_is_not_said_to_have_votes():
     cluster = Cluster(size=3, node=SkipsTheElection)
     cluster.time_out("S1")
     cluster.run_for(5)
-    assert cluster.violations[0].sentence == Mentions("S1 … leader … term 1 … without … vote")
+    transition, election = cluster.violations[:2]
+    assert transition.sentence == Mentions("S1 … follower … leader … term 1")
+    assert election.sentence == Mentions("S1 … leader … term 1 … without … vote")
 
 
 def test_the_lab_and_the_page_show_the_error_that_has_ended_a_run():

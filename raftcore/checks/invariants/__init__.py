@@ -1,7 +1,7 @@
 """The safety properties of Raft, checked event by event over the trace: one class each.
 
 Each class registers handlers for the event types that can violate it (checks/dispatch.py). The
-Monitor (checks/monitor.py) creates all INVARIANTS and passes them the events. Properties of
+Monitor (checks/monitor.py) creates all of them and passes them the events. Properties of
 servers' internal states, which no event shows, are in checks/state_invariants.
 """
 
@@ -50,4 +50,29 @@ INVARIANTS: tuple[type[Invariant], ...] = (
 )
 """In display order."""
 
-__all__ = ["INVARIANTS", "Invariant"]
+MOST_DIRECT_FIRST: tuple[type[Invariant], ...] = (
+    # what a server did to its own state
+    MonotonicTerm,
+    LegalTransitions,
+    LeaderAppendOnly,
+    MonotonicCommit,
+    MonotonicMatch,
+    ConfigurationFollowsLog,
+    VoteOnce,
+    # what it decided without a quorum
+    ElectedByMajority,
+    JointQuorum,
+    CommittedIsDurable,
+    # Figure 8 is about an entry that a quorum does have
+    CommitOnlyOwnTerm,
+    # the guarantees that such mistakes break
+    ElectionSafety,
+    LogMatching,
+    TermsOrdered,
+    LeaderCompleteness,
+    StateMachineSafety,
+    ClientIntegrity,
+)
+"""The same invariants, in the order in which the violations of one event are reported."""
+
+__all__ = ["INVARIANTS", "MOST_DIRECT_FIRST", "Invariant"]

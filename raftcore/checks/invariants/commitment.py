@@ -37,6 +37,8 @@ class CommitOnlyOwnTerm(Invariant):
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         server = self.servers[event.server]
+        if event.index < server.commit_index:  # it commits nothing; see Monotonic Commit
+            return None
         if server.role is not LEADER:
             if event.index <= self.state.committed_index:
                 return None
@@ -71,7 +73,7 @@ class CommittedIsDurable(Invariant):
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         server = self.servers[event.server]
-        if server.role is not LEADER:
+        if server.role is not LEADER or event.index < server.commit_index:
             return None
         node = server.node_at(event.index)
         if node is None:
@@ -284,7 +286,7 @@ class JointQuorum(Invariant):
         if server.role is not LEADER or not server.configuration.is_joint:
             return None
         node = server.node_at(event.index)
-        if node is None:
+        if node is None or event.index < server.commit_index:
             return None
         holders = [
             name

@@ -80,7 +80,7 @@ class VoteOnce(Invariant):
     granted to it.
     """
 
-    __slots__ = ("vote_of",)
+    __slots__ = ("extra_votes", "vote_of")
 
     name = VOTE_ONCE
     section = "§5.2"
@@ -91,6 +91,8 @@ class VoteOnce(Invariant):
         super().__init__(state)
         self.vote_of: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
         """By voter and term, the first candidate voted for, and the vote's trace position."""
+        self.extra_votes: set[tuple[ServerId, Term, ServerId]] = set()
+        """The voter, term and candidate of each vote after the first. The voter is to blame."""
 
     @on(RequestVote)
     def requested(self, position: int, event: ev.MessageSent) -> Violation | None:
@@ -110,6 +112,7 @@ class VoteOnce(Invariant):
         voter = self.servers[event.source]
         first, granted_at = self.vote_of.setdefault((event.source, term), (candidate, position))
         if first != candidate:
+            self.extra_votes.add((event.source, term, candidate))
             sentence = f"{event.source} voted for {first} and then for {candidate} in term {term}"
             return self.violation(
                 position, event, sentence, (event.source, first, candidate), granted_at
@@ -146,7 +149,8 @@ class VoteOnce(Invariant):
         granted_to, granted_at = self.vote_of.get(
             (event.voter, event.term), ("nobody", NO_POSITION)
         )
-        if granted_to == event.server:
+        is_extra = (event.voter, event.term, event.server) in self.extra_votes
+        if granted_to == event.server or is_extra:
             return None
         sentence = (
             f"{event.server} counted a vote from {event.voter} in term {event.term}, but "

@@ -36,16 +36,15 @@ class MonotonicCommit(Invariant):
         if server.commit_index <= index <= server.last.index:
             return None
         if index < server.commit_index:
-            problem = f"after index {server.commit_index}"
+            sentence = (
+                f"{event.server} lowered its commitIndex from {server.commit_index} to {index}"
+            )
         else:
-            problem = f"but has written its log only up to {server.last.index}"
-        return self.violation(
-            position,
-            event,
-            f"{event.server} committed index {index} {problem}",
-            (event.server,),
-            server.commit_at,
-        )
+            sentence = (
+                f"{event.server} committed index {index} but has written its log only up to "
+                f"{server.last.index}"
+            )
+        return self.violation(position, event, sentence, (event.server,), server.commit_at)
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> Violation | None:

@@ -246,6 +246,7 @@ class StepCheck:
             return self.step.entry_text(index)
         if entries and entries != log.after(max(index, log.base_index), len(entries)):
             return f"these are not the entries that follow index {index} in its log"
-        if committed > me.commit_index:
+        # if the step has lowered commitIndex, the request may have been true when it was made
+        if committed > max(me.commit_index, self.step.before.commit_index):
             return f"its commitIndex is {me.commit_index}"
         return ""

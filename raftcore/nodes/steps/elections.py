@@ -11,6 +11,8 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
+ONLY_GRANTED = "Count only granted votes"
+
 
 class ElectionCheck:
     """Follows the votes that one node has given and received."""
@@ -29,8 +31,8 @@ class ElectionCheck:
     def enter_term(self) -> None:
         self._votes = {self.me.id}
         """The servers that have voted for it, if it is a candidate in this term."""
-        self._invalid_votes: dict[str, str] = {}
-        """The latest reply of each kind that it must not count, by the advice for that kind."""
+        self._invalid_votes: dict[str, list[str]] = {}
+        """The replies that it must not count, oldest first, by the advice for their kind."""
 
     def check_vote_is_reset(self) -> None:
         """Check that the node does not carry its vote over into a new term."""
@@ -90,19 +92,18 @@ class ElectionCheck:
             return
         votes = self._votes
         advice = self._count(reply) if type(reply) is RequestVoteReply else ""
-        has_majority = 2 * len(votes) > len(self.peers) + 1
+        has_majority = self._is_majority(len(votes))
         if has_majority:  # it may lead and step down within one later step
             self.led_term = me.current_term
         counted = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
-        if me.role is LEADER and not has_majority and self._invalid_votes:
-            received = f"It had also received {', and '.join(self._invalid_votes.values())}"
-            if advice:  # this very reply has made it leader
-                received = f"It had just received {self._invalid_votes[advice]}. {advice}"
-            self.findings.violate(
-                SafetyRule.COUNT_VOTES,
-                f"became leader {counted}, which is not a majority of {len(self.peers) + 1}. "
-                f"{received}",
-            )
+        if me.role is LEADER and not has_majority:
+            # without such replies, the invariant Elected by Majority says all that is known
+            if miscounted := self._miscounted_text(advice):
+                self.findings.violate(
+                    SafetyRule.COUNT_VOTES,
+                    f"became leader {counted}, which is not a majority of {len(self.peers) + 1}. "
+                    f"{miscounted}",
+                )
         elif me.role is CANDIDATE and has_majority:
             self.findings.depart(
                 ProgressRule.LEAD,
@@ -111,11 +112,28 @@ class ElectionCheck:
                 about_source=False,
             )
 
+    def _is_majority(self, count: int) -> bool:
+        return 2 * count > len(self.peers) + 1
+
+    def _miscounted_text(self, advice: str) -> str:
+        """The replies that would complete its majority if it had counted them; "" if none would.
+
+        advice: that for the reply which has just made it leader, or "" if that reply was valid.
+        """
+        votes = len(self._votes)
+        if advice and self._is_majority(votes + len(self._invalid_votes[advice])):
+            return f"It had just received {self._invalid_votes[advice][-1]}. {advice}"
+        # refusals are common, so an earlier one is no evidence that it was counted
+        granted = [texts for kind, texts in self._invalid_votes.items() if kind != ONLY_GRANTED]
+        if not self._is_majority(votes + sum(map(len, granted))):
+            return ""
+        return f"It had also received {', and '.join(texts[-1] for texts in granted)}"
+
     def _count(self, reply: RequestVoteReply) -> str:
         """Record a reply. If it must not count, return the advice for a node that counts it."""
         received = self.step.input_text
         if not reply.vote_granted:
-            advice = "Count only granted votes"
+            advice = ONLY_GRANTED
         elif reply.term != self.me.current_term:
             advice = "Count only votes of the current term"
         elif self.step.source in self._votes:
@@ -124,7 +142,7 @@ class ElectionCheck:
         else:
             self._votes.add(self.step.source)
             return ""
-        self._invalid_votes[advice] = received
+        self._invalid_votes.setdefault(advice, []).append(received)
         return advice
 
     @property

@@ -74,10 +74,11 @@ class FollowerCheck:
         else:
             self.waiting.append(request)
         self.may_commit = max(self.may_commit, min(self.leader_commit, self.matched))
-        if me.role is not FOLLOWER or me.leader_id != self.step.source:
+        reported = self.step.output.state.leader_id or None
+        if me.role is not FOLLOWER or reported not in (None, self.step.source):
             self.findings.depart(
                 ProgressRule.FOLLOW,
-                f"reports the role {me.role.value} and leader_id {me.leader_id} after "
+                f"reports the role {me.role.value} and leader_id {reported} after "
                 f"{self.step.input_text}. Follow the leader of the current term",
             )
         elif ELECTION in me.timers and not self.step.has_reset_timer:

@@ -154,7 +154,8 @@ class LeaderCheck:
             if index <= max(self._may_match(peer), self._match_index.get(peer, 0)):
                 continue
             if self.step.before.role is LEADER:
-                if getattr(self.step.message, "term", me.current_term) < me.current_term:
+                reply = self.step.message
+                if isinstance(reply, _REPLIES) and reply.term < me.current_term:
                     advice = "Ignore a reply of an earlier term"
                 else:
                     advice = "Take matchIndex from the index that a successful reply names"

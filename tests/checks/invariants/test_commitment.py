@@ -347,7 +347,7 @@ def test_a_joint_configuration_needs_two_majorities_to_commit() -> None:
     trace.lead("S2 S3")
     joint(trace, "S1", "S2", "S3")
     trace.commit("S1", 2)
-    assert trace.violated == ["Committed Is Durable", "Joint Quorum"]
+    assert trace.violated == ["Joint Quorum", "Committed Is Durable"]
     assert trace.found("Joint Quorum")[0].sentence == Mentions(
         "S1 committed index 2 … S1, S2 and S3 … not … majority … S3, S4 and S5"
     )

@@ -24,7 +24,7 @@ def test_commit_index_and_last_applied_neither_decrease_nor_exceed_the_log() -> 
         trace.emit(ev.Applied, "S1", index, None, None)
     trace.emit(ev.Committed, "S2", 9)
     assert [violation.sentence for violation in trace.found("Monotonic Commit")] == [
-        "S2 committed index 1 after index 2",
+        "S2 lowered its commitIndex from 2 to 1",
         "S1 applied index 2 after index 2",
         "S1 applied index 1 after index 2",
         Mentions("S1 applied index 3 … committed only … 2"),

@@ -198,7 +198,7 @@ def test_every_criterion_is_tested_by_recorded_calls(number: str) -> None:
         ("04", "lowers the commit index", "Commit as", "lowered me.commit_index", "= min(request"),
         ("04", "copies step 5 word for word", "Commit as", "lowered me.commit_index", "= min(req"),
         ("05", "believes a late reply", "Never lower", ".match_index from", "= reply.match_index"),
-        ("05", "decrements nextIndex without a limit", "After a refusal", "above", "_index -= 1"),
+        ("05", "decrements nextIndex without a limit", "After a late", "above", "_index -= 1"),
     ],
 )
 def test_a_lowered_index_is_not_repaired_and_the_student_is_told_the_line_and_to_use_max(

@@ -68,6 +68,26 @@ def run_clusters(exercise: Exercise, solution: Solution, first_seed: int) -> Clu
     return ClusterRuns(not_reached=missing, count=count)
 
 
+def stops_plain_run(exercise: Exercise, solution: Solution) -> bool:
+    """Whether an error in the function stops a run with an election, a few writes and a read.
+
+    If the exercise has snapshots, one follower misses the writes, so that it needs a snapshot.
+    """
+    cluster = Cluster(3, 0, exercise.config, solution.rules, checks=False)
+    try:
+        cluster.run_for(1_000)
+        leader, follower = _leader_and_follower(cluster)
+        if exercise.config.snapshot_every:
+            cluster.crash(follower)
+        _write_and_read(cluster, leader)
+        if exercise.config.snapshot_every:
+            cluster.restart(follower)
+        cluster.run_for(500)
+    except RuleError:
+        return True
+    return False
+
+
 def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | None:
     """A run that ends at the first call that does not return, raises an exception or returns a
     wrong type; None if there is none.
@@ -77,13 +97,9 @@ def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | N
     cluster = Cluster(3, 0, exercise.config, solution.rules, checks=False)
     try:
         cluster.run_for(1_000)
-        leader = cluster.leader or "S1"  # the function may prevent elections
-        follower = next(name for name in cluster.server_ids if name != leader)
+        leader, follower = _leader_and_follower(cluster)
         cluster.isolate(follower)
-        for number in range(6):
-            cluster.submit(f"SET x {number}", through=leader)
-            cluster.run_for(100)
-        cluster.submit("GET x", through=leader)
+        _write_and_read(cluster, leader)
         cluster.heal()
         cluster.run_for(2_000)
     except RuleError as error:
@@ -92,3 +108,15 @@ def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | N
             0, cluster.scenario, violation_of_exception(cluster, error), actions, solution.rules
         )
     return None
+
+
+def _leader_and_follower(cluster: Cluster) -> tuple[str, str]:
+    leader = cluster.leader or "S1"  # the function may prevent elections
+    return leader, next(name for name in cluster.server_ids if name != leader)
+
+
+def _write_and_read(cluster: Cluster, leader: str) -> None:
+    for number in range(6):
+        cluster.submit(f"SET x {number}", through=leader)
+        cluster.run_for(100)
+    cluster.submit("GET x", through=leader)

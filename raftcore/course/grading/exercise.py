@@ -67,9 +67,14 @@ class Criterion(Struct, frozen=True):
         section: The relevant section of the paper or the thesis.
         points: What the criterion is worth.
         applies: Tells whether a recorded call tests it, from the rule's arguments in `call.me` and
-            `call.request`. A call counts for the first criterion that applies.
+            `call.request`. A call counts for the first criterion that applies. It is left out if a
+            later one applies too and is not met, since that one may have decided the call.
         effects: If not empty, only these effects are compared, in every call to which the criterion
             applies, and they count for no other criterion.
+        aspect: If given, picks from a call's effects the part that the criterion is about. A
+            difference elsewhere in its `effects` does not count.
+        stand_in: For a case that the paper's steps leave open, a rule that is right in it. If the
+            criterion is not met, clusters use that rule there, so only its own points are lost.
     """
 
     name: str
@@ -78,6 +83,8 @@ class Criterion(Struct, frozen=True):
     points: int
     applies: Callable[[RecordedCall], bool]
     effects: tuple[str, ...] = ()
+    aspect: Callable[[RecordedCall, Effects], object] | None = None
+    stand_in: Callable[..., Any] | None = None
 
     def __repr__(self) -> str:
         return summary(self, "name", "points")

@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
+from math import ceil
 from typing import Any, NamedTuple
 
 from msgspec import Struct
@@ -22,6 +23,7 @@ from raftcore.course.grading.cluster_runs import (
     ClusterRuns,
     run_clusters,
     run_that_stops,
+    stops_plain_run,
 )
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
@@ -58,6 +60,10 @@ ALWAYS_WRONG = {
 IDLE = "This counts as soon as your function also does something useful."
 CONSTANT = "This counts as soon as your function does not always give the same answer."
 UNTESTED = "Your function failed before this could be tested."
+HALVED = "This counts half while an error in your function stops even an ordinary run."
+WITH_STAND_INS = ", in which the lab handled the cases that the paper's steps leave open"
+
+ROLE = "left me.role ="
 
 NAME_FIELDS = ("voter_id", "follower_id", "client_id", "server_id")
 """The fields of a reply that say who answers whom."""
@@ -74,16 +80,18 @@ def grade_solution(exercise: Exercise, tested: Solution, seed: int) -> Report:
     """Grade a function of this process, or one that answers from a sandbox."""
     try:
         comparison = Comparison(exercise, tested, seed)
+        in_clusters = comparison.in_clusters
         if comparison.why_no_points:
             wrong_play = comparison.why_no_points
             runs = ClusterRuns(mistake=comparison.why_no_points)
         else:
-            wrong_play = first_wrong_play(exercise, tested)
-            runs = run_clusters(exercise, tested, (seed + 1) * 1_000)
+            wrong_play = first_wrong_play(exercise, in_clusters)
+            runs = run_clusters(exercise, in_clusters, (seed + 1) * 1_000)
+        note = "" if in_clusters is tested else WITH_STAND_INS
         results = (
             *comparison.results(),
-            _stage_result(FIGURES, FIGURE_POINTS, wrong_play, f"{len(PLAYS)} plays"),
-            _stage_result(CLUSTERS, CLUSTER_POINTS, runs.mistake, f"{runs.count} runs"),
+            _stage_result(FIGURES, FIGURE_POINTS, wrong_play, f"{len(PLAYS)} plays{note}"),
+            _stage_result(CLUSTERS, CLUSTER_POINTS, runs.mistake, f"{runs.count} runs{note}"),
         )
         first_mistake = comparison.first_difference or wrong_play or runs.mistake
     except Endless as error:
@@ -126,8 +134,8 @@ def find_exercise(solution: dict[str, Callable[..., Any]]) -> Exercise:
     return names[rule]
 
 
-class WrongCall(NamedTuple):
-    """A recorded call, the solution's `actual` effects, and the name of one that is wrong."""
+class JudgedCall(NamedTuple):
+    """A recorded call, the solution's `actual` effects, and the name of a wrong one, or ""."""
 
     call: RecordedCall
     actual: Effects
@@ -140,9 +148,9 @@ class Comparison:
     def __init__(self, exercise: Exercise, solution: Solution, seed: int) -> None:
         self._exercise = exercise
         self._solution = solution
-        self._right_calls: dict[Criterion, int] = dict.fromkeys(exercise.criteria, 0)
-        """For each criterion, the number of calls that met it."""
-        self.wrong: dict[Criterion, WrongCall] = {}
+        self._judged: dict[Criterion, list[JudgedCall]] = {one: [] for one in exercise.criteria}
+        """For each criterion, the calls that count for it."""
+        self.wrong: dict[Criterion, JudgedCall] = {}
         """For each criterion that was not met, the first call that showed it."""
         self._has_wrong_name = False
         """Whether a reply was already wrong only in NAME_FIELDS. That mistake counts once."""
@@ -156,6 +164,13 @@ class Comparison:
             )
         for call, actual in outcomes:
             self._count(call, actual)
+        self._find_wrong_criteria()
+        self._place = {call: place for place, call in enumerate(calls)}
+        """The simpler a call, the lower its place."""
+        self.in_clusters = self._with_stand_ins()
+        """The solution as clusters run it."""
+        has_raised = any("raised" in actual for _, actual in outcomes)
+        self._is_halved = has_raised and stops_plain_run(exercise, self.in_clusters)
         self.why_no_points = _why_no_points(outcomes)
         """Why the function gets no points even for its right calls; "" if it gets them."""
 
@@ -175,9 +190,11 @@ class Comparison:
             if self._has_wrong_name:
                 different.remove("returned")
             self._has_wrong_name = True
+        if ROLE in different and ROLE in actual:
+            different.intersection_update(actual)  # the others exist only in the right role
         for criterion in self._exercise.criteria:
             if criterion.effects and criterion.applies(call):
-                wrong = next((effect for effect in criterion.effects if effect in different), "")
+                wrong = _wrong_effect(criterion, call, actual, different)
                 different.difference_update(criterion.effects)
                 self._note(criterion, call, actual, wrong)
         wrong = next((effect for effect in call.expected if effect in different), "")
@@ -185,28 +202,51 @@ class Comparison:
 
     def _note(self, criterion: Criterion, call: RecordedCall, actual: Effects, wrong: str) -> None:
         """Count the call for a criterion. `wrong` is the effect that differs, or "" if none."""
-        if wrong:
-            self.wrong.setdefault(criterion, WrongCall(call, actual, wrong))
-        else:
-            self._right_calls[criterion] += 1
+        self._judged[criterion].append(JudgedCall(call, actual, wrong))
+
+    def _find_wrong_criteria(self) -> None:
+        """Judge the last criterion first: a call may also depend on those after its own."""
+        for criterion in reversed(self._exercise.criteria):
+            if not criterion.effects:
+                unmet = [other for other in self.wrong if not other.effects]
+                self._judged[criterion] = _decided_alone(self._judged[criterion], unmet)
+            if wrong := next((one for one in self._judged[criterion] if one.effect), None):
+                self.wrong[criterion] = wrong
+
+    def _with_stand_ins(self) -> Solution:
+        stand_ins = {criterion: criterion.stand_in for criterion in self.wrong if criterion.stand_in}
+        if not stand_ins:
+            return self._solution
+
+        def stand_in(call: RecordedCall) -> Callable[..., Any] | None:
+            case = case_of(self._exercise, call)
+            return stand_ins.get(case) if case else None
+
+        return self._solution.with_stand_ins(stand_in)
 
     def results(self) -> Iterator[Result]:
-        """The result of each criterion, which gets all its points or none."""
-        for criterion, right_calls in self._right_calls.items():
-            is_met = criterion not in self.wrong and right_calls > 0 and not self.why_no_points
-            points = criterion.points if is_met else 0
-            text = f"{right_calls:,} calls" if is_met else self._sentence(criterion)
+        """The result of each criterion."""
+        for criterion, judged in self._judged.items():
+            if criterion in self.wrong or not judged or self.why_no_points:
+                points, text = 0, self._sentence(criterion)
+            elif self._is_halved and criterion.points > 1:
+                points, text = ceil(criterion.points / 2), HALVED
+            else:
+                points, text = criterion.points, f"{len(judged):,} calls"
             yield Result(criterion.name, criterion.section, points, criterion.points, text)
 
     @property
     def first_difference(self) -> str:
         """The sentence for the simplest call that went wrong."""
-        return self._sentence(next(iter(self.wrong))) if self.wrong else ""
+        unmet = [criterion for criterion in self._exercise.criteria if criterion in self.wrong]
+        if not unmet:
+            return ""
+        return self._sentence(min(unmet, key=lambda one: self._place[self.wrong[one].call]))
 
     def _sentence(self, criterion: Criterion) -> str:
         """Why this criterion gets no points."""
         if criterion not in self.wrong:
-            return self.why_no_points if self._right_calls[criterion] else UNTESTED
+            return self.why_no_points if self._judged[criterion] else UNTESTED
         call, actual, effect = self.wrong[criterion]
         if "raised" in actual:
             error = self._solution.own_words(actual["raised"])
@@ -220,6 +260,27 @@ class Comparison:
             criterion = replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
         line = self._solution.deciding_line(call, effect)
         return f"{explain(criterion, call, actual, effect)} {line}".strip()
+
+
+def _decided_alone(calls: list[JudgedCall], unmet: list[Criterion]) -> list[JudgedCall]:
+    """The calls of a criterion to which none of the `unmet` criteria applies, as in MC/DC.
+
+    Points need evidence, so an unmet criterion that applies to all these calls excuses none of
+    them, and all calls count if none would be left.
+    """
+    rivals = [other for other in unmet if not all(other.applies(one.call) for one in calls)]
+    alone = [one for one in calls if not any(rival.applies(one.call) for rival in rivals)]
+    return alone or calls
+
+
+def _wrong_effect(
+    criterion: Criterion, call: RecordedCall, actual: Effects, different: set[str]
+) -> str:
+    """The first of the criterion's effects that is wrong, or "" if none is."""
+    aspect = None if "raised" in actual else criterion.aspect
+    if aspect and aspect(call, actual) == aspect(call, call.expected):
+        return ""
+    return next((effect for effect in criterion.effects if effect in different), "")
 
 
 def _differ_only_in_names(expected: Any, actual: Any) -> bool:
@@ -279,7 +340,7 @@ def _counterexample(
     rule. It keeps the exercise's Config, and if possible its faults.
     """
     if runs.failed:
-        return minimize(*runs.failed, solution.rules, usual=exercise.config)
+        return minimize(*runs.failed, comparison.in_clusters.rules, usual=exercise.config)
     if not comparison.wrong:
         return run_that_stops(exercise, solution)
     compared = replace(solution.rules, reference=Rules())

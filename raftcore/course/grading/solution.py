@@ -3,8 +3,11 @@ graded at all.
 """
 
 from collections.abc import Callable, Iterable, Iterator
-from functools import partial
+from copy import copy
+from functools import partial, wraps
 from typing import Any
+
+from msgspec.structs import replace
 
 from raftcore._support.console import call_unattended
 from raftcore._support.source_lines import code_of
@@ -63,6 +66,7 @@ class Solution:
         self, exercise: Exercise, function: Callable[..., Any], timeout_s: float | None = None
     ) -> None:
         self.function = function
+        self._name = exercise.rule
         self._own_rule = getattr(RAFT, exercise.rule)
         timeout_s = timeout_s or TIMEOUT_S
         self.rules = Rulebook(everywhere=Rules(**{exercise.rule: function}), timeout_s=timeout_s)
@@ -111,6 +115,22 @@ class Solution:
                     f"{slow}. {self.own_words(effects['raised'])}" if "raised" in effects else slow
                 )
             yield effects
+
+    def with_stand_ins(
+        self, stand_in: Callable[[RecordedCall], Callable[..., Any] | None]
+    ) -> "Solution":
+        """A copy whose clusters use `stand_in(call)` instead, unless that is None."""
+
+        @wraps(self.function)
+        def rule(me: Any, *request: Any) -> Any:
+            call = RecordedCall(me, next(iter(request), None), {}, 0, frozenset())
+            chosen = stand_in(call) or self.function
+            return chosen(me, *request)
+
+        rules: dict[str, Any] = {self._name: rule}
+        solution = copy(self)
+        solution.rules = replace(self.rules, everywhere=Rules(**rules))
+        return solution
 
     def own_words(self, error: object) -> str:
         """The error's message, with "Your function" in place of the rule's title."""

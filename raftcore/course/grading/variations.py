@@ -5,6 +5,7 @@ Each function is given a recorded state and request, and returns others.
 
 from msgspec.structs import replace
 
+from raftcore.consensus import SnapshotTransfer
 from raftcore.consensus.state import NodeState
 from raftcore.custom_rules.state_copy import copy_state
 from raftcore.vocabulary.basic_types import ServerId
@@ -57,6 +58,20 @@ def with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
     return me, None
 
 
+def alone_with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """The leader is the only server, so its own disk alone decides what is committed."""
+    me, _ = with_slow_disk(_configured(me, Configuration((me.id,))), None)
+    me.progress.clear()
+    return me, None
+
+
+def in_next_term(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """The leader was elected again, so all its entries are of earlier terms."""
+    me = copy_state(me)
+    me.current_term += 1
+    return me, None
+
+
 def with_later_commit(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """The leader has appended another entry, and committed its whole log."""
     me = copy_state(me)
@@ -70,6 +85,13 @@ def from_the_start(me: NodeState, request: AppendEntries) -> tuple[NodeState, Ap
     index = me.log.base_index
     term = me.log.base_term
     return me, replace(request, prev_log_index=index, prev_log_term=term, entries=())
+
+
+def with_first_entry(me: NodeState, request: AppendEntries) -> tuple[NodeState, AppendEntries]:
+    """The leader has gone back to the start of the log, and repeats a committed entry."""
+    _, request = from_the_start(me, request)
+    count = min(1, me.commit_index - me.log.base_index)
+    return me, replace(request, entries=tuple(me.log.after(me.log.base_index, count)))
 
 
 def after_failed_command(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
@@ -89,6 +111,19 @@ def after_crash(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, Insta
     me = copy_state(me)
     me.incoming_snapshot = None
     return me, chunk
+
+
+def in_one_chunk(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, InstallSnapshot]:
+    """The whole snapshot arrives at once, while the server has chunks of an earlier one."""
+    transfer = me.incoming_snapshot
+    if not (chunk.done and transfer and transfer.matches(chunk)):
+        return me, chunk
+    if chunk.offset != len(transfer.data):
+        return me, chunk
+    me = copy_state(me)
+    me.incoming_snapshot = SnapshotTransfer(replace(chunk, last_included_index=0))
+    me.incoming_snapshot.data += transfer.data
+    return me, replace(chunk, offset=0, data=bytes(transfer.data) + chunk.data)
 
 
 def with_new_member(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, InstallSnapshot]:

@@ -102,6 +102,18 @@ WRONG = {
     "accepts an earlier term": (OLD_TERM, "False"),
     "refuses the current term": (OLD_TERM, "request.term <= me.current_term"),
     "does not look at the previous entry": (MATCH, "request.prev_log_index <= me.log.last_index"),
+    "accepts a gap": (
+        f"not {MATCH}",
+        f"request.prev_log_index <= me.log.last_index and not {MATCH}",
+    ),
+    "keeps conflicting entries": (
+        MERGE,
+        (
+            "request.prev_log_index + len(request.entries)\n"
+            "    for entry in request.entries[me.log.last_index - request.prev_log_index :]:\n"
+            "        me.log.append(entry)"
+        ),
+    ),
     "looks only at the length": (MATCH, "request.prev_log_index == me.log.last_index"),
     "always truncates": (MERGE, f"{MERGE}\n    me.log.replace_from(last_new_index + 1, ())"),
     "writes everything again": (

@@ -94,6 +94,10 @@ WRONG = {
         "request.last_log_term < me.log.last_term or request.last_log_index < me.log.last_index",
     ),
     "refuses an equal log": (BEHIND, BEHIND.replace("<", "<=")),
+    "refuses a longer log": (
+        BEHIND,
+        f"{BEHIND} or request.last_log_index > me.log.last_index",
+    ),
     "compares the logs the wrong way round": (BEHIND, BEHIND.replace("<", ">")),
     "compares with what is committed": (BEHIND, "request.last_log_index < me.commit_index"),
     "compares the log's term with its own": (BEHIND, "request.last_log_term < me.current_term"),

@@ -52,6 +52,13 @@ WRONG = {
     "counts only refusals": ("and reply.vote_granted", "and not reply.vote_granted"),
     "counts votes of earlier terms": ("reply.term == me.current_term and ", ""),
     "counts only votes of earlier terms": ("==", "<"),
+    "is elected again by a late vote": (
+        "    if me",
+        (
+            "    if me.role is LEADER and reply.term == me.current_term and reply.vote_granted:\n"
+            "        me.become_leader()\n    if me"
+        ),
+    ),
     "counts messages": (COUNT, "me.votes.add(f'S{len(me.votes) + 1}')"),
     "counts repeated votes": (
         COUNT,

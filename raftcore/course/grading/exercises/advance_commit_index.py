@@ -1,7 +1,14 @@
 """Exercise 06: a leader commits entries (§5.3, §5.4.2)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
-from raftcore.course.grading.variations import in_joint_configuration, with_learner, with_slow_disk
+from raftcore.course.grading.variations import (
+    alone_with_slow_disk,
+    in_joint_configuration,
+    in_next_term,
+    with_later_commit,
+    with_learner,
+    with_slow_disk,
+)
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.quorum import quorum_index
 
@@ -33,35 +40,35 @@ def committed(call: RecordedCall, index: Index) -> Index:
     )
 
 
-def all_count(call: RecordedCall) -> bool:
-    """Whether counting all servers gives the same commit index as counting only voters.
-
-    Only then can a call reveal a mistake other than ignoring the configuration.
-    """
-    indexes = sorted(stored(call).values())
-    return committed(call, indexes[(len(indexes) - 1) // 2]) == committed(call, majority_has(call))
+def commits(call: RecordedCall) -> bool:
+    return bool(committed(call, majority_has(call)) > call.me.commit_index)
 
 
 def is_of_earlier_term(call: RecordedCall) -> bool:
-    return can_commit(call) and committed(call, majority_has(call)) == call.me.commit_index
-
-
-def overwritable(call: RecordedCall) -> bool:
-    return all_count(call) and is_of_earlier_term(call)
+    return can_commit(call) and not commits(call)
 
 
 def needs_own_disk(call: RecordedCall) -> bool:
     """Whether counting the leader's unsynced entries would change the commit index."""
     unsaved = stored(call) | {call.me.id: call.me.log.last_index}
-    return all_count(call) and quorum_index(call.me.configuration, unsaved) != majority_has(call)
+    index = quorum_index(call.me.configuration, unsaved)
+    return committed(call, index) != committed(call, majority_has(call))
 
 
 def needs_configuration(call: RecordedCall) -> bool:
-    return not all_count(call) and not is_of_earlier_term(call)
+    """Whether a majority of all servers is not the same as a quorum."""
+    configuration = call.me.configuration
+    return bool(configuration.is_joint or set(configuration.voters) != set(stored(call)))
 
 
-def commits(call: RecordedCall) -> bool:
-    return all_count(call) and can_commit(call)
+def waits(call: RecordedCall) -> bool:
+    """Whether nothing is committed, and a miscount of the followers could change that."""
+    me = call.me
+    if commits(call):
+        return False
+    if is_of_earlier_term(call) or needs_own_disk(call):
+        return bool(me.progress and me.log.last_term == me.current_term)
+    return True
 
 
 EARLIER_TERM = (
@@ -89,17 +96,32 @@ ADVANCE_COMMIT_INDEX = Exercise(
     given=GIVEN,
     title="Commit entries",
     section="§5.3, §5.4.2",
-    variations=(in_joint_configuration, with_learner, with_slow_disk),
+    variations=(
+        in_joint_configuration,
+        with_learner,
+        with_slow_disk,
+        alone_with_slow_disk,
+        in_next_term,
+        with_later_commit,
+    ),
     criteria=(
-        Criterion("Do not count entries of earlier terms", EARLIER_TERM, "§5.4.2", 4, overwritable),
+        Criterion(
+            "Do not count entries of earlier terms", EARLIER_TERM, "§5.4.2", 5, is_of_earlier_term
+        ),
         Criterion(
             "Count your own entries once they are on disk",
             OWN_DISK,
-            "Figure 2",
-            2,
+            "thesis 10.2.1",
+            1,
             needs_own_disk,
         ),
-        Criterion("Count the voters of the configuration", VOTERS, "§6", 2, needs_configuration),
+        Criterion(
+            "Count the voters of the configuration",
+            VOTERS,
+            "§6, thesis 4.2",
+            1,
+            needs_configuration,
+        ),
         Criterion(
             "Commit what a majority has stored",
             "that is the highest index that a majority has stored",
@@ -107,8 +129,6 @@ ADVANCE_COMMIT_INDEX = Exercise(
             4,
             commits,
         ),
-        Criterion(
-            "Wait for a majority", "no later entry is stored by a majority", "§5.3", 3, all_count
-        ),
+        Criterion("Wait for a majority", "no later entry is stored by a majority", "§5.3", 4, waits),
     ),
 )

@@ -1,7 +1,7 @@
 """Exercise 04: a follower stores the leader's entries (§5.3)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
-from raftcore.course.grading.variations import from_the_start
+from raftcore.course.grading.variations import from_the_start, with_first_entry
 from raftcore.custom_rules.difference_text import DECREASED, TIMER
 
 
@@ -66,10 +66,10 @@ NEW = (
     "and has entries after that"
 )
 EARLIER = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
-LEADER = "{request.leader_id} leads term {request.term}"
+LEADER = "{request.leader_id} leads term {request.term}, so {me.id} follows it and keeps its vote"
 
 COMMITS = (DECREASED, "left me.commit_index =")
-FOLLOWS = ("left me.role =", "left me.leader_id =", TIMER)
+FOLLOWS = ("left me.role =", "left me.leader_id =", "left me.voted_for =", TIMER)
 
 GIVEN = """
 from raftcore import AppendEntriesReply
@@ -86,7 +86,7 @@ ANSWER_APPEND_ENTRIES = Exercise(
     given=GIVEN,
     title="Store the leader's entries",
     section="§5.3",
-    variations=(from_the_start,),
+    variations=(from_the_start, with_first_entry),
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 1, is_stale),
         Criterion("Refuse entries after a gap", GAP, "§5.3", 2, has_gap),
@@ -97,7 +97,7 @@ ANSWER_APPEND_ENTRIES = Exercise(
             2,
             has_other_previous_entry,
         ),
-        Criterion("Accept heartbeats", HEARTBEAT, "§5.2", 1, is_heartbeat),
+        Criterion("Accept heartbeats, and keep the log", HEARTBEAT, "§5.2", 1, is_heartbeat),
         Criterion(
             "Replace conflicting entries and all that follow", CONFLICT, "§5.3", 2, has_conflict
         ),

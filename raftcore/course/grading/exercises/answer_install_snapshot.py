@@ -7,10 +7,10 @@ from raftcore.course.grading.exercise import (
     Criterion,
     Exercise,
     RecordedCall,
-    always,
 )
-from raftcore.course.grading.variations import after_crash, with_new_member
+from raftcore.course.grading.variations import after_crash, in_one_chunk, with_new_member
 from raftcore.custom_rules.difference_text import TIMER
+from raftcore.custom_rules.rulebook import RAFT
 
 
 def is_stale(call: RecordedCall) -> bool:
@@ -31,18 +31,15 @@ def has_other_transfer(call: RecordedCall) -> bool:
     )
 
 
-def received(call: RecordedCall) -> int:
-    """How many bytes of a snapshot the server holds."""
-    return len(call.me.incoming_snapshot.data) if call.me.incoming_snapshot else 0
+def is_out_of_order(call: RecordedCall) -> bool:
+    """Whether the server already has this chunk, or lacks one before it."""
+    transfer = call.me.incoming_snapshot
+    received = len(transfer.data) if transfer and transfer.matches(call.request) else 0
+    return bool(call.request.offset != received)
 
 
-def has_gap(call: RecordedCall) -> bool:
-    """Whether the server lacks a chunk before this one; it lost that chunk in a crash."""
-    return bool(call.request.offset > received(call))
-
-
-def is_repeated(call: RecordedCall) -> bool:
-    return bool(call.request.offset < received(call))
+def is_finished(call: RecordedCall) -> bool:
+    return bool(call.request.done)
 
 
 def is_unfinished(call: RecordedCall) -> bool:
@@ -55,10 +52,9 @@ COMMITTED = (
     "index {request.last_included_index}"
 )
 OTHER = "the earlier chunks belong to a different snapshot"
-GAP = "the chunk begins at byte {request.offset}, but {me.id} lost the earlier ones in a crash"
-REPEATED = (
-    "the chunk begins at byte {request.offset}, and {me.id} already has it; the reply says how "
-    "many bytes it has"
+OUT_OF_ORDER = (
+    "the chunk begins at byte {request.offset}, which is not the next one that {me.id} needs of "
+    "this snapshot; the reply says how many bytes it has"
 )
 UNFINISHED = "the snapshot is not complete yet"
 FINISHED = "this is the last chunk"
@@ -89,22 +85,35 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
     given=GIVEN,
     title="Receive a snapshot",
     section="§7",
-    variations=(after_crash, with_new_member),
+    variations=(after_crash, in_one_chunk, with_new_member),
     criteria=(
-        Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 2, is_stale),
-        Criterion("Keep the log if the snapshot is old", COMMITTED, "§7", 3, is_committed),
+        Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 3, is_stale),
+        Criterion(
+            "Answer at once if the snapshot is old",
+            COMMITTED,
+            "this lab",
+            1,
+            is_committed,
+            stand_in=RAFT.answer_install_snapshot,
+        ),
+        Criterion(
+            "Write only the chunk that comes next",
+            OUT_OF_ORDER,
+            "this lab",
+            1,
+            is_out_of_order,
+            stand_in=RAFT.answer_install_snapshot,
+        ),
         Criterion("Start over for a different snapshot", OTHER, "§7", 2, has_other_transfer),
-        Criterion("Do not write a chunk after a gap", GAP, "§7", 1, has_gap),
-        Criterion("Do not write a chunk twice", REPEATED, "§7", 2, is_repeated),
-        Criterion("Wait for the last chunk", UNFINISHED, "§7", 2, is_unfinished),
-        Criterion("Install the complete snapshot", FINISHED, "§7", 2, always),
+        Criterion("Wait for the last chunk", UNFINISHED, "§7", 3, is_unfinished),
+        Criterion("Install the complete snapshot", FINISHED, "§7", 3, is_finished),
         Criterion(
             "Follow the leader",
             "{request.leader_id} leads term {request.term}",
             "§5.2",
-            1,
+            2,
             is_current,
-            ("left me.leader_id =", TIMER),
+            ("left me.role =", "left me.leader_id =", TIMER),
         ),
     ),
     config=replace(PLAIN, snapshot_chunk_bytes=10),

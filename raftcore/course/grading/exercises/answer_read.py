@@ -52,7 +52,7 @@ ANSWER_READ = Exercise(
     section="thesis 6.4",
     criteria=(
         Criterion("Refuse reads when you do not lead", NO_LEADER, "§8", 4, is_no_leader),
-        Criterion("First commit an entry of your own term", EARLY, "thesis 6.4", 5, is_early),
-        Criterion("Wait for a heartbeat round", ROUND, "thesis 6.4", 6, is_read_index),
+        Criterion("First commit an entry of your own term", EARLY, "§8, thesis 6.4", 5, is_early),
+        Criterion("Wait for a heartbeat round", ROUND, "§8, thesis 6.4", 6, is_read_index),
     ),
 )

@@ -4,6 +4,7 @@ from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import PLAIN, Criterion, Exercise, RecordedCall, always
 from raftcore.course.grading.variations import after_failed_command, after_next_command
+from raftcore.custom_rules.rulebook import RAFT
 
 
 def has_expired(call: RecordedCall) -> bool:
@@ -54,11 +55,11 @@ ANSWER_REPEATED_COMMAND = Exercise(
     variations=(after_failed_command, after_next_command),
     criteria=(
         Criterion(
-            "Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 3, has_expired
+            "Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 1, has_expired, stand_in=RAFT.answer_repeated_command
         ),
-        Criterion("Repeat the value that the latest command has read", LATEST, "§8", 2, has_value),
-        Criterion("Repeat the result of the latest command", LATEST, "§8", 3, is_latest),
-        Criterion("Refuse a command older than the latest", OLDER, "thesis 6.3", 3, is_older),
-        Criterion("Let a new command be applied", NEW, "§8", 4, always),
+        Criterion("Repeat the value that the latest command has read", LATEST, "§8", 3, has_value),
+        Criterion("Repeat the result of the latest command", LATEST, "§8", 5, is_latest),
+        Criterion("Refuse a command older than the latest", OLDER, "thesis 6.3", 1, is_older),
+        Criterion("Let a new command be applied", NEW, "§8", 5, always),
     ),
 )

@@ -34,6 +34,13 @@ def has_shorter_log_of_later_term(call: RecordedCall) -> bool:
     )
 
 
+def has_equal_log(call: RecordedCall) -> bool:
+    return bool(
+        call.request.last_log_term == call.me.log.last_term
+        and call.request.last_log_index == call.me.log.last_index
+    )
+
+
 def is_granted(call: RecordedCall) -> bool:
     return not (
         is_stale(call)
@@ -41,6 +48,10 @@ def is_granted(call: RecordedCall) -> bool:
         or has_earlier_last_term(call)
         or has_shorter_log(call)
     )
+
+
+def has_better_log(call: RecordedCall) -> bool:
+    return is_granted(call) and not has_equal_log(call)
 
 
 LOGS = (
@@ -60,7 +71,7 @@ REPEATED = (
     "{me.id} has already voted for {request.candidate_id} in this term, and that answer may have "
     "been lost"
 )
-ONE_VOTE = "a server votes for one candidate per term, and must remember which one has its vote"
+ONE_VOTE = "a server remembers which candidate it has granted its vote in this term, if any"
 TIMER_RULE = "a server restarts its timer when it grants a vote, but not when it refuses one"
 
 GIVEN = """
@@ -79,7 +90,7 @@ ANSWER_REQUEST_VOTE = Exercise(
     title="Answer a candidate",
     section="§5.2, §5.4.1",
     criteria=(
-        Criterion("Refuse a candidate of an earlier term", EARLIER, "§5.1", 2, is_stale),
+        Criterion("Refuse a candidate of an earlier term", EARLIER, "§5.1", 1, is_stale),
         Criterion("Vote for one candidate in a term", VOTED, "§5.2", 3, has_voted_for_another),
         Criterion(
             "Refuse a log whose last term is earlier",
@@ -99,8 +110,9 @@ ANSWER_REQUEST_VOTE = Exercise(
             has_shorter_log_of_later_term,
         ),
         Criterion("Repeat the vote for the same candidate", REPEATED, "§5.2", 1, has_voted_for_it),
-        Criterion("Otherwise grant the vote", HAS_NO_VOTE, "§5.2", 1, is_granted),
-        Criterion("Remember the vote", ONE_VOTE, "§5.2", 1, is_granted, ("left me.voted_for =",)),
+        Criterion("Vote for a log that ends like yours", HAS_NO_VOTE, "§5.4.1", 1, has_equal_log),
+        Criterion("Otherwise grant the vote", HAS_NO_VOTE, "§5.2", 1, has_better_log),
+        Criterion("Remember the vote", ONE_VOTE, "§5.2", 1, always, ("left me.voted_for =",)),
         Criterion(
             "Restart the election timer only when you grant a vote",
             TIMER_RULE,

@@ -5,7 +5,7 @@ from raftcore.custom_rules.difference_text import LOWERED
 
 
 def is_stale(call: RecordedCall) -> bool:
-    return bool(call.request.term < call.me.current_term)
+    return is_from_follower(call) and call.request.term < call.me.current_term
 
 
 def is_no_leader(call: RecordedCall) -> bool:
@@ -24,9 +24,21 @@ def is_refused(call: RecordedCall) -> bool:
     return is_from_follower(call) and not call.request.success
 
 
+def is_late_refusal(call: RecordedCall) -> bool:
+    """Whether nextIndex can't go lower, since the follower has confirmed the entry before it."""
+    if not is_refused(call):
+        return False
+    progress = call.me.progress[call.request.follower_id]
+    return bool(progress.next_index - 1 <= progress.match_index)
+
+
 def is_late(call: RecordedCall) -> bool:
     progress = call.me.progress.get(call.request.follower_id)
     return progress is not None and call.request.match_index <= progress.match_index
+
+
+def ignore(_me: object, _reply: object) -> None:
+    """A late reply tells the leader nothing new."""
 
 
 NO_LEADER = "only a leader uses these replies, and {me.id} is a {me.role.value}"
@@ -35,6 +47,7 @@ KNOWN = (
     "{request.match_index}"
 )
 REFUSED = "{request.follower_id} does not have the leader's entry {request.prev_log_index}"
+LATE = "{request.follower_id} has already confirmed all entries before its nextIndex"
 STORED = "{request.follower_id} has all entries up to index {request.match_index}"
 EARLIER = "the reply is from term {request.term}, but {me.id} is in term {me.current_term}"
 
@@ -53,16 +66,18 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
         Criterion("Ignore replies when you do not lead", NO_LEADER, "§5.2", 1, is_no_leader),
         Criterion("Ignore replies of an earlier term", EARLIER, "§5.1", 3, is_stale),
         Criterion(
-            "After a refusal, keep matchIndex, and nextIndex above it",
-            REFUSED,
-            "§5.3",
-            2,
-            is_refused,
+            "After a late refusal, keep nextIndex above matchIndex",
+            LATE,
+            "this lab",
+            1,
+            is_late_refusal,
+            stand_in=ignore,
         ),
+        Criterion("After a refusal, keep matchIndex", REFUSED, "§5.3", 2, is_refused),
         Criterion(
             "Try an earlier entry after a refusal", REFUSED, "§5.3", 3, is_refused, (LOWERED,)
         ),
-        Criterion("Never lower matchIndex", KNOWN, "§5.3", 2, is_late),
+        Criterion("Never lower matchIndex", KNOWN, "Figure 2, State", 1, is_late, stand_in=ignore),
         Criterion("Raise matchIndex and nextIndex", STORED, "§5.3", 4, is_from_follower),
     ),
 )

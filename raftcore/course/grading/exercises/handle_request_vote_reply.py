@@ -1,6 +1,6 @@
 """Exercise 03: a candidate counts its votes (§5.2)."""
 
-from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.vocabulary.basic_types import CANDIDATE
 
 
@@ -14,6 +14,10 @@ def is_refused(call: RecordedCall) -> bool:
 
 def is_counted(call: RecordedCall) -> bool:
     return call.request.voter_id in call.me.votes
+
+
+def is_no_candidate(call: RecordedCall) -> bool:
+    return call.me.role is not CANDIDATE
 
 
 def is_new_vote(call: RecordedCall) -> bool:
@@ -65,7 +69,7 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
             "only a candidate counts votes, and {me.id} is a {me.role.value}",
             "§5.2",
             1,
-            always,
+            is_no_candidate,
         ),
     ),
 )

@@ -1,8 +1,12 @@
 """Exercise 02: a follower becomes a candidate (§5.2)."""
 
+from msgspec.structs import replace
+
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
 from raftcore.course.grading.variations import in_joint_configuration, with_learner
-from raftcore.custom_rules.difference_text import TIMER
+from raftcore.custom_rules.difference_text import TIMER, Effects
+from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.messages import RequestVote
 
 
 def is_joint(call: RecordedCall) -> bool:
@@ -15,6 +19,24 @@ def has_learners(call: RecordedCall) -> bool:
 
 def has_only_voters(call: RecordedCall) -> bool:
     return not (is_joint(call) or has_learners(call))
+
+
+def requests(_call: RecordedCall, effects: Effects) -> list[tuple[ServerId, object]]:
+    """What was sent, with terms relative to the sender's, which another criterion judges."""
+    own_term = effects["left me.current_term ="]
+    return [
+        (to, replace(sent, term=sent.term - own_term) if isinstance(sent, RequestVote) else sent)
+        for to, sent in effects["sent"]
+    ]
+
+
+def asked_learners(call: RecordedCall, effects: Effects) -> set[ServerId]:
+    return {to for to, _ in effects["sent"] if to in call.me.configuration.learners}
+
+
+def asked_voters(call: RecordedCall, effects: Effects) -> set[ServerId]:
+    others = set(call.me.configuration.all_voters) - {call.me.id}
+    return {to for to, _ in effects["sent"] if to in others}
 
 
 NEXT_TERM = "each election has a term of its own, the one after {me.current_term}"
@@ -46,7 +68,7 @@ START_ELECTION = Exercise(
             "Become a candidate",
             "nobody leads the new term yet",
             "§5.2",
-            2,
+            3,
             always,
             ("left me.role =", "left me.leader_id ="),
         ),
@@ -54,15 +76,15 @@ START_ELECTION = Exercise(
             "Vote for yourself",
             OWN_VOTE,
             "§5.2",
-            3,
+            2,
             always,
             ("left me.voted_for =", "left me.votes ="),
         ),
         Criterion("Restart the election timer", NEW_TIMEOUT, "§5.2", 2, always, (TIMER,)),
         Criterion(
-            "Request a vote from every other voter", ASKS, "§5.2", 2, has_only_voters, ("sent",)
+            "Request a vote from every other voter", ASKS, "§5.2", 2, has_only_voters, ("sent",), requests
         ),
-        Criterion("Do not ask learners", VOTERS, "thesis 4.2.1", 1, has_learners, ("sent",)),
+        Criterion("Do not ask learners", VOTERS, "thesis 4.2.1", 1, has_learners, ("sent",), asked_learners),
         Criterion(
             "Ask both groups of voters in a joint configuration",
             VOTERS,
@@ -70,6 +92,7 @@ START_ELECTION = Exercise(
             1,
             is_joint,
             ("sent",),
+            asked_voters,
         ),
         Criterion("Change nothing else", NOTHING_ELSE, "Figure 2", 1, always),
     ),

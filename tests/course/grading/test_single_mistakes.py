@@ -238,6 +238,13 @@ def test_the_paper_is_enough_for_nine_tenths_of_the_points(number: str) -> None:
     assert report.points >= 0.9 * report.max_points, report
 
 
+def test_the_commit_rule_of_figure_2_loses_only_the_point_for_the_leaders_disk() -> None:
+    loop = texts("06").RIGHT["with a loop over the indexes"]
+    report = report_with("06", loop, ("me.synced_index >= index", "True"))
+    lost = {result.name for result in report.criteria if result.points < result.max_points}
+    assert (report.points, lost) == (19, named("06", ["Count your own"]))
+
+
 def test_a_teachers_criterion_is_not_judged_by_calls_that_another_one_decides() -> None:
     def criterion(name: str, applies: Callable[[RecordedCall], bool]) -> Criterion:
         return Criterion(name, "the paper says so", "§5.2", 5, applies)

@@ -214,7 +214,9 @@ class Comparison:
                 self.wrong[criterion] = wrong
 
     def _with_stand_ins(self) -> Solution:
-        stand_ins = {criterion: criterion.stand_in for criterion in self.wrong if criterion.stand_in}
+        stand_ins = {
+            criterion: criterion.stand_in for criterion in self.wrong if criterion.stand_in
+        }
         if not stand_ins:
             return self._solution
 

@@ -251,7 +251,9 @@ def test_a_teachers_criterion_is_not_judged_by_calls_that_another_one_decides() 
 
     criteria = (
         criterion("Vote again", lambda call: call.me.voted_for == call.request.candidate_id),
-        criterion("Same length", lambda call: call.me.log.last_index == call.request.last_log_index),
+        criterion(
+            "Same length", lambda call: call.me.log.last_index == call.request.last_log_index
+        ),
         criterion("Otherwise", lambda _call: True),
     )
     exercise = replace(EXERCISES["01"], criteria=criteria)

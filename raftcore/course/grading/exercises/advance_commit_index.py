@@ -129,6 +129,8 @@ ADVANCE_COMMIT_INDEX = Exercise(
             4,
             commits,
         ),
-        Criterion("Wait for a majority", "no later entry is stored by a majority", "§5.3", 4, waits),
+        Criterion(
+            "Wait for a majority", "no later entry is stored by a majority", "§5.3", 4, waits
+        ),
     ),
 )

@@ -55,7 +55,12 @@ ANSWER_REPEATED_COMMAND = Exercise(
     variations=(after_failed_command, after_next_command),
     criteria=(
         Criterion(
-            "Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 1, has_expired, stand_in=RAFT.answer_repeated_command
+            "Refuse a command whose session has expired",
+            EXPIRED,
+            "thesis 6.3",
+            1,
+            has_expired,
+            stand_in=RAFT.answer_repeated_command,
         ),
         Criterion("Repeat the value that the latest command has read", LATEST, "§8", 3, has_value),
         Criterion("Repeat the result of the latest command", LATEST, "§8", 5, is_latest),

@@ -82,9 +82,23 @@ START_ELECTION = Exercise(
         ),
         Criterion("Restart the election timer", NEW_TIMEOUT, "§5.2", 2, always, (TIMER,)),
         Criterion(
-            "Request a vote from every other voter", ASKS, "§5.2", 2, has_only_voters, ("sent",), requests
+            "Request a vote from every other voter",
+            ASKS,
+            "§5.2",
+            2,
+            has_only_voters,
+            ("sent",),
+            requests,
         ),
-        Criterion("Do not ask learners", VOTERS, "thesis 4.2.1", 1, has_learners, ("sent",), asked_learners),
+        Criterion(
+            "Do not ask learners",
+            VOTERS,
+            "thesis 4.2.1",
+            1,
+            has_learners,
+            ("sent",),
+            asked_learners,
+        ),
         Criterion(
             "Ask both groups of voters in a joint configuration",
             VOTERS,

@@ -64,7 +64,7 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
     section="§5.3",
     criteria=(
         Criterion("Ignore replies when you do not lead", NO_LEADER, "§5.2", 1, is_no_leader),
-        Criterion("Ignore replies of an earlier term", EARLIER, "§5.1", 3, is_stale),
+        Criterion("Ignore replies of an earlier term", EARLIER, "§5.1", 5, is_stale),
         Criterion(
             "After a late refusal, keep nextIndex above matchIndex",
             LATE,
@@ -73,9 +73,9 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
             is_late_refusal,
             stand_in=ignore,
         ),
-        Criterion("After a refusal, keep matchIndex", REFUSED, "§5.3", 2, is_refused),
+        Criterion("After a refusal, keep matchIndex", REFUSED, "§5.3", 1, is_refused),
         Criterion(
-            "Try an earlier entry after a refusal", REFUSED, "§5.3", 3, is_refused, (LOWERED,)
+            "Try an earlier entry after a refusal", REFUSED, "§5.3", 2, is_refused, (LOWERED,)
         ),
         Criterion("Never lower matchIndex", KNOWN, "Figure 2, State", 1, is_late, stand_in=ignore),
         Criterion("Raise matchIndex and nextIndex", STORED, "§5.3", 4, is_from_follower),

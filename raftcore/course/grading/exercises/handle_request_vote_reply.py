@@ -54,15 +54,15 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
             "Count a vote",
             "{request.voter_id} has voted for {me.id} in term {me.current_term}",
             "§5.2",
-            4,
+            3,
             is_new_vote,
         ),
         Criterion(
-            "Ignore a refusal", "{request.voter_id} has refused its vote", "§5.2", 4, is_refused
+            "Ignore a refusal", "{request.voter_id} has refused its vote", "§5.2", 5, is_refused
         ),
-        Criterion("Ignore a vote of an earlier term", EARLIER, "§5.2", 4, is_of_earlier_election),
+        Criterion("Ignore a vote of an earlier term", EARLIER, "§5.2", 5, is_of_earlier_election),
         Criterion(
-            "Count each voter once", "the network may deliver a reply twice", "§5.2", 2, is_counted
+            "Count each voter once", "the network may deliver a reply twice", "§5.2", 1, is_counted
         ),
         Criterion(
             "Ignore votes after the election",

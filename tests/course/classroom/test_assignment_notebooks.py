@@ -47,7 +47,7 @@ def test_otter_has_a_test_for_each_criterion() -> None:
         ast.parse(cell["source"]).body[-1] for cell in cells if "check_criterion" in cell["source"]
     ]
     names = {test.name for test in tests if isinstance(test, ast.FunctionDef)}
-    assert len(names) == len(tests) == 11  # Otter would keep only the last of equal names
+    assert len(names) == len(tests) == 12  # Otter would keep only the last of equal names
     assert "points: 20" in next(
         cell["source"] for cell in cells if "BEGIN QUESTION" in cell["source"]
     )

@@ -13,6 +13,7 @@ from solutions.exercises import IMPORTS, compiled, sources
 
 from raftcore.consensus import election
 from raftcore.course.grading import EXERCISES, grade
+from raftcore.course.grading.grade import grade_solution
 from raftcore.course.grading.solution import Solution
 from raftcore.course.submissions.definitions import find_definition
 from raftcore.course.submissions.exercise_grading import grade_exercise
@@ -73,6 +74,17 @@ def test_points_and_sentences_are_those_of_a_notebook(kind: str, name: str, tmp_
     assert outcome.grade == grade(answer_request_vote=compiled("mine.py", text, VOTE.rule)).grade
     assert outcome.grade.first_difference.lower().count("line ") == 1
     assert bool(outcome.replay) == (name == "votes twice")
+
+
+@pytest.mark.slow
+def test_a_case_beyond_the_paper_costs_only_its_own_point_in_a_sandbox(tmp_path: Path) -> None:
+    exercise = EXERCISES["07"]
+    text = dict(sources("07", "WRONG"))["fails without a session"]
+    cells = read_submission(written(tmp_path, mine=IMPORTS + text))
+    with closing(Connection(real_sandbox(), SandboxGroup(120))) as connection:
+        statement = find_definition(cells, exercise).statement
+        there = SandboxedSolution(exercise, cells, statement, connection)
+        assert grade_solution(exercise, there, 0).points == 19
 
 
 FORGED_GRADE = """

@@ -20,11 +20,12 @@ from raftcore.vocabulary.errors import RuleError
 NODE_MODULES = (
     *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "custom_rules/errors"),
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
-    *("vocabulary/keywords", "vocabulary/public"),
+    *("vocabulary/keywords", "vocabulary/public", "vocabulary/read_only"),
     *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),
-    *("vocabulary/reasons", "vocabulary/scalars", "_support/source_lines"),
+    *("vocabulary/reasons", "vocabulary/scalars", "vocabulary/server_names"),
     *("vocabulary/messages", "vocabulary/extension_messages", "vocabulary/persistent_state"),
-    *("_support/reprs", "course/project/python_loader", "course/submissions/project_runner"),
+    *("_support/console", "_support/reprs", "_support/source_lines"),
+    *("course/project/python_loader", "course/submissions/project_runner"),
 )
 """All that a Python server gets of the lab."""
 

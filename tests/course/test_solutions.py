@@ -5,7 +5,6 @@
 
 import os
 import re
-import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -153,15 +152,15 @@ def test_a_slip_gets_more_points_than_every_constant_function(
     )
 
 
-def test_a_function_that_runs_out_of_memory_is_not_called_again(
-    capsys: pytest.CaptureFixture[str],
-) -> None:
+def test_a_function_that_runs_out_of_memory_is_not_called_again() -> None:
+    calls = []
+
     def greedy(me: object) -> None:
-        print("called", file=sys.stderr)
+        calls.append(me)
         raise MemoryError
 
     assert re.search(r"out of memory \(line ", grade(advance_commit_index=greedy).first_difference)
-    assert capsys.readouterr().err == "called\n"
+    assert len(calls) == 1
 
 
 @pytest.mark.slow

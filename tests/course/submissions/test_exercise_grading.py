@@ -25,6 +25,7 @@ from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup
 from raftcore.course.submissions.source_text import read_submission
 from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.vocabulary.events import Printed
 
 VOTE = EXERCISES["01"]
 RIGHT = next(sources("01", "RIGHT"))[1]
@@ -60,7 +61,10 @@ def test_a_run_has_the_same_trace_with_the_function_in_a_sandbox(
             run = GuidedRun(7, solution.rules, exercise.faults, 3, exercise.config, checks=False)
             run.run()
             traces.append(list(run.cluster.trace))
-    assert traces[0] == traces[1]
+    in_sandbox, in_notebook = traces
+    # the sandbox discards what a function prints, and nothing else may depend on that
+    assert in_sandbox == [event for event in in_notebook if not isinstance(event, Printed)]
+    assert len(in_notebook) > len(in_sandbox)
 
 
 @pytest.mark.slow

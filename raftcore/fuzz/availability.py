@@ -30,7 +30,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.errors import ConditionNotReached
-from raftcore.vocabulary.events import Completed, MessageDropped
+from raftcore.vocabulary.events import Completed, MessageDropped, Printed
 
 PROBE_KEY = "answered"
 """A key that no other client uses, so that the probes do not change what other clients see."""
@@ -174,7 +174,8 @@ def _submit_and_lose_reply(
     cluster: Cluster, client: ClientId, leader: ServerId
 ) -> SubmittedCommand:
     def is_lost(_: ClusterView) -> bool:
-        event = cluster.trace[-1]
+        # what a rule prints must not change the run
+        event = next(event for event in reversed(cluster.trace) if type(event) is not Printed)
         return type(event) is MessageDropped and event.target == client
 
     cluster.set_link(leader, client, up=False)

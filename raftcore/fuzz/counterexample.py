@@ -6,6 +6,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raftcore._support.console import unattended
 from raftcore.checks.causes import Cause, Diagnosis
 from raftcore.checks.format import counted
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
@@ -123,6 +124,7 @@ class Counterexample(Struct, frozen=True):
             lines[FIRST_LINES:-LAST_LINES] = ["... print() shows all steps"]
         printer.text("\n".join(lines))
 
+    @unattended()
     def _story(self) -> list[str]:
         """The steps of a replay and its final store, or why there are none."""
         name = self.violation.property

@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import asdict
 from solutions.plain_raft import PlainRaft
 
-from raftcore import Cluster, Recording, Rulebook, Rules
+from raftcore import Cluster, Recording, RequestVoteReply, Rulebook, Rules
 from raftcore._support.console import MAX_PRINTED, Capture, call_unattended
 from raftcore.fuzz import hunt, silent
 from raftcore.vocabulary.errors import RuleError
@@ -253,3 +253,16 @@ def test_other_threads_print_stop_and_redirect_as_usual(stops, capsys):
     assert stops == ["hello_and_stop"]
     assert redirected.getvalue() == "redirected\n"
     assert capsys.readouterr().out == "hello\nafterwards\n"
+
+
+def test_the_text_of_a_counterexample_neither_prints_nor_stops(stops, capsys):
+    def grant_all(me, request):
+        hello_and_stop()
+        return RequestVoteReply(me.current_term, me.id, vote_granted=True)
+
+    found = hunt(Rules(answer_request_vote=grant_all), cores=1, on_progress=silent)
+
+    assert found
+    assert str(found)
+    assert stops == []
+    assert "hello" not in capsys.readouterr().out

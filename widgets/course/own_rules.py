@@ -10,6 +10,7 @@ from raftcore import FIGURE_2, Cluster, Rules
 from raftcore._support.console import unattended
 from raftcore.cluster.cluster import run_until_view
 from raftcore.course.grading import EXERCISES
+from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.first_difference import run_before_difference
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ServerId
@@ -61,7 +62,8 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     if server is not None:
         run.swap_rules(Rules())  # the others may still follow rules of an earlier try
     run.swap_rules(table, server)
-    other = None if server else _other_run(run, table)
+    needs_search = server is None and _needs_search(run, table)
+    other = _other_run(table) if needs_search else None
     if other is None:
         who = f"Only {server} follows" if server else "All servers follow"
         text = (
@@ -76,18 +78,27 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
         )
         lab.show(other, other.now_ms, playing=playing)  # unrelated, so the cluster keeps its run
     text = f"{text} The lab pauses at the first difference from Raft."
+    if needs_search and other is None:
+        text = f"{text} A short search found none, but `grade` also tries rarer situations."
     # as Markdown, it breaks between words
     display({"text/markdown": text, "text/plain": text}, raw=True)
 
 
 @unattended()
-def _other_run(run: Cluster, rules: Rules) -> Cluster | None:
-    """Find another run in which the rules are about to differ from Raft's, if this one won't."""
-    exercises = [exercise for exercise in EXERCISES.values() if exercise.rule in rules.custom]
-    if not exercises or _differs_soon(run):
-        return None
+def _needs_search(run: Cluster, rules: Rules) -> bool:
+    """Whether an exercise's rule is among these, and this run won't show a difference soon."""
+    return bool(_exercises_of(rules)) and not _differs_soon(run)
+
+
+@unattended()
+def _other_run(rules: Rules) -> Cluster | None:
+    """Find a run in which the rules are about to differ from Raft's."""
     # as in grading, a teacher's exercise replaces the built-in one on the same rule
-    return run_before_difference(exercises[-1], rules)
+    return run_before_difference(_exercises_of(rules)[-1], rules)
+
+
+def _exercises_of(rules: Rules) -> list[Exercise]:
+    return [exercise for exercise in EXERCISES.values() if exercise.rule in rules.custom]
 
 
 def _differs_soon(run: Cluster) -> bool:

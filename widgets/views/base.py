@@ -164,8 +164,8 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
     def close(self) -> None:
         """Remove the view from the browser."""
         # Check whether it is closed before taking the lock: the garbage collector calls this in any
-        # thread, and must not wait.
-        if self.comm is None:
+        # thread, and must not wait. After an interrupt, a new view may lack even its traits.
+        if not self.trait_has_value("comm") or self.comm is None:
             return
         with LIFECYCLE_LOCK:
             if self._open_count:

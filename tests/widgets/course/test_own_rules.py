@@ -254,3 +254,10 @@ def test_bad_arguments_are_refused_and_change_nothing(lab: Lab) -> None:
     with pytest.raises(ServerNotFound):
         try_it(answer_request_vote=RIGHT, server="S9")
     assert lab.cluster.trace is before
+
+
+@pytest.mark.slow
+def test_a_search_that_finds_no_difference_points_to_grade(lab: Lab, capsys):
+    try_it(answer_request_vote=RIGHT)
+
+    assert "`grade`" in capsys.readouterr().out

@@ -40,7 +40,7 @@ def asked_voters(call: RecordedCall, effects: Effects) -> set[ServerId]:
 
 
 NEXT_TERM = "each election has a term of its own, the one after {me.current_term}"
-OWN_VOTE = "a candidate votes for itself, and needs a majority including that vote"
+OWN_VOTE = "a candidate begins with its own vote alone; votes of earlier terms no longer count"
 NEW_TIMEOUT = "the candidate tries again if nobody wins"
 ASKS = "a candidate asks every other voter, and tells each its term and its last log entry"
 VOTERS = "the voters in me.configuration are {me.configuration.all_voters}"
@@ -73,7 +73,7 @@ START_ELECTION = Exercise(
             ("left me.role =", "left me.leader_id ="),
         ),
         Criterion(
-            "Vote for yourself",
+            "Begin with only your own vote",
             OWN_VOTE,
             "§5.2",
             2,

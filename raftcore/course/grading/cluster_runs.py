@@ -68,9 +68,10 @@ def run_clusters(exercise: Exercise, solution: Solution, first_seed: int) -> Clu
     return ClusterRuns(not_reached=missing, count=count)
 
 
-def stops_plain_run(exercise: Exercise, solution: Solution) -> bool:
-    """Whether an error in the function stops a run with an election, a few writes and a read.
+def fails_plain_run(exercise: Exercise, solution: Solution) -> bool:
+    """Whether a run with an election, a few writes and a read raises, or ends without a leader.
 
+    A mistake that prevents the election also keeps the run from reaching an error behind it.
     If the exercise has snapshots, one follower misses the writes, so that it needs a snapshot.
     """
     cluster = Cluster(3, 0, exercise.config, solution.rules, checks=False)
@@ -85,7 +86,7 @@ def stops_plain_run(exercise: Exercise, solution: Solution) -> bool:
         cluster.run_for(500)
     except RuleError:
         return True
-    return False
+    return cluster.leader is None
 
 
 def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | None:

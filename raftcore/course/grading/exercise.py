@@ -75,6 +75,7 @@ class Criterion(Struct, frozen=True):
             difference elsewhere in its `effects` does not count.
         stand_in: For a case that the paper's steps leave open, a rule that is right in it. If the
             criterion is not met, clusters use that rule there, so only its own points are lost.
+            They do not if the solution leaves a matchIndex too high there, which is always unsafe.
     """
 
     name: str

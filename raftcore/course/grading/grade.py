@@ -21,9 +21,9 @@ from raftcore._support.reprs import short_repr
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.cluster_runs import (
     ClusterRuns,
+    fails_plain_run,
     run_clusters,
     run_that_stops,
-    stops_plain_run,
 )
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
@@ -35,7 +35,7 @@ from raftcore.course.grading.recorded_calls import (
     recorded_config,
     recorded_faults,
 )
-from raftcore.course.grading.report import Grade, Report, Result
+from raftcore.course.grading.report import WITH_STAND_INS, Grade, Report, Result
 from raftcore.course.grading.sentences import explain
 from raftcore.course.grading.solution import Endless, Solution, Ungradable
 from raftcore.custom_rules.comparison import REFERENCE_RULE, differences, is_same
@@ -60,10 +60,10 @@ ALWAYS_WRONG = {
 IDLE = "This counts as soon as your function also does something useful."
 CONSTANT = "This counts as soon as your function does not always give the same answer."
 UNTESTED = "Your function failed before this could be tested."
-HALVED = "This counts half while an error in your function stops even an ordinary run."
-WITH_STAND_INS = ", in which the lab handled the cases that the paper's steps leave open"
+HALVED = "This counts half while your function has an error and fails even an ordinary run."
 
 ROLE = "left me.role ="
+MATCH_INDEX = "left me.match_index ="
 
 NAME_FIELDS = ("voter_id", "follower_id", "client_id", "server_id")
 """The fields of a reply that say who answers whom."""
@@ -170,7 +170,7 @@ class Comparison:
         self.in_clusters = self._with_stand_ins()
         """The solution as clusters run it."""
         has_raised = any("raised" in actual for _, actual in outcomes)
-        self._is_halved = has_raised and stops_plain_run(exercise, self.in_clusters)
+        self._is_halved = has_raised and fails_plain_run(exercise, self.in_clusters)
         self.why_no_points = _why_no_points(outcomes)
         """Why the function gets no points even for its right calls; "" if it gets them."""
 
@@ -215,7 +215,9 @@ class Comparison:
 
     def _with_stand_ins(self) -> Solution:
         stand_ins = {
-            criterion: criterion.stand_in for criterion in self.wrong if criterion.stand_in
+            criterion: criterion.stand_in
+            for criterion in self.wrong
+            if criterion.stand_in and not any(map(_overstates_match, self._judged[criterion]))
         }
         if not stand_ins:
             return self._solution
@@ -273,6 +275,18 @@ def _decided_alone(calls: list[JudgedCall], unmet: list[Criterion]) -> list[Judg
     rivals = [other for other in unmet if not all(other.applies(one.call) for one in calls)]
     alone = [one for one in calls if not any(rival.applies(one.call) for rival in rivals)]
     return alone or calls
+
+
+def _overstates_match(judged: JudgedCall) -> bool:
+    """Whether the function leaves a matchIndex higher than Raft does.
+
+    The paper forbids that in every case, so no stand-in may hide it from the clusters.
+    """
+    if "raised" in judged.actual:  # the values may not be numbers
+        return False
+    expected = judged.call.expected.get(MATCH_INDEX, {})
+    actual = judged.actual.get(MATCH_INDEX, {})
+    return any(actual.get(follower, 0) > index for follower, index in expected.items())
 
 
 def _wrong_effect(

@@ -13,6 +13,9 @@ from raftcore.fuzz import Counterexample
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.public import public_class
 
+WITH_STAND_INS = ", in which the lab handled the cases that the paper's steps leave open"
+"""Ends the text of a result for which clusters did not run the function in every case."""
+
 
 class Result(Struct, frozen=True):
     """The points for one criterion. text: what was tested, or what is wrong, in a sentence.
@@ -59,7 +62,9 @@ class Grade(Struct, frozen=True):
                 f"{result.points} of {result.max_points}  "
                 f"{result.name}{f' ({result.section})' * bool(result.section)}"
             )
-            if result.points < result.max_points and result.text != self.first_difference:
+            has_lost_points = result.points < result.max_points
+            is_qualified = result.text.endswith(WITH_STAND_INS)
+            if (has_lost_points or is_qualified) and result.text != self.first_difference:
                 lines.append(f"        {result.text}")
         if self.not_reached:
             lines += ["", f"Never reached with your code: {', '.join(self.not_reached)}."]

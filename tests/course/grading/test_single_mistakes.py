@@ -14,6 +14,7 @@ from raftcore.course import EXERCISES, Criterion
 from raftcore.course.grading import Report, grade
 from raftcore.course.grading.exercise import RecordedCall
 from raftcore.course.grading.grade import Comparison, grade_solution
+from raftcore.course.grading.report import WITH_STAND_INS
 from raftcore.course.grading.solution import Solution
 
 pytestmark = pytest.mark.slow
@@ -119,6 +120,7 @@ MISTAKES = {
 NO_PAIRS = {
     ("does not raise matchIndex", "does not raise nextIndex"),  # an empty branch is not Python
     ("does not count itself", "takes half for a majority"),  # one too few and one too many cancel
+    ("stops at three votes", ("votes.add", "votes.append")),  # it rightly skips repeated votes
 }
 
 TYPING_ERRORS = {
@@ -184,15 +186,15 @@ def named(number: str, beginnings: list[str]) -> set[str]:
     return {name for name in names if name.startswith(tuple(beginnings))}
 
 
-def can_combine(number: str, first: str, second: str) -> bool:
+def can_combine(number: str, first: Change, second: Change) -> bool:
     """Whether each mistake leaves the text in place that the other one changes."""
     if (first, second) in NO_PAIRS:
         return False
     source, wrong = texts(number).SOURCE, texts(number).WRONG
     return all(
-        old in changed(source, wrong[one])
+        old in changed(source, wrong.get(one, one))
         for one, other in ((first, second), (second, first))
-        for old in wrong[other][::2]
+        for old in wrong.get(other, other)[::2]
     )
 
 
@@ -215,7 +217,8 @@ def test_a_mistake_loses_only_what_it_breaks_and_the_headline_is_about_that(
 
 @pytest.mark.parametrize("number", EXERCISES)
 def test_two_mistakes_never_earn_more_than_one(number: str) -> None:
-    pairs = [pair for pair in combinations(MISTAKES[number], 2) if can_combine(number, *pair)]
+    mistakes: list[Change] = [*MISTAKES[number], TYPING_ERRORS[number]]
+    pairs = [pair for pair in combinations(mistakes, 2) if can_combine(number, *pair)]
     better = [
         pair
         for pair in pairs
@@ -236,6 +239,23 @@ def test_raising_in_the_usual_case_earns_less_than_a_subtle_mistake(number: str)
 def test_the_paper_is_enough_for_nine_tenths_of_the_points(number: str) -> None:
     report = report_with(number, *FROM_THE_PAPER[number])
     assert report.points >= 0.9 * report.max_points, report
+
+
+def test_the_printed_report_says_when_clusters_did_not_run_the_function_in_every_case() -> None:
+    report = report_with("07", "applies commands of an expired session")
+    for stage in report.criteria[-2:]:
+        assert stage.text.endswith(WITH_STAND_INS)
+        assert stage.text in str(report)
+
+
+def test_no_stand_in_hides_a_match_index_that_is_too_high() -> None:
+    overstates = (
+        "    if reply.success and reply.match_index <= follower.match_index:\n"
+        "        follower.match_index = me.log.last_index\n"
+        "    elif reply.success:"
+    )
+    clusters = report_with("05", ("    if reply.success:", overstates)).criteria[-1]
+    assert clusters.points == 0
 
 
 def test_the_commit_rule_of_figure_2_loses_only_the_point_for_the_leaders_disk() -> None:

@@ -71,7 +71,8 @@ def test_either_majority_shows_two_leaders_of_one_term(side: str):
     student.play_to_stop()
     assert student.view.servers[first].commit_index > committed
     student.play_to_stop()
-    assert "Election Safety" in student.notice
+    assert "Joint Quorum" in student.notice
+    assert "Election Safety" in student.violated
     assert sorted(leader in old_majority for leader in student.leaders) == [False, True]
     assert len(set(student.leaders.values())) == 1
     assert not any(server["lacks_majority"] for server in draw_ring(student.view)["servers"])

@@ -94,9 +94,6 @@ STATE = {
 
 APPEND_ENTRIES = {
     "term: leader's term": [(changed("AppendEntries(term,", "AppendEntries(1,"), "lost-leader")],
-    "leaderId: so follower can redirect clients": [
-        (changed("Role.FOLLOWER, leader", "Role.FOLLOWER, None"), "first-election"),
-    ],
     "prevLogIndex: index of log entry immediately preceding new ones": [
         (changed("self.id, before,", "self.id, before + 1,"), "agreement"),
     ],
@@ -339,6 +336,10 @@ HARMLESS = {
     "RequestVote, result term, in the reply to an outdated candidate": (
         changed("RequestVoteReply(self.current_term", "RequestVoteReply(request.term"),
         "The vote is still refused, and the candidate learns the term from the next request.",
+    ),
+    "AppendEntries, leaderId: so follower can redirect clients": (
+        changed("Role.FOLLOWER, leader", "Role.FOLLOWER, None"),
+        "A client that is not told who leads tries the next server.",
     ),
     "RequestVote 2: or candidateId": (
         changed("in (None, request.candidate_id)", "is None"),

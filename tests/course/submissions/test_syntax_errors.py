@@ -1,5 +1,6 @@
 """A syntax error is reported with its line under its own exercise, and costs no other exercise."""
 
+import sys
 from itertools import permutations
 from pathlib import Path
 
@@ -37,6 +38,12 @@ BROKEN = {
     "in an import": "import math,  # here\ndef RULE(a, b):\n    return math.pi",
 }
 WORKING = "LIMIT = 4\n@(lambda function: function)\ndef RULE(a, b):\n    return a + b + LIMIT"
+
+
+@pytest.fixture(autouse=True)
+def _forget_submitted_modules(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Outside of tests, each submission has a process of its own."""
+    monkeypatch.setattr(sys, "meta_path", sys.meta_path.copy())
 
 
 def submitted(folder: Path, layout: str, texts: tuple[str, ...]) -> list[SourceCell]:

@@ -10,7 +10,7 @@ attempt may have taken effect.
 
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
-from math import inf
+from math import inf, nextafter
 
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.clock import Clock
@@ -87,6 +87,7 @@ class SimClient:
         "_deadline_ms",
         "_earlier_in_doubt",
         "_emit",
+        "_give_up_ms",
         "_invoked_at_ms",
         "_latest_in_doubt",
         "_redirects",
@@ -133,6 +134,8 @@ class SimClient:
         self._current: SubmittedCommand | None = None
         """The command in progress, which began at `_invoked_at_ms`."""
         self._invoked_at_ms = 0.0
+        self._give_up_ms = inf
+        """When the current command will have taken `client_limit_ms`. No wait lasts longer."""
         self._attempts = 0
         """How often the current command has been sent."""
 
@@ -238,6 +241,7 @@ class SimClient:
     def _begin(self) -> None:
         operation = self._current = self._waiting.popleft()
         self._invoked_at_ms = self._clock.now_ms
+        self._give_up_ms = _end_of(self._invoked_at_ms, self.config.client_limit_ms)
         operation.called_at_ms = self._invoked_at_ms
         self._attempts = 0
         if self._emit:
@@ -330,10 +334,8 @@ class SimClient:
         size = value_bytes(self._request.command) if self._backs_off else 0
         if size > LARGE_BYTES:
             doublings = min(self._timeouts, MAX_DOUBLINGS)
-            factor = (1 + size // BACKOFF_BYTES) * 2**doublings
-            left_ms = self._invoked_at_ms + self.config.client_limit_ms - self._clock.now_ms
-            duration_ms = max(duration_ms, min(factor * duration_ms, left_ms))
-        self._deadline_ms = self._clock.now_ms + duration_ms
+            duration_ms *= (1 + size // BACKOFF_BYTES) * 2**doublings
+        self._deadline_ms = min(self._clock.now_ms + duration_ms, self._give_up_ms)
         if self._deadline_ms < self._wake_ms:
             self._schedule_wake()
 
@@ -361,7 +363,7 @@ class SimClient:
         """
         self._redirects = 0
         self._turn = (self._turn + 1) % len(self._servers)
-        if self._clock.now_ms - self._invoked_at_ms < self.config.client_limit_ms:
+        if self._clock.now_ms < self._give_up_ms:
             self._ask(self._servers[self._turn])
         else:
             self._asked = self._servers[self._turn]
@@ -394,3 +396,11 @@ class SimClient:
         self._current = None
         if self._waiting:
             self._begin()
+
+
+def _end_of(start_ms: float, duration_ms: float) -> float:
+    """Add a duration, rounding up: checks compare a latency with the limit that ended it."""
+    end_ms = start_ms + duration_ms
+    if end_ms - start_ms < duration_ms:
+        return nextafter(end_ms, inf)
+    return end_ms

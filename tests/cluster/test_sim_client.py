@@ -135,12 +135,34 @@ def test_after_the_time_limit_the_outcome_is_unknown() -> None:
     harness.run_to(5_000)
     assert operation.answer is not None
     assert (operation.answer.ok, operation.answer.value, operation.answer.index) == (None, None, 0)
-    assert (
-        CONFIG.client_limit_ms
-        <= operation.answer.latency_ms
-        <= CONFIG.client_limit_ms + CONFIG.client_retry_ms
-    )
+    assert operation.answer.latency_ms == CONFIG.client_limit_ms
     assert operation.answer.attempts == len(harness.asked)
+
+
+@pytest.mark.parametrize("retry_ms", [70, 300, 500, 2_000])
+@pytest.mark.parametrize("servers_down", [2, 3])
+@pytest.mark.parametrize("sessions", [True, False])
+def test_every_kind_of_client_gives_up_at_its_limit(
+    retry_ms: float, servers_down: int, sessions: bool
+) -> None:
+    async def program(client) -> None:
+        with pytest.raises(TimeoutError):
+            await client.set("x", 1)
+
+    config = Config(client_retry_ms=retry_ms, client_limit_ms=500, client_sessions=sessions)
+    cluster = Cluster(3, config=config)
+    for name in cluster.server_ids[:servers_down]:
+        cluster.crash(name)
+    cluster.run_for(12.3)  # adding 500 to this and subtracting it again gives less than 500
+    cluster.submit("SET x 1", client="C1")
+    cluster.submit("GET x", client="C1")
+    cluster.start_workload(program, clients=1)
+    with pytest.raises(TimeoutError):
+        cluster.client("C2").get("x")
+    cluster.run_for(3_000)
+    waits_ms = [event.latency_ms for event in cluster.trace if isinstance(event, Completed)]
+    assert waits_ms == pytest.approx([500] * 4)
+    assert min(waits_ms) >= 500
 
 
 def test_the_next_command_goes_to_another_server_after_one_was_given_up() -> None:
@@ -211,7 +233,7 @@ def test_without_a_session_a_command_is_given_up_and_the_next_one_requests_anoth
     assert (operation.answer.ok, operation.answer.attempts, operation.answer.latency_ms) == (
         None,
         0,
-        1_200.0,
+        WITH_SESSIONS.client_limit_ms,
     )
     harness.submit()
     harness.answer("S1", -1, index=7)  # too late

@@ -233,7 +233,7 @@ CLIENTS = (
                 "Set the speed to 10 ms/s. Let C1 send a command, click Play, "
                 "and pause when the answer is on its way."
             ),
-            "Click the answer, then Drop. Let a second pass.",
+            "Click the answer, then Drop. Raise the speed, and let a second pass.",
         ),
         solution=solve_unknown,
         section="§8",

@@ -73,3 +73,12 @@ def test_its_texts_fit_its_start(challenge: ChallengeSpec) -> None:
     assert start.view.leader or "{leader}" not in "".join((challenge.goal, *challenge.hints))
     assert len(challenge.hints) == 3
     assert challenge.budget >= challenge.par > 0
+
+
+def test_the_client_gives_up_after_a_second_as_the_goal_says() -> None:
+    challenge = CHALLENGES["Done, but nobody knows"]
+    cluster = challenge.start(1)
+    challenge.solution(cluster)
+    last = cluster.view.completed[-1]
+    assert "after a second" in challenge.goal
+    assert (last.ok, last.attempts, last.latency_ms) == (None, 1, pytest.approx(1_000))

@@ -501,7 +501,7 @@ class LiveCluster(LiveRun):
         except OSError:
             if self.is_running(source):
                 raise ControlError(
-                    f"{source} is not answering, so its links are unchanged"
+                    f"{source} is not answering, so its links may not have changed yet"
                 ) from None
 
     # ---- processes

@@ -146,7 +146,11 @@ def test_an_isolated_leader_is_replaced(cluster: LiveCluster):
             cluster.isolate(first)
             assert await client.cas("x", 1, 2)
             assert await leader_of(client) != first
-            assert all(link.up is (first not in ends) for ends, link in cluster.view.links.items())
+            wait_until(
+                lambda: all(
+                    link.up is (first not in ends) for ends, link in cluster.view.links.items()
+                )
+            )
             cluster.heal()
 
     run_async(isolate())
@@ -173,15 +177,18 @@ def test_a_paused_server_learns_of_its_links_when_it_resumes(cluster: LiveCluste
 def test_a_silent_server_keeps_no_other_link_whole(
     cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch
 ):
-    monkeypatch.setattr(live_cluster, "ANSWER_LIMIT_S", 0.1)
     silent = cluster._processes["S1"].pid
     os.kill(silent, signal.SIGSTOP)
-    with pytest.raises(ControlError, match="S1 is not answering"):
-        cluster.isolate("S3")
+    with monkeypatch.context() as patch:
+        patch.setattr(live_cluster, "ANSWER_LIMIT_S", 0.5)
+        with pytest.raises(ControlError, match="S1 is not answering"):
+            cluster.isolate("S3")
     os.kill(silent, signal.SIGCONT)
-    assert not cluster.view.links["S2", "S3"].up
+    # The view follows the servers' trace files, and can be a moment behind them.
+    wait_until(lambda: not cluster.view.links["S2", "S3"].up)
+    wait_until(lambda: not cluster.view.links["S1", "S3"].up)  # S1 reads the request late
     cluster.heal()
-    assert {*cluster.view.links.values()} == {cluster.view.config.healthy_link}
+    wait_until(lambda: {*cluster.view.links.values()} == {cluster.view.config.healthy_link})
 
 
 @pytest.mark.slow
@@ -389,7 +396,7 @@ def test_a_server_that_can_not_trust_its_log_does_not_start_and_the_others_do(tm
         with pytest.raises(ControlError, match=r"log is damaged.*byte 0"):
             cluster.start()
         assert cluster.is_running("S2")
-        assert not cluster.view.links["S2", "S1"].up
+        wait_until(lambda: not cluster.view.links["S2", "S1"].up)
     with pytest.raises(ControlError, match=r"closed.*new LiveCluster"):
         cluster.start()
     with (

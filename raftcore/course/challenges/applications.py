@@ -74,7 +74,7 @@ APPLICATIONS = (
                 "Set the speed to 10 ms/s. Let C1 send ACQUIRE, click Play, and pause when the "
                 "answer is on its way. Click the answer, then Drop."
             ),
-            "Let 500 ms pass, and let C2 send ACQUIRE. Then wait until C1 tries again.",
+            "Raise the speed. After 500 ms, let C2 send ACQUIRE. Then wait until C1 tries again.",
         ),
         solution=solve_expired_on_arrival,
         section="§8",

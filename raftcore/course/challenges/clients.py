@@ -137,8 +137,8 @@ CLIENTS = (
     ChallengeSpec(
         name="Old value",
         goal=(
-            "These leaders answer reads under a lease. Make C1 read an old value of x after C2's "
-            "write has completed."
+            "These leaders answer reads under a lease. Let C2 change x. When it has its answer, "
+            "make C1 read the old value."
         ),
         start=lambda seed: cluster_with_leader(seed, size=3, config=LEASES, clients=2),
         allowed=(SetClockRate, Submit, Partition, Isolate, SetLink, Heal),
@@ -180,7 +180,7 @@ CLIENTS = (
                 "Set the speed to 10 ms/s. Let C1 send a command, click Play, "
                 "and pause when the answer is on its way."
             ),
-            "Click the answer, then Drop. Wait until C1 tries again.",
+            "Click the answer, then Drop. Raise the speed, and wait until C1 tries again.",
         ),
         solution=solve_repeated,
         section="§8",

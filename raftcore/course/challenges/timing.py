@@ -191,7 +191,7 @@ TIMING = (
             "Either the timeouts are too short, or the messages are too slow.",
             (
                 "Set the latency to 200 ms in the Links tab: a vote then comes back after 400 "
-                "ms, and election timeouts expire after 300."
+                "ms, and election timeouts expire within 300."
             ),
         ),
         solution=solve_endless_elections,

@@ -2,17 +2,22 @@
 answer that the run has given.
 """
 
+import re
 from collections.abc import Callable
 
 import pytest
 from helpers.course_seeds import SEEDS
 
+from raftcore import FIGURE_2, Cluster
+from raftcore.bugs import PLANTED_BUGS
 from raftcore.course.predictions import Prediction
+from raftcore.course.predictions.bank.breaking import AVAILABILITY
 from raftcore.course.predictions.bank.partitions import running_groups
 from raftcore.course.predictions.bank.persistence import SLOW_MS
 from raftcore.course.predictions.bank.safety import holders, majority_index
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.quorum import majority
 
 
@@ -141,3 +146,37 @@ RIGHT: dict[str, Callable[[ClusterView], object]] = {
 def test_the_answer_follows_from_the_rule(text: str) -> None:
     asked = [Prediction(text, seed=seed) for seed in SEEDS]
     assert [one.answer.right for one in asked] == [RIGHT[text](one.view) for one in asked]
+
+
+MORE_SERVERS = "Will a cluster with four more servers usually have its first leader sooner?"
+
+
+def test_a_bug_is_not_blamed_for_the_damage_that_its_trigger_does_to_a_disk() -> None:
+    text = "Does this mistake break safety, or only availability?"
+    assert Prediction(text, PLANTED_BUGS["37"].cluster()).answer.right == AVAILABILITY
+
+
+def test_the_end_of_a_wait_is_not_reported_as_the_time_of_an_election() -> None:
+    answer = Prediction("Which election timeouts elect a first leader soonest?", seed=1).answer
+    assert "more than 1,500 ms (100 to 102 ms)" in answer.reason
+
+
+def test_two_clusters_that_elect_nobody_are_not_compared() -> None:
+    cluster = Cluster(4, config=FIGURE_2.replace(election_timeout_ms=(150, 150)))
+    with pytest.raises(ControlError, match="elects a leader"):
+        Prediction(MORE_SERVERS, cluster)
+
+
+@pytest.mark.parametrize("seed, right", [(1, "yes"), (5, "no")])
+def test_the_times_in_the_reason_show_which_cluster_is_faster(seed: int, right: str) -> None:
+    answer = Prediction(MORE_SERVERS, seed=seed).answer
+    small_ms, large_ms = map(int, re.findall(r"(\d+) ms", answer.reason))
+    assert answer.right == right
+    assert large_ms < small_ms if right == "yes" else large_ms > small_ms
+
+
+@pytest.mark.parametrize("seed, right", [(1, "no"), (5, "yes")])
+def test_the_time_in_the_reason_shows_whether_the_lease_holds(seed: int, right: str) -> None:
+    answer = Prediction("Will the old leader answer with an old value?", seed=seed).answer
+    (passed_ms,) = map(int, re.findall(r"(\d+) ms", answer.reason))
+    assert (answer.right, passed_ms < 136) == (right, right == "yes")

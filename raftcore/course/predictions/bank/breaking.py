@@ -11,10 +11,10 @@ from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import UnsuitableRun
 from raftcore.custom_rules.rulebook import Rulebook
 
-ELECTIONS = "two leaders are elected in one term, or a server votes twice"
-DATA = "an entry that counted as stored is lost or replaced"
-CLIENTS = "a client gets a wrong answer, although no entry is lost"
-STOPS = "the cluster, or a part of it, stops working"
+ELECTIONS = "a vote is forgotten or miscounted, or a term has two leaders"
+DATA = "an entry that counted as stored is missing or replaced"
+CLIENTS = "a client reads an old value, or its command is applied twice"
+STOPS = "the cluster, or a part of it, stops making progress"
 
 HARM = {
     "Election Safety": ELECTIONS,
@@ -32,6 +32,9 @@ HARM = {
     "Answered": STOPS,
 }
 """What the violation of each property means for users."""
+
+SECTIONS = {ELECTIONS: "§5.2", DATA: "Figure 3", CLIENTS: "§8", STOPS: "§2"}
+"""Where the paper promises that this harm does not happen."""
 
 
 def with_bug(seed: int) -> Cluster:
@@ -57,11 +60,13 @@ def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
             'raftcore.bugs.PLANTED_BUGS["1"].cluster()'
         )
     bug.trigger(run)
+    # a trigger may damage a disk, which is not the fault of the bug
+    unrelated = {violation.property for violation in bug.fixed().reproduce().violations}
     found = next(
         (
             (HARM[violation.property], violation.sentence)
             for violation in run.violations
-            if violation.property in HARM
+            if violation.property in HARM and violation.property not in unrelated
         ),
         None,
     )
@@ -81,17 +86,17 @@ def harm_of_bug(run: Cluster) -> Answer:
     return Choice(
         right=right,
         why={
-            harm: f"Not at first: {right}."
+            harm: f"The first harm is that {right}."
             for harm in dict.fromkeys(HARM.values())
             if harm != right
         },
-        reason=f"In this run, {found}. Figure 3",
+        reason=f"In this run, {found}. {SECTIONS[right]}",
         facts=bug.description,
     )
 
 
 SAFETY = "safety: something wrong happens"
-AVAILABILITY = "only availability: nothing happens any more"
+AVAILABILITY = "only availability: something stops making progress"
 
 
 @question("Does this mistake break safety, or only availability?", lab=10, start=with_bug)

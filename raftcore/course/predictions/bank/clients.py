@@ -72,13 +72,14 @@ def stale_read(run: Cluster) -> Answer:
         values["new"]: f"{old.id} is cut off from {new.id}, and does not know this value.",
         NOTHING: f"{old.id} answers from its own store, without asking anybody.",
     }
+    if right == NOTHING:
+        reason = "It needs a majority to answer a read, and it can't reach one."
+    else:
+        reason = "It checks with no other server, so it answers with its old value."
     return Choice(
         right=right,
         why={value: said for value, said in why.items() if value != right},
-        reason=(
-            "An old leader does not know that it was replaced. "
-            "Only a majority can confirm that it still leads. §8, thesis 6.4"
-        ),
+        reason=f"{old.id} does not know that it was replaced. {reason} §8, thesis 6.4",
         facts=f"{_two_values(old, new)} {HOW[run.config.reads]}",
     )
 
@@ -120,13 +121,14 @@ def retried_append(run: Cluster) -> Answer:
         ),
         "a": "The command was carried out. Only the answer was lost.",
     }
+    if sessions:
+        reason = "With sessions, the servers apply it only once."
+    else:
+        reason = "Without sessions, the servers apply it twice."
     return Choice(
         right=right,
         why={value: said for value, said in why.items() if value != right},
-        reason=(
-            "A client without an answer can't know whether its command was carried out, "
-            "and repeats it. Sessions make that safe. §8"
-        ),
+        reason=f"A client that gets no answer sends its command again. {reason} §8",
         facts=(
             "C1 sent APPEND log b. It was carried out, but the answer was lost. "
             f"The servers {'' if sessions else 'do not '}"
@@ -200,6 +202,7 @@ def slow_clock(run: Cluster) -> Answer:
         or old.encoded_store.get("x") == new.encoded_store.get("x")
     ):
         raise UnsuitableRun("this question makes its own cluster; call it with a seed")
+    cut_off_ms = view.at_ms - view.cut_ms[new.id, old.id]
     read = simulation_of(run).submit(Get("x"), through=old.id)
     run.run_for(100)
     is_old = read.answer is not None and read.answer.value == old.encoded_store["x"]
@@ -214,12 +217,12 @@ def slow_clock(run: Cluster) -> Answer:
             "was elected."
         ),
         reason=(
-            "A lease is safe only if all clocks run at nearly the same speed. "
-            "ReadIndex needs no clocks. Thesis 6.4.1"
+            f"By the clock of {old.id}, {cut_off_ms * old.clock_rate:,.0f} ms have passed since "
+            f"it was cut off, so its lease {'still holds' if is_old else 'is over'}. Thesis 6.4.1"
         ),
         facts=(
-            f"{_two_values(old, new)} {old.id}'s clock advances {old.clock_rate:g} ms per real "
-            f"millisecond. {HOW[ReadMode.LEASE]}"
+            f"{_two_values(old, new)} {old.id} was cut off {cut_off_ms:,.0f} ms ago, and its clock "
+            f"runs at {old.clock_rate:g} times the normal speed. {HOW[ReadMode.LEASE]}"
         ),
     )
 
@@ -258,15 +261,13 @@ def linearizable(run: Cluster) -> Answer:
     while (result := check(operations := random_history(random))).verdict is not wanted:
         pass
     order = ", then ".join(map(str, result.longest_prefix))
+    is_linearizable = wanted is Verdict.LINEARIZABLE
+    reason = f"This order explains all answers: {order}" if is_linearizable else result.sentence
     return yes_or_no(
-        wanted is Verdict.LINEARIZABLE,
-        not_yes=f"{result.sentence}.",
-        not_no=f"This order explains all answers: {order}.",
-        reason=(
-            "Each operation must seem to happen at one moment between its call and its answer, "
-            "so those that overlap may happen in any "
-            "order. §8"
-        ),
+        is_linearizable,
+        not_yes="An operation can't take effect before its call, or after its answer.",
+        not_no="Operations that overlap may take effect in any order.",
+        reason=f"{reason}. §8",
         facts="\n".join(
             [
                 "At first, x has no value.",

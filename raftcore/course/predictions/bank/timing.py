@@ -1,6 +1,7 @@
 """Questions for lab 12: election timeouts."""
 
 from itertools import count
+from math import inf
 from random import Random
 from statistics import median
 
@@ -19,22 +20,37 @@ from raftcore.vocabulary.scenario import MAX_SERVERS
 RUNS = 9
 """Runs that a median is computed from."""
 
+LIMIT_MS = 1_500
+"""How long each of these runs waits for a leader."""
+
 Range = tuple[float, float]
 
 
 def first_leader_ms(size: int, seed: int, config: Config) -> float:
-    """When the first leader is elected; 1,500 ms if none is elected by then."""
+    """When the first leader is elected; infinity if none is elected within LIMIT_MS."""
     cluster = Cluster(size, seed, config, checks=False)
     try:
-        run_until_view(cluster, lambda view: view.leaders, limit_ms=1_500)
+        run_until_view(cluster, lambda view: view.leaders, limit_ms=LIMIT_MS)
     except ConditionNotReached:
-        return 1_500.0
+        return inf
     return cluster.now_ms
 
 
 def typical_ms(size: int, config: Config) -> float:
     """The median time until the first leader, over RUNS runs."""
     return median(first_leader_ms(size, seed, config) for seed in range(1, RUNS + 1))
+
+
+def time_text(time_ms: float) -> str:
+    return f"more than {LIMIT_MS:,} ms" if time_ms == inf else f"{time_ms:,.0f} ms"
+
+
+def require_leader(*times_ms: float) -> None:
+    """Raise UnsuitableRun if the times can't be compared, because none of them is known."""
+    if min(times_ms) == inf:
+        raise UnsuitableRun(
+            f"this question needs a cluster that elects a leader within {LIMIT_MS:,} ms"
+        )
 
 
 def range_text(timeout_ms: Range) -> str:
@@ -58,6 +74,7 @@ def best_timeout(run: Cluster) -> Answer:
         one: typical_ms(len(run.server_ids), replace(run.config, election_timeout_ms=one))
         for one in ranges
     }
+    require_leader(*times.values())
     best = min(times, key=lambda one: times[one])
     run.set_config(election_timeout_ms=best)
     run.run_for(2 * best[1])
@@ -70,8 +87,8 @@ def best_timeout(run: Cluster) -> Answer:
             for one in ranges
             if one != best
         },
-        reason=f"Half of the {RUNS} runs had a leader after: "
-        + ", ".join(f"{ms:,.0f} ms ({range_text(one)})" for one, ms in times.items())
+        reason=f"The median time to elect a leader, in {RUNS} runs: "
+        + ", ".join(f"{time_text(ms)} ({range_text(one)})" for one, ms in times.items())
         + ". §9.3",
         facts=(
             f"A cluster of {len(run.server_ids)} servers starts. "
@@ -101,17 +118,19 @@ def wide_area(run: Cluster) -> Answer:
     delay_ms = run.config.delay_ms[1]
     timeout_ms = run.config.election_timeout_ms
     run.run_for(3_000)
+    has_leader = run.leader is not None
+    if has_leader:
+        reason = "Messages are much faster than the election timeout, so an election can finish."
+    else:
+        reason = "Messages are too slow for these timeouts: the next election cuts each one short."
     return yes_or_no(
-        run.leader is not None,
+        has_leader,
         not_yes=(
             f"The votes take {2 * delay_ms:g} ms to arrive. Before that, the next timer runs out, "
             "and the votes are for an old term."
         ),
         not_no=f"The votes take {2 * delay_ms:g} ms to arrive, and the timers run much longer.",
-        reason=(
-            "Messages must be much faster than the election timeout, or each election is cut "
-            "short by the next one. Nothing else in Raft depends on time. §5.6"
-        ),
+        reason=f"{reason} §5.6",
         facts=(
             f"A message takes {delay_ms:g} ms, and the election timeouts are "
             f"{range_text(timeout_ms)}."
@@ -199,8 +218,10 @@ def lost_heartbeats(run: Cluster) -> Answer:
 def narrow_or_wide(seed: int) -> Cluster:
     """A range of timeouts that makes split votes either rare or frequent."""
     random = Random(seed)
-    timeout_ms = random.choice([(500.0, 2_000.0), (150.0, 160.0)])
-    return Cluster(random.choice([3, 4]), seed, replace(FIGURE_2, election_timeout_ms=timeout_ms))
+    timeout_ms = random.choice([(500.0, 2_000.0), (150.0, 175.0)])
+    # four servers split their votes as often as eight, because two candidates can tie
+    size = random.choice([3, 4]) if timeout_ms[0] == 500 else 3
+    return Cluster(size, seed, replace(FIGURE_2, election_timeout_ms=timeout_ms))
 
 
 @question(
@@ -216,7 +237,8 @@ def more_servers(run: Cluster) -> Answer:
         raise UnsuitableRun(f"this question needs a cluster of at most {MAX_SERVERS - 4} servers")
     small_ms = typical_ms(size, run.config)
     large_ms = typical_ms(size + 4, run.config)
-    run.run_for(small_ms)
+    require_leader(small_ms, large_ms)
+    run.run_for(min(small_ms, LIMIT_MS))
     return yes_or_no(
         large_ms < small_ms,
         not_yes="These timeouts are close together, and more servers split their votes more often.",
@@ -225,8 +247,8 @@ def more_servers(run: Cluster) -> Answer:
             "and the first of many runs out sooner than the first of a few."
         ),
         reason=(
-            f"Half of the {RUNS} runs had a leader after {small_ms:,.0f} ms with {size} servers, "
-            f"{large_ms:,.0f} ms with {size + 4}. §9.3"
+            f"The median time to elect a leader, in {RUNS} runs: {time_text(small_ms)} with "
+            f"{size} servers, {time_text(large_ms)} with {size + 4}. §9.3"
         ),
         facts=(
             f"The cluster has {size} servers, and its election timeouts are "

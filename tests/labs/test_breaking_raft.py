@@ -4,7 +4,11 @@ import pytest
 from helpers.notebooks import cluster_of, experiment, names_after
 from helpers.student import Student
 
+from raftcore import FIGURE_2, Rules
+from raftcore._support.lab_files import LABS
 from raftcore.bugs import PLANTED_BUGS
+from raftcore.consensus import replication
+from raftcore.fuzz import hunt
 from raftcore.vocabulary.events import VoteGranted
 
 LAB = "10_breaking_raft.ipynb"
@@ -14,6 +18,7 @@ def test_crashes_in_a_healthy_network_do_not_show_the_mistake():
     cluster = cluster_of(LAB, 1)
     assert len(cluster.recording.elections) == 21
     assert (cluster.client("C1").get("x"), cluster.violations) == (19, ())
+    assert cluster.client("C1").get("y") == 19
 
 
 @pytest.mark.slow
@@ -85,3 +90,31 @@ def test_only_healing_ends_the_wait(action: str, fields: dict[str, str], waiting
     student.click(action, **fields)
     student.play_for(1_000)
     assert list(student.view.pending) == waiting
+
+
+def test_with_both_majorities_nobody_is_elected_while_the_network_is_cut():
+    cluster = PLANTED_BUGS["21"].fixed().reproduce()
+    cluster.run_for(2_000)
+    assert not cluster.view.leaders
+
+
+def test_most_of_more_than_forty_bugs_are_from_real_systems():
+    real = [bug for bug in PLANTED_BUGS.values() if "this project" not in bug.seen_in]
+    assert len(PLANTED_BUGS) > 40
+    assert len(real) > len(PLANTED_BUGS) / 2
+
+
+@pytest.mark.slow
+def test_a_hunt_finds_a_server_that_follows_two_leaders():
+    def accept_any_term(server, request):
+        request = request.replace(term=server.current_term)
+        return replication.answer_append_entries(server, request)
+
+    found = hunt(Rules(answer_append_entries=accept_any_term), config=FIGURE_2, cores=1)
+    assert f"*{found.violation.property}*" in (LABS / LAB).read_text(encoding="utf-8")
+
+
+def test_the_third_client_reads_an_old_value_in_bug_27a():
+    write, read = PLANTED_BUGS["27a"].reproduce().view.completed[-2:]
+    assert (write.client, write.command.value, write.ok) == ("C2", "2", True)
+    assert (read.client, read.value) == ("C3", "1")

@@ -4,8 +4,10 @@ import pytest
 from helpers.notebooks import cluster_of, experiment, names_after
 from helpers.student import Student
 
-from raftcore import Cluster
+from raftcore import PRODUCTION, Cluster
+from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check, history
+from raftcore.cluster.cluster import simulation_of
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.events import Completed
 
@@ -63,15 +65,53 @@ def test_only_a_stale_read_is_answered_by_the_old_leader(capsys):
 def test_a_lease_outlasts_its_leadership_if_the_clock_is_slow():
     student = Student(experiment(LAB, 4))
     assert list(student.view.pending) == ["C1"]
+    assert student.view.at_ms - student.view.cut_ms["S1", "S2"] == pytest.approx(400, abs=20)
+    assert student.view.servers["S1"].clock_rate == student.view.config.max_clock_drift == 0.1
     student.play_for(500)
+    assert not student.violated
     assert latest_answer(student) == ("C1", "1")
     assert student.leaders == {"S1": 1, "S3": 2}
     assert student.values("x") == ["1", "2", "2"]
 
 
 def test_only_a_very_slow_clock_gives_the_old_value(capsys):
-    cluster_of(LAB, 5)
-    assert capsys.readouterr().out.split("\n")[3:5] == ["0.4 no answer", "0.3 1"]
+    cluster = cluster_of(LAB, 5)
+    answers = [line.split(" ", 1)[1] for line in capsys.readouterr().out.splitlines()]
+    assert answers == ["no answer"] * 4 + ["1"] * 3
+    write = cluster.recording.operations.query("command == 'SET x 2'")
+    assert write["duration_ms"].item() == pytest.approx(300, abs=20)
+
+
+def test_a_shorter_lease_fails_only_with_the_slowest_clock(capsys):
+    names_after(experiment(LAB, 5).replace("=50", "=50, max_clock_drift=0.9"))
+    answers = [line.split(" ", 1)[1] for line in capsys.readouterr().out.splitlines()]
+    assert answers == ["no answer"] * 6 + ["1"]
+
+
+@pytest.mark.parametrize("drift, lease_ms", [(0.1, 136), (0.9, 79)])
+def test_the_length_of_a_lease(drift: float, lease_ms: int):
+    config = PRODUCTION.replace(max_clock_drift=drift)
+    assert (config.election_timeout_ms[0], config.heartbeat_ms) == (150, 50)
+    assert 2 * config.delay_ms[1] == 40
+    state = simulation_of(Cluster(config=config)).world.servers["S1"].node.state
+    assert round(state.lease_ms) == lease_ms
+
+
+def test_a_plain_cluster_asks_a_majority_for_a_lease_read():
+    def latency_ms(mode: str) -> float | None:
+        cluster = Cluster(seed=2)
+        cluster.client().set("x", 2)
+        read = cluster.submit(f"GET x {mode}")
+        assert read.result() == 2
+        return read.latency_ms
+
+    with pytest.warns(UserWarning, match="READ_INDEX"):
+        assert latency_ms("LEASE") == latency_ms("READ_INDEX")
+
+
+def test_a_new_leader_that_answers_too_early_misses_a_write():
+    assert reads(PLANTED_BUGS["25"].reproduce()) == {"C2": "1"}
+    assert judged(PLANTED_BUGS["25"].reproduce()).verdict is Verdict.NOT_LINEARIZABLE
 
 
 def test_without_sessions_a_repeated_write_undoes_a_later_one():

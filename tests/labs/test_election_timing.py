@@ -1,9 +1,10 @@
 """What lab 12 says about its elections."""
 
+import statistics
 from typing import Any
 
 import pytest
-from helpers.notebooks import experiment, names_after_analysis
+from helpers.notebooks import experiment, names_after, names_after_analysis
 from helpers.student import Student
 
 LAB = "12_election_timing.ipynb"
@@ -32,12 +33,31 @@ def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):
     median = times.median()
     assert median["150 to 155"] > 2 * median["150 to 300"] > 2 * median["150 to 200"]
     assert times["150 to 155"].max() > 2 * times["150 to 200"].max() > 2 * times["150 to 300"].max()
+    assert median["150 to 300"] < 1.3 * median["150 to 200"]
+    assert median["150 to 155"] > 287  # the paper's median
+
+
+def test_pre_vote_costs_little_and_improves_the_worst_case(names):
+    code = experiment(LAB, 2).replace("FIGURE_2, rules", "FIGURE_2.replace(pre_vote=True), rules")
+    downtime_ms = names_after(code)["downtime_ms"]
+    times = [downtime_ms(seed, 150, 300) for seed in range(names["TRIALS"])]
+    without = names["upper"]["150 to 300"]
+    assert statistics.median(times) == pytest.approx(without.median(), abs=5)
+    assert max(times) < without.max()
+
+
+def test_with_timeouts_of_seconds_a_crash_costs_about_two():
+    code = experiment(LAB, 2).replace("(1, 4)", "(100, 150)")
+    downtime_ms = names_after(code)["downtime_ms"]
+    times = [downtime_ms(seed, 1_500, 3_000) for seed in range(15)]
+    assert statistics.median(times) == pytest.approx(2_000, abs=500)
 
 
 def test_downtime_follows_the_timeout(names):
     mean = names["lower"].mean()
     assert mean["12 to 24"] == pytest.approx(30, abs=5)
     assert mean["150 to 300"] == pytest.approx(175, abs=10)
+    assert mean.is_monotonic_increasing
 
 
 def test_short_timeouts_replace_healthy_leaders(names):
@@ -49,3 +69,5 @@ def test_a_timer_that_refusals_reset_makes_the_worst_case_worse(names):
     raft, mine = sorted(names["raft"]), sorted(names["mine"])
     assert mine[25] < 1.2 * raft[25]
     assert mine[-5] > 1.5 * raft[-5]
+    worst = names["table"].describe([0.95]).loc[["95%", "max"]]
+    assert (worst["mine"] > worst["Raft"]).all()

@@ -70,6 +70,30 @@ def test_commit_latencies_of_three_and_five_servers(names):
     assert medians[5] == median(names["commit_ms"]) == pytest.approx(medians[3], rel=0.1)
 
 
+def test_a_commit_waits_for_two_messages(names):
+    assert sum(names["PRODUCTION"].delay_ms) / 2 == 15
+    assert 2 * 15 < median(names["commit_ms"]) < 2.5 * 15
+
+
+def test_a_server_catches_up_much_faster_than_it_fell_behind(names):
+    lag = names["grid"].set_index(["server", "at_ms"])["lag"]
+    for fault in names["faults"].query("not open").itertuples():
+        assert lag[fault.servers, fault.to_ms - 50] > 20
+        assert lag[fault.servers, fault.to_ms + 300] < 5
+
+
+def test_each_fault_hits_the_leader_and_lasts_as_long_as_the_lab_says(names):
+    faults = names["faults"]
+    assert faults["hit_leader"].all()
+    assert set(faults["from_ms"].diff().dropna()) == {3_000}
+    assert set(faults.query("not open")["duration_ms"]) == {1_500}
+
+
+def test_most_failovers_take_200_to_300_ms(names):
+    assert names["PRODUCTION"].election_timeout_ms == (150, 300)
+    assert names["crashes"]["outage_ms"].between(200, 300).mean() > 0.8
+
+
 def test_lag(names):
     for at_ms, rows in names["grid"].groupby("at_ms"):
         view = names["run"].trace.view_at(at_ms)
@@ -98,6 +122,13 @@ def test_the_stores_differ_during_a_partition(names):
     assert stores.groupby("key")["value"].nunique().min() > 1
 
 
+def test_s5_keeps_its_old_values_and_the_leader_is_ahead_of_its_followers(names):
+    before, view = (names["run"].trace.view_at(at_ms) for at_ms in (7_600, 8_900))
+    assert view.servers["S5"].encoded_store == before.servers["S5"].encoded_store
+    assert view.leader == "S1"
+    assert view.servers["S1"].encoded_store != view.servers["S2"].encoded_store
+
+
 def test_overwritten_entries(names):
     created, committed = created_and_committed(names["run"])
     expected = [
@@ -106,6 +137,18 @@ def test_overwritten_entries(names):
         if index in committed and (rival := committed[index][0]) != entry
     ]
     assert names["lost"][["index", "term", "overwritten_by"]].values.tolist() == expected != []
+
+
+def test_the_commands_of_overwritten_entries_are_committed_in_other_entries(names):
+    entries = names["run"].entries
+    committed = entries[entries["committed_at_ms"].notna()]
+    assert names["lost"]["committed_at_ms"].isna().all()
+    assert set(names["lost"]["command"]) <= set(committed["command"])
+
+
+def test_leaders_overlap_but_their_shares_add_up_to_less_than_1(names):
+    assert names["run"].leaderships["stale_ms"].max() > 0
+    assert round(names["shares"].query("role == 'leader'")["share"].sum(), 2) == 0.96
 
 
 def test_shares_of_time(names):
@@ -123,6 +166,7 @@ def test_messages(names):
     )
     reasons = Counter(it.reason.value for it in events(run, ev.MessageDropped))
     assert dict(sent.groupby("reason").size()) == reasons
+    assert list(sent["kind"].value_counts().index[:2]) == ["AppendEntries", "AppendEntriesReply"]
 
 
 def test_commands_that_timed_out_but_took_effect(names):
@@ -131,12 +175,17 @@ def test_commands_that_timed_out_but_took_effect(names):
     texts = {it.value for it in unknown if hasattr(it, "value")} & written
     expected = set(map(decode_value, texts))
     assert set(names["late"]["value"]) == expected != set()
+    assert list(names["late"]["duration_ms"].round(3).unique()) == [500]
 
 
 def test_the_slowest_server_decides_if_the_leader_waits_for_all(names):
     assert names["slow"].leader == "S2"
     assert names["slow"].violations == ()
-    assert sorted(names["latency_ms"])[15] > 200
+    usual = names["Cluster"](seed=2, config=names["PRODUCTION"])
+    usual.set_link("S5", "S2", delay_ms=(100, 200))
+    for _ in range(30):
+        usual.client("C1").set("x", 1)
+    assert round(median(names["latency_ms"]) / usual.recording.operations.latency_ms.median()) == 3
 
 
 def test_the_repeated_run_is_the_same(names):

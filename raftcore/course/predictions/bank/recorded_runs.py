@@ -180,7 +180,7 @@ def rows_in_log(run: Cluster) -> Answer:
     mistakes = {
         1: "Each server has its own log, and the table has them all.",
         size: "Crashed servers store nothing.",
-        majority(size): "The others store the command too, after it is committed.",
+        majority(size): "A majority is enough to commit, but every running server stores it.",
     }
     return Number(
         right=right,

@@ -122,3 +122,5 @@ def test_the_dashboard_of_lab_15_controls_its_cluster(notebook: Page):
         "box => box.scrollHeight - box.clientHeight"
     )
     assert hidden_px == 0, "logs and kvStore are shown whole"
+    dashboard_px = notebook.locator(".widget-vbox").first.bounding_box()["height"]
+    assert dashboard_px <= notebook.locator(".jp-Notebook").bounding_box()["height"]

@@ -2,6 +2,7 @@
 
 import re
 import sys
+from inspect import getsource
 from typing import Any
 
 import nbformat
@@ -111,6 +112,10 @@ def test_with_the_built_in_raft_the_old_leader_catches_up():
     assert not cluster.violations
 
 
+def test_the_tutorial_has_about_200_lines():
+    assert round(len(getsource(Tutorial).splitlines()), -2) == 200
+
+
 def test_the_first_hunt_finds_the_wrong_entry_with_one_server_and_one_command(answers):
     found = answers["found"]
     assert "applied an entry at index 1" in str(found)
@@ -149,7 +154,7 @@ def test_the_fourth_hunt_finds_a_candidate_that_forgets_its_own_vote(answers):
 @pytest.mark.slow
 def test_the_corrected_raft_passes_also_with_all_kinds_of_faults(answers):
     assert answers["check"](answers["Fix4"]) is None
-    assert hunt(node=answers["Fix4"], seeds=5, cores=1) is None
+    assert hunt(node=answers["Fix4"], seeds=30, cores=1) is None
 
 
 def test_a_hunt_without_choices_finds_the_forgotten_vote_first():

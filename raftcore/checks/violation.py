@@ -1,10 +1,19 @@
 """The result of a check that failed."""
 
+import builtins
 from typing import NamedTuple
 
 from msgspec import Struct
 
-from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
+
+
+class NamedEntry(NamedTuple):
+    """An entry in one server's log that a violation names."""
+
+    server: ServerId
+    log_index: Index
+    term: Term
 
 
 class Violation(Struct, frozen=True):
@@ -17,7 +26,7 @@ class Violation(Struct, frozen=True):
         servers: The servers involved.
         evidence: The trace positions of the events that show it. The last is the violation itself.
         section: Where the paper or the thesis states the property, or "".
-        index: The log index that the sentence names, if the evidence covers other entries too.
+        entries: The log entries that the sentence names. The lab marks them.
     """
 
     property: str
@@ -26,7 +35,12 @@ class Violation(Struct, frozen=True):
     servers: tuple[ServerId, ...]
     evidence: tuple[int, ...]
     section: str = ""
-    index: Index | None = None
+    entries: tuple[NamedEntry, ...] = ()
+
+    @builtins.property
+    def index(self) -> Index | None:
+        """The index of the first entry that the sentence names, or None."""
+        return self.entries[0].log_index if self.entries else None
 
     def headline(self) -> str:
         """What has happened, in a few words."""
@@ -62,6 +76,9 @@ class RuleDifference(Violation, frozen=True, kw_only=True):
     values: tuple[ComparedValue, ...]
     given: tuple[tuple[str, str], ...]
     error: str = ""
+
+    def headline(self) -> str:
+        return f"Your {self.rule} differs from Raft's"
 
 
 class RuleFailure(Violation, frozen=True):

@@ -40,7 +40,9 @@ def test_every_invariant_has_a_name_a_section_and_a_docstring() -> None:
         "Joint Quorum",
         "Client Integrity",
     ]
-    assert all(invariant.section and invariant.__doc__ for invariant in INVARIANTS)
+    assert all(invariant.__doc__ for invariant in INVARIANTS)
+    not_in_the_paper = [invariant.name for invariant in INVARIANTS if not invariant.section]
+    assert not_in_the_paper == ["Terms Ordered", "Client Integrity"]
 
 
 # ---- in a cluster

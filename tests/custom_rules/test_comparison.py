@@ -232,6 +232,7 @@ def test_a_hunt_finds_and_shrinks_the_difference() -> None:
     found = hunt(compared(answer_request_vote=forget_vote), seeds=20, cores=1, on_progress=silent)
     assert found is not None
     assert found.violation.property == REFERENCE_RULE
+    assert "differs from Raft's" in found.violation.headline()
     assert found.cluster().rule_difference == found.violation
     assert (
         "Rulebook(everywhere=Rules(answer_request_vote=forget_vote), reference=Rules())"

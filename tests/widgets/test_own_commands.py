@@ -107,7 +107,8 @@ def test_a_broken_invariant_marks_its_entry_and_no_property_of_raft(tmp_path):
     cluster.recording.save(tmp_path / "run.parquet")
     for run in (cluster, Recording.load(tmp_path / "run.parquet")):
         assert checks_that_are("broken", run) == {"money_is_kept"}
-        marked = evidence(frame_of(run).check_report, [index - 1, index])
+        frame = frame_of(run)
+        marked = evidence(frame.view, frame.check_report, [index - 1, index])
         assert marked == {cluster.leader: {str(index): ["money_is_kept"]}}
 
 

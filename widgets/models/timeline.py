@@ -205,7 +205,7 @@ def fault_bars(series: TimelineSeries, height: float) -> Iterator[Bar]:
 
 
 def violation_bar(violation: Violation, height: float) -> Bar:
-    title = f"{violation.property} is violated\n{violation.at_ms:,.0f} ms"
+    title = f"{violation.headline()}\n{violation.at_ms:,.0f} ms"
     return Bar("violation", violation.at_ms, violation.at_ms, 0, height, title)
 
 

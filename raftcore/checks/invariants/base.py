@@ -1,11 +1,13 @@
 """The base class of invariants."""
 
+from collections.abc import Iterable
 from typing import ClassVar
 
 from raftcore.checks.coverage.situation import Situation
+from raftcore.checks.entry_tree import EntryNode
 from raftcore.checks.run_state import RunState
-from raftcore.checks.violation import Violation
-from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.checks.violation import NamedEntry, Violation
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.facts import Facts
 
@@ -19,7 +21,7 @@ class Invariant:
 
     Attributes:
         name: The property's name.
-        section: Where the paper or the thesis states it.
+        section: Where the paper or the thesis states it, or "" if neither does.
         premise: The situation without which a run can't violate the property. Until it has
             occurred, the property is not exercised (checks/vacuity.py).
         needs: The facts without which it is not checked. A single handler may need more.
@@ -43,11 +45,19 @@ class Invariant:
         sentence: str,
         servers: tuple[ServerId, ...],
         *earlier: int,
-        index: Index | None = None,
+        entries: Iterable[tuple[ServerId, EntryNode | None]] = (),
     ) -> Violation:
         """The violation by the event at this position.
 
-        earlier: positions of other events that show it, or NO_POSITION. index: see Violation.
+        earlier: positions of other events that show it, or NO_POSITION.
+        entries: those that the sentence names, each with a server that has it.
         """
         evidence = (*sorted({other for other in earlier if 0 <= other < position}), position)
-        return Violation(self.name, event.at_ms, sentence, servers, evidence, self.section, index)
+        named = named_entries(entries)
+        return Violation(self.name, event.at_ms, sentence, servers, evidence, self.section, named)
+
+
+def named_entries(entries: Iterable[tuple[ServerId, EntryNode | None]]) -> tuple[NamedEntry, ...]:
+    """These entries for a Violation, without repeats and without those that a server lacks."""
+    named = (NamedEntry(server, node.index, node.term) for server, node in entries if node)
+    return tuple(dict.fromkeys(named))

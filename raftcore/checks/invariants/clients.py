@@ -11,6 +11,7 @@ from raftcore.checks.reference_kv import expected_effect
 from raftcore.checks.run_state import Request, RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import (
     Get,
     KeyCommand,
@@ -27,15 +28,15 @@ class ClientIntegrity(Invariant):
     """Logs contain only commands that clients sent, each takes effect once, answers match the log,
     and no read is stale.
 
-    With `Config.client_sessions` off, a retry may take effect twice, which violates this. A read is
-    stale if it misses an entry that was answered before the read was sent. Reads with
+    With `Config.client_sessions` off, a retry may take effect twice (§8), which violates this. A
+    read is stale if it misses an entry that was answered before the read was sent. Reads with
     ReadMode.STALE may be stale, and so may lease reads that LeasePolicy exempts.
     """
 
     __slots__ = ("has_sessions",)
 
     name = "Client Integrity"
-    section = "§8"
+    section = ""
     premise = client_command_applied
     needs = Facts.OUTCOMES
 
@@ -60,7 +61,9 @@ class ClientIntegrity(Invariant):
                     f"{event.server} {how} {entry} at index {node.index}, "
                     f"which no client has sent{instead}"
                 )
-                return self.violation(position, event, sentence, (event.server,))
+                return self.violation(
+                    position, event, sentence, (event.server,), entries=[(event.server, node)]
+                )
         return None
 
     @on(ev.Applied)
@@ -87,6 +90,7 @@ class ClientIntegrity(Invariant):
                 (event.server,),
                 state.commitments[first].at,
                 state.commitments[index].at,
+                entries=[(event.server, state.committed[copy]) for copy in (first, index)],
             )
         node = self.servers[event.server].node_at(index)
         reference = state.reference_kv
@@ -102,7 +106,9 @@ class ClientIntegrity(Invariant):
             f"{event.server} applied {describe_entry(node.entry)} at index {index}, "
             f"and it wrongly {self._wrong_effect(node.entry, event)}"
         )
-        return self.violation(position, event, sentence, (event.server,), node.at)
+        return self.violation(
+            position, event, sentence, (event.server,), node.at, entries=[(event.server, node)]
+        )
 
     def _wrong_effect(self, entry: Entry, event: ev.Applied) -> str:
         command = entry.command
@@ -143,7 +149,11 @@ class ClientIntegrity(Invariant):
         if entry.client_id:  # the commands themselves may be equal
             committed = f"command {entry.sequence_num} of {entry.client_id}, {committed},"
         return self._wrong_answer(
-            position, event, request.at, f" from index {index}, where {committed} is committed"
+            position,
+            event,
+            request.at,
+            f" from index {index}, where {committed} is committed",
+            index=index,
         )
 
     def _check_write(
@@ -170,7 +180,12 @@ class ClientIntegrity(Invariant):
             result = _describe_answer(expected.ok, expected.value, right)
             problem = f"the result at index {index} was {result}"
         return self._wrong_answer(
-            position, event, request.at, f": {answer}, but {problem}", reference.applied_at[index]
+            position,
+            event,
+            request.at,
+            f": {answer}, but {problem}",
+            reference.applied_at[index],
+            index=index,
         )
 
     def _check_read(
@@ -200,10 +215,19 @@ class ClientIntegrity(Invariant):
         return self._wrong_answer(position, event, request.at, problem, request.answered_at)
 
     def _wrong_answer(
-        self, position: int, event: ev.Completed, sent_at: int, problem: str, *earlier: int
+        self,
+        position: int,
+        event: ev.Completed,
+        sent_at: int,
+        problem: str,
+        *earlier: int,
+        index: Index = 0,
     ) -> Violation:
+        """A wrong answer. index: that of the committed entry which `problem` names, if any."""
         sentence = f"{event.client} got an answer to its command {event.sequence_num}{problem}"
-        return self.violation(position, event, sentence, (), sent_at, *earlier)
+        state = self.state
+        entries = [(state.commitments[index].server, state.committed[index])] if index else []
+        return self.violation(position, event, sentence, (), sent_at, *earlier, entries=entries)
 
 
 def _describe_answer(ok: bool | None, value: str | None, shown: str) -> str:

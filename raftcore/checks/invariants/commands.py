@@ -3,7 +3,7 @@
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
 from raftcore.checks.format import describe_entry
-from raftcore.checks.invariants.base import Invariant
+from raftcore.checks.invariants.base import Invariant, named_entries
 from raftcore.checks.invariants.state_machine import contrast_calls
 from raftcore.checks.reference_kv import is_same_outcome
 from raftcore.checks.run_state import RunState
@@ -47,7 +47,8 @@ class DeterministicCommands(Invariant):
         )
         servers = tuple(dict.fromkeys((first.server, event.server)))
         first_at = state.reference_kv.applied_at[index] - 1
-        return self.violation(position, event, sentence, servers, first_at, index=index)
+        entries = [(server, state.committed[index]) for server in servers]
+        return self.violation(position, event, sentence, servers, first_at, entries=entries)
 
     def _had_same_input(self, first: ev.Called, event: ev.Called) -> bool:
         """Whether both servers applied the same entry to the same store."""
@@ -69,8 +70,9 @@ def violation_of_invariant(
     node = state.servers[event.server].node_at(event.index)
     entry = describe_entry(node.entry) if node else "the entry"
     sentence = f"after {event.server} applied {entry} at index {event.index}, {event.sentence}"
+    entries = named_entries([(event.server, node)])
     return Violation(
-        event.name, event.at_ms, sentence, (event.server,), (position,), index=event.index
+        event.name, event.at_ms, sentence, (event.server,), (position,), entries=entries
     )
 
 

@@ -39,6 +39,8 @@ class CommitOnlyOwnTerm(Invariant):
         server = self.servers[event.server]
         if event.index < server.commit_index:  # it commits nothing; see Monotonic Commit
             return None
+        node = server.node_at(event.index)
+        entries = [(event.server, node)]
         if server.role is not LEADER:
             if event.index <= self.state.committed_index:
                 return None
@@ -46,15 +48,18 @@ class CommitOnlyOwnTerm(Invariant):
                 f"{event.server} is not the leader and committed index {event.index}, "
                 "which no leader has committed"
             )
-            return self.violation(position, event, sentence, (event.server,), server.role_at)
-        node = server.node_at(event.index)
+            return self.violation(
+                position, event, sentence, (event.server,), server.role_at, entries=entries
+            )
         if node is None or node.term == server.term:
             return None
         sentence = (
             f"{event.server}, the leader of term {server.term}, committed index {event.index}, "
             f"whose entry is from term {node.term}"
         )
-        return self.violation(position, event, sentence, (event.server,), node.at, server.role_at)
+        return self.violation(
+            position, event, sentence, (event.server,), node.at, server.role_at, entries=entries
+        )
 
 
 class CommittedIsDurable(Invariant):
@@ -90,7 +95,14 @@ class CommittedIsDurable(Invariant):
                     f"{event.server} committed index {event.index}, "
                     f"but of the voters {join_with_and(voters)} {owners} it on disk"
                 )
-                return self.violation(position, event, sentence, (event.server,), node.at)
+                return self.violation(
+                    position,
+                    event,
+                    sentence,
+                    (event.server,),
+                    node.at,
+                    entries=[(event.server, node)],
+                )
         return None
 
     def _durable_on(self, node: EntryNode, names: tuple[ServerId, ...]) -> list[ServerId]:
@@ -136,14 +148,24 @@ class CommittedIsDurable(Invariant):
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
         if event.index <= self.servers[event.server].synced_index:
             return None
-        return self._not_durable(position, event, event.server, f"applied index {event.index}")
+        node = self.servers[event.server].node_at(event.index)
+        return self._not_durable(
+            position, event, event.server, f"applied index {event.index}", node
+        )
 
     def _not_durable(
-        self, position: int, event: ev.Event, name: ServerId, action: str
+        self,
+        position: int,
+        event: ev.Event,
+        name: ServerId,
+        action: str,
+        node: EntryNode | None = None,
     ) -> Violation:
         server = self.servers[name]
         sentence = f"{name} {action}, but its log is on disk only up to index {server.synced_index}"
-        return self.violation(position, event, sentence, (name,), server.synced_at)
+        return self.violation(
+            position, event, sentence, (name,), server.synced_at, entries=[(name, node)]
+        )
 
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
@@ -243,11 +265,13 @@ class LeaderCompleteness(Invariant):
     ) -> Violation:
         lacked = describe_entry(missing.entry)
         instead = ""
+        entries = [(missing.server, missing)]
         server = self.servers[leader]
         own = server.node_at(missing.index) if server.term == term else None
         if own and not is_same_entry(own.entry, missing.entry):
             lacked, held = contrast_entries(missing.entry, own.entry)
             instead = f"; it has {held} there"
+            entries.append((leader, own))
         entry = f"{lacked} at index {missing.index}, committed in term {committed_in}{instead}"
         return self.violation(
             position,
@@ -256,7 +280,7 @@ class LeaderCompleteness(Invariant):
             (leader,),
             missing.at,
             seen_at,
-            index=missing.index,
+            entries=entries,
         )
 
 
@@ -301,5 +325,11 @@ class JointQuorum(Invariant):
             f"{join_with_and(holders)}, {missing}"
         )
         return self.violation(
-            position, event, sentence, (event.server,), server.configured_at, node.at
+            position,
+            event,
+            sentence,
+            (event.server,),
+            server.configured_at,
+            node.at,
+            entries=[(event.server, node)],
         )

@@ -63,6 +63,7 @@ class MonotonicCommit(Invariant):
             f"{event.server} applied index {index} {problem}",
             (event.server,),
             server.commit_at,
+            entries=[(event.server, server.node_at(index))],
         )
 
     @on(ev.LogTruncated)
@@ -97,7 +98,10 @@ class MonotonicCommit(Invariant):
             f"{event.server} had committed index {server.commit_index} and truncated its log to "
             f"index {last_index}"
         )
-        return self.violation(position, event, sentence, (event.server,), server.commit_at)
+        entries = [(event.server, server.node_at(server.commit_index))]
+        return self.violation(
+            position, event, sentence, (event.server,), server.commit_at, entries=entries
+        )
 
 
 class MonotonicMatch(Invariant):

@@ -9,7 +9,7 @@ from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.traced_server import TracedServer
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import LEADER, Index, Term
+from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -59,7 +59,11 @@ class LeaderAppendOnly(Invariant):
             f"{event.server}, the leader of term {server.term}, deleted entries {last_index + 1} "
             f"to {server.last.index} from its log"
         )
-        return self.violation(position, event, sentence, (event.server,), server.role_at)
+        deleted = range(last_index + 1, server.last.index + 1)
+        entries = [(event.server, server.node_at(index)) for index in deleted]
+        return self.violation(
+            position, event, sentence, (event.server,), server.role_at, entries=entries
+        )
 
 
 class LogMatching(Invariant):
@@ -102,7 +106,9 @@ class LogMatching(Invariant):
             f"{event.last_included_term} at index {held.index}, but its log "
             f"has an entry of term {held.term} there"
         )
-        return self.violation(position, event, sentence, (event.server,), held.at)
+        return self.violation(
+            position, event, sentence, (event.server,), held.at, entries=[(event.server, held)]
+        )
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
@@ -131,21 +137,28 @@ class LogMatching(Invariant):
         self, position: int, event: ev.ServerEvent, first: EntryNode, second: EntryNode
     ) -> Violation:
         where = f"at index {second.index} in term {second.term}"
+        entries: list[tuple[ServerId, EntryNode | None]] = [
+            (first.server, first),
+            (second.server, second),
+        ]
+        previous = _previous_entries(first, second)
         if not is_same_entry(first.entry, second.entry):
+            previous = ""
             sentence = f"there are two entries {where}: {_both_entries(first, second)}"
         elif first.server == second.server:
             sentence = (
                 f"{first.server} had the same entry {where} earlier, but with different entries "
-                f"before it{_previous_entries(first, second)}"
+                f"before it{previous}"
             )
         else:
             sentence = (
                 f"{first.server} and {second.server} have the same entry {where}, "
-                f"but different entries before it{_previous_entries(first, second)}"
+                f"but different entries before it{previous}"
             )
-        return self.violation(
-            position, event, sentence, tuple(dict.fromkeys((first.server, second.server))), first.at
-        )
+        if previous:
+            entries += [(first.server, first.parent), (second.server, second.parent)]
+        servers = tuple(dict.fromkeys((first.server, second.server)))
+        return self.violation(position, event, sentence, servers, first.at, entries=entries)
 
 
 def _both_entries(first: EntryNode, second: EntryNode) -> str:
@@ -176,7 +189,7 @@ class TermsOrdered(Invariant):
     __slots__ = ()
 
     name = "Terms Ordered"
-    section = "§5.3"
+    section = ""
     premise = entry_appended_by_a_leader
     needs = Facts.FIGURE_2
 
@@ -193,7 +206,14 @@ class TermsOrdered(Invariant):
                     f"the log of {event.server} goes from term {before.term} back to term "
                     f"{node.term} at index {node.index}"
                 )
-                return self.violation(position, event, sentence, (event.server,), before.at)
+                return self.violation(
+                    position,
+                    event,
+                    sentence,
+                    (event.server,),
+                    before.at,
+                    entries=[(event.server, node)],
+                )
         last = state.event_nodes[-1] if state.event_nodes else state.event_parent
         term = server.term if isinstance(event, ev.EntriesAppended) else event.current_term
         if last.entry.term <= term:
@@ -204,7 +224,15 @@ class TermsOrdered(Invariant):
         else:
             how = f"{started} in term {term} with"
         sentence = f"{event.server} {how} an entry of term {last.term} at index {last.index}"
-        return self.violation(position, event, sentence, (event.server,), last.at, server.role_at)
+        return self.violation(
+            position,
+            event,
+            sentence,
+            (event.server,),
+            last.at,
+            server.role_at,
+            entries=[(event.server, last)],
+        )
 
     @on(
         AppendEntries,
@@ -282,4 +310,7 @@ class ConfigurationFollowsLog(Invariant):
         sentence = (
             f"{server.id} uses the configuration ({describe_configuration(used)}), but {in_log}"
         )
-        return self.violation(position, event, sentence, (server.id,), server.configured_at)
+        entries = [(server.id, server.node_at(latest[0]))] if latest else []
+        return self.violation(
+            position, event, sentence, (server.id,), server.configured_at, entries=entries
+        )

@@ -4,7 +4,7 @@ import msgspec
 
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
-from raftcore.checks.entry_tree import is_same_entry
+from raftcore.checks.entry_tree import EntryNode, is_same_entry
 from raftcore.checks.format import (
     contrast,
     contrast_entries,
@@ -56,7 +56,10 @@ class StateMachineSafety(Invariant):
             f"{event.server} applied {mine} at index {index}, where {first.server} had applied "
             f"{theirs}"
         )
-        return self.violation(position, event, sentence, (first.server, event.server), first.at)
+        entries = [(first.server, state.committed[index]), (event.server, state.event_nodes[0])]
+        return self.violation(
+            position, event, sentence, (first.server, event.server), first.at, entries=entries
+        )
 
     @on(ev.Committed, needs=Facts.FIGURE_2)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -78,7 +81,14 @@ class StateMachineSafety(Invariant):
             conflict = f"where {first.server} had committed {theirs}"
         sentence = f"{event.server} committed {mine} at index {other.index}, {conflict}"
         return self.violation(
-            position, event, sentence, (first.server, event.server), first.at, other.at, own.at
+            position,
+            event,
+            sentence,
+            (first.server, event.server),
+            first.at,
+            other.at,
+            own.at,
+            entries=[(first.server, other), (event.server, own)],
         )
 
     @on(ev.Applied)
@@ -102,22 +112,33 @@ class StateMachineSafety(Invariant):
         else:
             return None
         state.raft_diverged = True
-        sentence = (
-            f"index {event.index} {one} on {first.server}, but {other} on {event.server}"
-            f"{self._variants(event.index, first.server, event.server)}"
-        )
+        sentence = f"index {event.index} {one} on {first.server}, but {other} on {event.server}"
+        servers = first.server, event.server
+        # the first server's log may have changed since it applied the entry
+        committed = state.committed[event.index] if event.index <= state.committed_index else None
+        entries = [
+            (first.server, committed),
+            (event.server, self.servers[event.server].node_at(event.index)),
+        ]
+        variant = self._latest_variant(event.index, *servers)
+        if variant:
+            mine, theirs = _contrast_sessions(
+                state.entry_tree.entry_on(variant, first.server),
+                state.entry_tree.entry_on(variant, event.server),
+            )
+            sentence += (
+                f"; entry {variant.index} has {mine} on {first.server}, "
+                f"but {theirs} on {event.server}"
+            )
+            entries += [(server, variant) for server in servers]
         return self.violation(
-            position,
-            event,
-            sentence,
-            (first.server, event.server),
-            reference.applied_at[event.index],
+            position, event, sentence, servers, reference.applied_at[event.index], entries=entries
         )
 
-    def _variants(self, index: Index, first: ServerId, second: ServerId) -> str:
-        """A clause that may explain why two servers applied an index differently, or "".
+    def _latest_variant(self, index: Index, first: ServerId, second: ServerId) -> EntryNode | None:
+        """The latest entry up to this index that two servers have with different sessions or times.
 
-        It names the latest entry up to that index that they have with different sessions or times.
+        It may explain why they applied the index differently.
         """
         state = self.state
         for node in reversed(state.entry_tree.variants):
@@ -125,9 +146,8 @@ class StateMachineSafety(Invariant):
             other = state.entry_tree.entry_on(node, second)
             is_applied = node.index <= min(index, state.committed_index)
             if is_applied and state.committed[node.index] is node and one != other:
-                mine, theirs = _contrast_sessions(one, other)
-                return f"; entry {node.index} has {mine} on {first}, but {theirs} on {second}"
-        return ""
+                return node
+        return None
 
     @on(ev.SnapshotTaken)
     def snapshot_taken(self, position: int, event: ev.SnapshotTaken) -> Violation | None:

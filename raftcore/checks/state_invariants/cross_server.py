@@ -32,7 +32,7 @@ class MatchIndexIsReplicated(StateInvariant):
     """
 
     name = "Match Index Is Replicated"
-    section = "Figure 2, §5.3"
+    section = "Figure 2"
     premise = follower_matched
 
     @staticmethod
@@ -70,7 +70,7 @@ class RoundWasDelivered(StateInvariant):
     """
 
     name = "Round Was Delivered"
-    section = "thesis 6.4, 6.4.1, 6.2"
+    section = "thesis 6.4"
     premise = quorum_heard
 
     @staticmethod
@@ -144,7 +144,7 @@ class SavedIndexIsDurable(StateInvariant):
     """
 
     name = "Saved Index Is Durable"
-    section = "Figure 2, §5.1"
+    section = "Figure 2"
     premise = log_synced
 
     @staticmethod
@@ -164,7 +164,7 @@ class TermAndVoteAreDurable(StateInvariant):
     """
 
     name = "Term And Vote Are Durable"
-    section = "Figure 2, §5.1"
+    section = "Figure 2"
     premise = vote_granted
 
     @staticmethod

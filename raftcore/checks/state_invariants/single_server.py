@@ -36,7 +36,7 @@ class IndexesInOrder(SingleServerInvariant):
     """
 
     name = "Indexes In Order"
-    section = "Figure 2, §7"
+    section = "Figure 2"
     premise = entry_committed
 
     @staticmethod
@@ -165,7 +165,7 @@ class LeaderStateOnlyOnLeader(SingleServerInvariant):
     """
 
     name = "Leader State Only On Leader"
-    section = "Figure 2, §5.2"
+    section = "Figure 2"
     premise = leader_elected
 
     @staticmethod
@@ -202,7 +202,7 @@ class ProgressInOrder(SingleServerInvariant):
     """
 
     name = "Progress In Order"
-    section = "Figure 2, §5.3"
+    section = ""
     premise = follower_matched
 
     @staticmethod
@@ -251,7 +251,7 @@ class RoundsInOrder(SingleServerInvariant):
     """
 
     name = "Rounds In Order"
-    section = "thesis 6.4"
+    section = ""
     premise = quorum_heard
 
     @staticmethod
@@ -290,7 +290,7 @@ class ReadsInOrder(SingleServerInvariant):
     """
 
     name = "Reads In Order"
-    section = "thesis 6.4"
+    section = ""
     premise = read_awaits_a_majority
 
     @staticmethod
@@ -320,7 +320,7 @@ class DeadlinesInBounds(StateInvariant):
     """
 
     name = "Deadlines In Bounds"
-    section = "§5.2, thesis 6.4.1"
+    section = ""
     premise = timer_set
 
     @staticmethod

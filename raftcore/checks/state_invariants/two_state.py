@@ -113,7 +113,7 @@ class MonotonicRounds(StateInvariant):
     """
 
     name = "Monotonic Rounds"
-    section = "thesis 6.4, 6.2"
+    section = ""
     premise = quorum_heard
 
     @staticmethod

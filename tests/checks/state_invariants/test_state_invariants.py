@@ -284,9 +284,8 @@ def test_an_unknown_check_level_is_refused() -> None:
         Cluster(3, checks="all")  # type: ignore[arg-type]
 
 
-def test_every_state_invariant_has_a_name_and_a_section() -> None:
+def test_every_state_invariant_has_a_name_and_a_description() -> None:
     assert len(NAMES) == len(STATE_INVARIANTS)
     for invariant in STATE_INVARIANTS:
         assert issubclass(invariant, StateInvariant)
-        assert invariant.section
         assert invariant.__doc__

@@ -402,7 +402,7 @@ def test_violation_has_its_moment_and_its_place_in_the_trace() -> None:
     assert (violation.at_ms, violation.evidence, violation.section) == (
         NOW_MS,
         (len(servers.trace) - 1,),
-        "thesis 6.4, 6.4.1, 6.2",
+        "thesis 6.4",
     )
 
 

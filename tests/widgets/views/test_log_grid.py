@@ -12,12 +12,12 @@ from msgspec.structs import replace
 from raftcore import Cluster, Config, Rules
 from raftcore._support.persistent_map import Map
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.checks.violation import Violation
+from raftcore.checks.violation import NamedEntry, Violation
 from raftcore.staging import MANUAL_ELECTIONS, by_hand, elect, settle
 from raftcore.trace.view import ClusterView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import FollowerState, Role
 from raftcore.vocabulary.commands import OpenSession, Set
-from raftcore.vocabulary.events import Committed, EntriesAppended, Synced
+from raftcore.vocabulary.events import EntriesAppended
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from widgets.models.log_lines import log_lines
@@ -132,10 +132,10 @@ def test_entries_that_show_a_violation_are_marked():
     )
     everything = {
         "S1": {"2": ["Commit Only Own Term", "Leader Completeness", "State Machine Safety"]},
-        "S5": {"2": ["State Machine Safety"]},
+        "S5": {"2": ["Leader Completeness", "State Machine Safety"]},
     }
     assert marked(len(trace)) == everything
-    assert marked(first.evidence[0] + 1) == everything, "who looks back sees what is spoken of, too"
+    assert marked(first.evidence[0] + 1) == {"S1": everything["S1"]}, "S5 has no entry 2 yet"
     assert marked(first.evidence[0]) == {}
 
 
@@ -152,27 +152,17 @@ def test_the_entry_that_a_leader_lacks_is_marked_and_not_the_last_one_committed_
     elect(cluster, "S3")
     checked = RunChecker(cluster).report_at(cluster.violations[0].evidence[-1] + 1, paused=True)
     assert "at index 1," in cluster.violations[0].sentence
-    marks = evidence(checked, [1, 2, 3])["S1"]
+    marks = evidence(cluster.view, checked, [1, 2, 3])["S1"]
     assert [index for index in marks if "Leader Completeness" in marks[index]] == ["1"]
 
 
 def test_marks_of_violations_are_limited_to_the_entries_shown_and_unique():
-    long = EntriesAppended(1.0, "S1", 1, terms(*[1] * 500))
-    events = (
-        long,
-        Synced(2.0, "S2", 1, "S2", 100),
-        Committed(3.0, "S1", 101),
-        Committed(3.0, "S3", 99),
-    )
-    violation = Violation(
-        "Log Matching", 3.0, "S1 and S3 differ", ("S1", "S3"), tuple(range(len(events)))
-    )
-    checked = CheckReport(
-        position=len(events),
-        first_violations=(ViolationReport(violation, tuple(enumerate(events))),),
-    )
+    view = cluster_view(server("S1", entries=terms(*[1] * 500)))
+    named = tuple(NamedEntry("S1", index, 1) for index in (*range(1, 501), 101))
+    violation = Violation("Log Matching", 3.0, "S1 and S3 differ", ("S1",), (0,), entries=named)
+    checked = CheckReport(position=1, first_violations=(ViolationReport(violation, ()),))
 
-    assert evidence(checked, [100, 101, 102]) == {
+    assert evidence(view, checked, [100, 101, 102]) == {
         "S1": {str(index): ["Log Matching"] for index in (100, 101, 102)}
     }
 

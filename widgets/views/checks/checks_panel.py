@@ -96,7 +96,7 @@ def application_row(check: ApplicationCheck, broken: set[str]) -> InvariantState
 def invariant_row(
     invariant: type[Invariant | StateInvariant], broken: set[str], checked: CheckReport
 ) -> InvariantState:
-    about = f"{' '.join((invariant.__doc__ or '').split())} {invariant.section}"
+    about = f"{' '.join((invariant.__doc__ or '').split())} {invariant.section}".rstrip()
     if invariant.name in broken:
         return {"name": invariant.name, "about": about, "state": "broken"}
     if invariant.name in checked.not_checked:

@@ -10,20 +10,12 @@ from itertools import repeat
 from typing import Literal
 
 from raftcore.checks.format import counted
+from raftcore.checks.violation import NamedEntry
 from raftcore.trace.log_view import LogView
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, ProgressView, ServerView
 from raftcore.vocabulary.basic_types import FollowerState, Index, Role, ServerId
 from raftcore.vocabulary.commands import OpenSession
-from raftcore.vocabulary.events import (
-    Applied,
-    Called,
-    Committed,
-    ConfigurationChanged,
-    EntriesAppended,
-    Event,
-    InvariantChecked,
-)
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.public import public_class
@@ -115,6 +107,7 @@ class LogGrid(View):
         violations = [it.violation for it in frame.check_report.visible_violations]
         indexes = [violation.index for violation in violations if violation.index]
         picture = log_state(frame.view, self._last, self._count)
+        shown = range(picture["first"], picture["last"] + 1)
         return {
             **picture,
             "discontinuity": frame.discontinuity,
@@ -122,7 +115,7 @@ class LogGrid(View):
             "can_ask": not frame.view.has_saved_logs,  # explanations know only what is applied
             "violated": sorted(frame.check_report.servers),
             "violated_index": indexes[-1] if indexes else 0,
-            "evidence": evidence(frame.check_report, range(picture["first"], picture["last"] + 1)),
+            "evidence": evidence(frame.view, frame.check_report, shown),
         }
 
     def static_svg(self, view: ClusterView) -> str:
@@ -228,34 +221,28 @@ def copies(view: ClusterView, indexes: range) -> list[CopiesState]:
     return found
 
 
-def evidence(checked: CheckReport, shown: Sequence[Index]) -> dict[ServerId, dict[str, list[str]]]:
+def evidence(
+    view: ClusterView, checked: CheckReport, shown: Sequence[Index]
+) -> dict[ServerId, dict[str, list[str]]]:
     """The properties that the entries at `shown` violate, by server and then by index."""
     found: dict[ServerId, dict[str, list[str]]] = {}
     for broken in checked.visible_violations:
-        for _, event in broken.events:
-            indexes = entries_named(event)
-            violated_index = broken.violation.index
-            if indexes and violated_index:
-                indexes = range(violated_index, violated_index + 1)
-            for index in shown:
-                if index not in indexes:
-                    continue
-                # an event that names entries has a server
-                properties = found.setdefault(event.server, {}).setdefault(str(index), [])  # type: ignore[attr-defined]
-                if broken.violation.property not in properties:
-                    properties.append(broken.violation.property)
+        for named in broken.violation.entries:
+            if named.log_index not in shown or not is_in_log(view, named):
+                continue
+            properties = found.setdefault(named.server, {}).setdefault(str(named.log_index), [])
+            if broken.violation.property not in properties:
+                properties.append(broken.violation.property)
     return found
 
 
-def entries_named(event: Event) -> range:
-    """The indexes of the entries that an event is about."""
-    match event:
-        case EntriesAppended(first_index=first, entries=entries):
-            return range(first, first + len(entries))
-        case Committed() | Applied() | Called() | InvariantChecked() | ConfigurationChanged():
-            return range(event.index, event.index + 1)
-        case _:
-            return range(0)
+def is_in_log(view: ClusterView, named: NamedEntry) -> bool:
+    """Whether the server has this entry now, and not another one at its index."""
+    server = view.servers.get(named.server)
+    if server is None or not holds(server.log, named.log_index):
+        return False
+    # the checks know only what a node with a saved log has applied, and not the terms
+    return view.has_saved_logs or server.log.term_at(named.log_index) == named.term
 
 
 @lru_cache(maxsize=MAX_WINDOW)

@@ -235,6 +235,6 @@ def overview_state(
         text = event_text(cast("AnyEvent", trace[fault.position]), checked.known)
         state["marks"].append((fault.at_ms, "fault", text))
     for report in checked.first_violations:
-        text = f"{report.violation.property} is violated"
+        text = report.violation.headline()
         state["marks"].append((report.violation.at_ms, "violation", text))
     return state

@@ -27,11 +27,12 @@ class StatusLine(View):
 def status_state(frame: Frame) -> StatusState:
     fork = frame.lab.fork_progress
     status = cluster_status(frame.view)
-    finding = finding_text(frame.check_report, frame.lab.notice)
+    notice = shown_notice(frame)
+    finding = finding_text(frame.check_report, notice)
     # With two runs side by side, the line must say which one it describes.
     whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
     return {
-        "notice": shown_notice(frame),
+        "notice": notice,
         "confirmation": frame.lab.confirmation,
         "memory_warning": frame.lab.memory_warning,
         "question": frame.lab.fork_prompt,
@@ -53,14 +54,14 @@ def shown_notice(frame: Frame) -> str:
 def finding_text(checked: CheckReport, notice: str) -> str:
     """A short sentence on what the checks have found so far, unless `notice` already says it."""
     broken = [
-        visible.violation.property
+        visible.violation
         for visible in checked.visible_violations
         if visible.detected_at_position < checked.position
     ]
-    if any(f"{name} is violated" in notice for name in broken):
+    if any(violation.headline() in notice for violation in broken):
         return ""
     if len(broken) == 1:
-        return f"{broken[0]} is violated. "
+        return f"{broken[0].headline()}. "
     if broken:
         return f"The run violates {len(broken)} properties. "
     return "The run has not converged. " if checked.overdue else ""

@@ -177,7 +177,7 @@ PARTITIONS = (
         solution=solve_deaf_leader,
         section="thesis 6.2",
         teaches=(
-            "With CheckQuorum, a leader that does not hear from a majority steps down, so that "
+            "With check quorum, a leader that does not hear from a majority steps down, so that "
             "another one can serve clients."
         ),
     ),

@@ -180,3 +180,21 @@ def test_the_time_in_the_reason_shows_whether_the_lease_holds(seed: int, right: 
     answer = Prediction("Will the old leader answer with an old value?", seed=seed).answer
     (passed_ms,) = map(int, re.findall(r"(\d+) ms", answer.reason))
     assert (answer.right, passed_ms < 136) == (right, right == "yes")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Can x be lost if all servers lose power now?",
+        "Can the old leader still commit its newest entry?",
+        "Will the leader keep its term when the network heals?",
+        "A majority has this entry. Can it still be lost?",
+    ],
+)
+def test_a_reason_that_argues_for_one_answer_is_not_given_for_the_other(text: str) -> None:
+    answers = [Prediction(text, seed=seed).answer for seed in SEEDS]
+    for_yes = {answer.reason for answer in answers if answer.right == "yes"}
+    for_no = {answer.reason for answer in answers if answer.right == "no"}
+    assert for_yes
+    assert for_no
+    assert for_yes.isdisjoint(for_no)

@@ -78,8 +78,9 @@ def next_term(run: Cluster) -> Answer:
     mistakes = {
         latest: f"Term {latest} is the latest so far. Every election begins a new term.",
         latest + 1: "The first candidate does not win that term: others have more up-to-date logs.",
-        latest + 2: "The first candidate wins, so there is only one election.",
     }
+    if right == latest + 1:
+        mistakes[latest + 2] = "The first candidate wins, so there is only one election."
     return Number(
         right=right,
         unit="",
@@ -156,11 +157,11 @@ def newest_entry(run: Cluster) -> Answer:
     stored = f"It is on {len(holders)} of the {len(running(run.view))} running servers"
     return yes_or_no(
         is_there,
-        not_yes=f"{stored}, and {leader.id}, which wins, does not.",
+        not_yes=f"{stored}, and {leader.id}, which wins, is not one of them.",
         not_no=f"{stored}, and {leader.id}, which wins, is one of them.",
         reason=(
-            "An entry stored on a majority is in the log of every later leader. With fewer "
-            "copies, it depends on who wins the election. §5.4"
+            "An entry that its leader has copied to a majority is in the log of every later "
+            "leader. With fewer copies, it depends on who wins the election. §5.4"
         ),
         facts=f"The newest entry has index {newest.last_index}. {facts}",
     )

@@ -68,6 +68,7 @@ def working_group(run: Cluster) -> Answer:
             f"majority{', even with the leader' if leader in group else ''}."
         )
         for text, group in texts.items()
+        if text != right
     }
     none = (
         f"No group has {majority(size)} of {size} servers."
@@ -159,18 +160,20 @@ def command_for_old_leader(run: Cluster) -> Answer:
     right = REFUSES if stored is None else COMMITS if server.commit_index >= stored else STORES
     reach = f"{first} reaches {len(group)} of {size} servers, itself included"
     why = {
-        STORES: f"{reach}, {'a majority' if right == COMMITS else 'and no longer leads'}.",
-        COMMITS: f"{reach}. That is not a majority.",
-        REFUSES: f"{first} still believes that it leads.",
+        STORES: f"{first} {'can commit it' if right == COMMITS else 'no longer leads'}.",
+        COMMITS: f"{first} can't commit it.",
+        REFUSES: f"{first} has not stepped down.",
     }
     steps_down = view.config.check_quorum
+    rule = {
+        STORES: "It still believes that it leads, but only a majority can commit. §5.3",
+        COMMITS: "That is a majority, which is enough to commit. §5.3",
+        REFUSES: "It has stepped down, and only a leader accepts commands. §8, thesis 6.2",
+    }
     return Choice(
         right=right,
         why={option: sentence for option, sentence in why.items() if option != right},
-        reason=(
-            f"{reach}. Here, a leader without a majority "
-            f"{'steps down' if steps_down else 'carries on as before'}. §5.3, thesis 6.2"
-        ),
+        reason=f"{reach}. {rule[right]}",
         facts=(
             f"{first} was the first leader. Leaders that can't reach a majority "
             f"{'' if steps_down else 'do not '}step down."
@@ -219,15 +222,15 @@ def removed_entries(run: Cluster) -> Answer:
         ),
         old.log.last_index: "Its committed entries stay: the new leader has them too.",
     }
+    if right:
+        outcome = "and removes what it could not commit"
+    else:
+        outcome = "but has no entry that conflicts with that leader's log"
     return Number(
         right=right,
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=(
-            f"{old.id} follows {new.id}, which leads a later term, "
-            "and removes what it could not commit. Its clients got no answer. "
-            "§5.3"
-        ),
+        reason=f"{old.id} follows {new.id}, which leads a later term, {outcome}. §5.3",
         facts=(
             f"{old.id} leads term {old.current_term}, and {new.id} leads term {new.current_term}."
         ),
@@ -309,8 +312,17 @@ def late_commitment(run: Cluster) -> Answer:
     )
     run.run_for(4 * run.config.heartbeat_ms)
     later = run.view.servers[old.id]
+    commits = later.role is Role.LEADER and later.commit_index >= old.log.last_index
+    if commits:
+        reason = (
+            "A server that has not heard of the next term completes the old leader's majority. "
+            "That does no harm: another server stored the entry before it voted for the new "
+            "leader, which therefore has the entry too. §5.4.3"
+        )
+    else:
+        reason = "A server that has heard of the next term refuses the old leader's entries. §5.1"
     return yes_or_no(
-        later.role is Role.LEADER and later.commit_index >= old.log.last_index,
+        commits,
         not_yes=(
             f"No server that {old.id} can reach is still in term {old.current_term}, so its "
             "messages are refused."
@@ -319,12 +331,7 @@ def late_commitment(run: Cluster) -> Answer:
             f"{old.id} reaches a server that has not heard of the election, and that server "
             "stores the entry. Now a majority has it."
         ),
-        reason=(
-            "An old leader can complete a majority only with servers that have not heard of the "
-            "next term. That does no harm: another "
-            "server stored the entry before it voted for the new leader, "
-            "which therefore has the entry too. §5.4.3"
-        ),
+        reason=reason,
         facts=(
             f"{old.id} leads term {old.current_term} and reaches only {reached}. "
             f"{new.id} was elected in term {new.current_term}."
@@ -353,20 +360,22 @@ def disruption(run: Cluster) -> Answer:
     run.heal()
     run.run_for(400)
     keeps = run.view.servers[leader.id].current_term == leader.current_term
-    pre_vote = run.config.pre_vote
+    if run.config.pre_vote:
+        on_timeout = "first asks whether it would win (pre-vote)"
+    else:
+        on_timeout = "starts an election at once (no pre-vote)"
+    if keeps and run.config.pre_vote:
+        reason = "With pre-vote, a server that can't win does not start a new term. Thesis 9.6"
+    else:
+        reason = "A leader keeps its term until it hears of a later one, from any server. §5.1"
     return yes_or_no(
         keeps,
         not_yes=(f"{latest.id} has kept starting elections, and is in term {latest.current_term}."),
-        not_no=f"No server has started a later term than {leader.id}'s.",
-        reason=(
-            "With pre-vote, a server begins a new term only if a majority would vote for it. "
-            "Otherwise, its later term deposes the "
-            "leader. §5.1, thesis 9.6"
-        ),
+        not_no=f"No server is in a later term than {leader.id}.",
+        reason=reason,
         facts=(
-            f"{leader.id} leads term {leader.current_term}. A server asks for votes "
-            f"{'only if it would win' if pre_vote else 'at once'} "
-            f"when its timer runs out ({'' if pre_vote else 'no '}pre-vote)."
+            f"{leader.id} leads term {leader.current_term}. "
+            f"A server whose timer runs out {on_timeout}."
         ),
     )
 

@@ -255,6 +255,10 @@ def lost_by_disks(run: Cluster) -> Answer:
     winners = [name for name in empty if can_win(run, name)]
     set_order(run, winners[:1] or [name for name in names if name not in empty][:1])
     run.run_for(300)
+    if winners:
+        reason = "Servers that forget x are a majority, so they can elect a leader without it."
+    else:
+        reason = "Servers that keep x refuse a candidate without it, and the others are too few."
     return yes_or_no(
         bool(winners),
         not_yes=(
@@ -262,10 +266,7 @@ def lost_by_disks(run: Cluster) -> Answer:
             "nobody can win without one of their votes."
         ),
         not_no=f"{join_with_and(empty)} are a majority without it, so one of them can win.",
-        reason=(
-            "Raft relies on a majority keeping what it has stored. Servers that forget can elect "
-            "a leader without it. §5.4"
-        ),
+        reason=f"{reason} §5.4.1",
         facts=(
             "x is committed. In a power failure, these servers lose what their disks had "
             f"reported as written: {join_with_and(bad)}."

@@ -102,8 +102,8 @@ def crashes_left(run: Cluster) -> Answer:
     tolerated = (size - 1) // 2
     wrong = {
         tolerated: (
-            f"A cluster of {size} tolerates {counted(tolerated, 'crash', 'crashes')}, but "
-            f"{size - len(alive)} of them have already crashed."
+            f"A cluster of {size} tolerates {counted(tolerated, 'crash', 'crashes')} in all, and "
+            f"has already had {size - len(alive)}."
         ),
         len(alive) - 1: "One server alone can't commit anything.",
         right + 1: "That is one too many: it leaves no majority.",
@@ -136,10 +136,10 @@ def is_answered(run: Cluster) -> Answer:
         ),
         not_no="The leader does not wait for all the others. They receive the command later.",
         reason=(
-            f"Of the {size} servers, {alive} are running, and {majority(size)} must store a "
-            "command before the client gets an answer. §5.3"
+            f"The client gets an answer once {majority(size)} of the {size} servers have stored "
+            f"its command, and the cluster has {counted(alive, 'running server')}. §5.3"
         ),
-        facts=f"A client sends a command now, while {size - alive} of {size} servers are down.",
+        facts=f"A client sends a command now, with {size - alive} of {size} servers down.",
     )
 
 
@@ -294,19 +294,18 @@ def losers(run: Cluster) -> Answer:
     cut = {
         event.server: event.last_index for event in reader.take() if isinstance(event, LogTruncated)
     }
+    why = {name: f"{name} has no entry that {leader} lacks." for name in before}
+    why[leader] = f"{leader} is the next leader."
+    for name, kept in cut.items():
+        why[name] = (
+            f"{name} removes its entries from index {kept + 1} on, where its log differs "
+            f"from {leader}'s."
+        )
     return Several(
         right=tuple(name for name in before if name in cut),
-        why={
-            name: (
-                f"{name} removes its entries from index {cut[name] + 1} on, where its log differs "
-                f"from {leader}'s."
-            )
-            if name in cut
-            else f"{name} has no entry that {leader} lacks."
-            for name in before
-        },
+        why=why,
         reason=(
-            f"{leader} never changes its own log. Followers remove what conflicts with it, "
+            f"{leader} only appends to its own log. Followers remove what conflicts with it, "
             "and then receive what they lack. §5.3"
         ),
         facts=f"{leader} is about to win the election.",

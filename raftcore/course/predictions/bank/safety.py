@@ -278,17 +278,20 @@ def figure_8(run: Cluster) -> Answer:
     rivals = [name for name in winners if name not in owners]
     set_order(run, (rivals or winners)[:1])
     run.run_for(400)
+    if can_be_lost:
+        reason = (
+            "A majority of copies does not stop a server whose last entry has a later term. So "
+            "leaders count copies only for entries of their own term. §5.4.2, Figure 8"
+        )
+    else:
+        reason = "No server without this entry can win, so every later leader has it. §5.4.1"
     return yes_or_no(
         can_be_lost,
         not_yes=f"Only {join_with_and(winners)} can win the next election, with this entry.",
         not_no=(
             f"{join_with_and(rivals)} can win the next election without it, and then replace it."
         ),
-        reason=(
-            "An entry on a majority is safe only if no server without it can win. So leaders "
-            "count replicas only for entries of their own term, and commit earlier ones together "
-            "with them. §5.4.2, Figure 8"
-        ),
+        reason=reason,
         facts=(
             f"The entry has index {index}, and {join_with_and(owners)} have it. "
             "All servers have just started."
@@ -337,10 +340,7 @@ def impossible_log(run: Cluster) -> Answer:
     return Choice(
         right=wrong,
         why={
-            log: (
-                f"In {log}, the terms never decrease. The leaders of the missing terms stored "
-                "nothing in this log."
-            )
+            log: f"In {log}, the terms never decrease. A log may repeat or skip a term."
             for log in options
         },
         reason=(

@@ -112,7 +112,8 @@ class Cluster(ActionMethods, RunHandle):
             every step, which takes about twice as long.
         logs: The terms of each server's initial entries, as the paper's figures draw them:
             `{"S1": "1 1 4", "S2": "1 1"}`. As after a restart of all servers, none knows which
-            entries are committed.
+            entries are committed. Logs that break Log Matching or whose terms decrease are
+            refused, but the lab does not check that real elections could have produced them.
         term: The initial term of all servers. The default is the latest term in `logs`.
         node: Your own Raft, as a subclass of `Node` or a `Program`, or a dict of them by server
             name (docs/your_raft/write.md). This turns off `Config.leader_guard`, and snapshots are

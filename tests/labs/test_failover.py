@@ -2,6 +2,7 @@
 
 from itertools import pairwise
 
+import pytest
 from helpers.notebooks import cluster_of, experiment
 from helpers.student import Student, on_any_machine
 
@@ -46,10 +47,14 @@ def test_a_follower_tells_the_client_who_leads():
         < latest(cluster, Completed)
         < crashed_ms + 420
     )
+    election_ms = latest(cluster, RoleChanged) - cluster.recording.elections["from_ms"].iloc[-1]
+    assert election_ms == pytest.approx(30, abs=2)
+    assert latest(cluster, Completed) - crashed_ms == pytest.approx(400, abs=20)
 
 
 def test_the_client_notices_two_of_five_restarts(capsys):
-    cluster_of(LAB, 2)
+    cluster = cluster_of(LAB, 2)
+    assert list(cluster.recording.elections["winner"])[:2] == ["S2", "S5"]
     assert [wait > 300 for wait in waits(capsys.readouterr().out)] == [
         False,
         True,
@@ -62,7 +67,16 @@ def test_the_client_notices_two_of_five_restarts(capsys):
 def test_the_client_hardly_notices_a_transfer(capsys):
     cluster_of(LAB, 3)
     _, transfer, *others = waits(capsys.readouterr().out)
-    assert max(others) < 100 < transfer < 180
+    assert others == pytest.approx([60] * 4, abs=12)
+    assert transfer == pytest.approx(170, abs=5)
+
+
+def test_a_command_takes_60_ms_and_a_transfer_half_as_long_as_a_crash(capsys):
+    cluster_of(LAB, 2)
+    first, crash, third, fourth, _ = waits(capsys.readouterr().out)
+    assert [first, third, fourth] == pytest.approx([60] * 3, abs=10)
+    cluster_of(LAB, 3)
+    assert waits(capsys.readouterr().out)[1] / crash == pytest.approx(0.5, abs=0.05)
 
 
 @on_any_machine
@@ -91,6 +105,8 @@ def test_a_restarted_server_has_its_log_and_an_empty_store():
     cluster = cluster_of(LAB, 5)
     cluster.restart("S5")
     assert (cluster.view.servers["S5"].log.last_index, stores(cluster)[4]) == (2, None)
+    restarted = cluster.view.servers["S5"]
+    assert (restarted.commit_index, restarted.last_applied) == (0, 0)
     cluster.run_for(150)
     assert stores(cluster) == ["4"] * 5
     for server in cluster.server_ids:

@@ -1,12 +1,14 @@
 """What lab 02 says about its clusters."""
 
+import pytest
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment
 from helpers.student import Student, on_any_machine
 
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
-from raftcore.vocabulary.events import Applied, Completed, EntriesAppended
+from raftcore.vocabulary.errors import UnknownOutcomeError
+from raftcore.vocabulary.events import Applied, Committed, Completed, EntriesAppended
 
 LAB = "02_replication.ipynb"
 
@@ -44,6 +46,8 @@ def test_the_client_is_redirected_with_the_target_that_the_text_names():
     cluster.submit("SET x 1", through=None if guesses else cluster.leader)
     cluster.run_for(300)
     assert list(cluster.recording.messages.query("source == 'C1'")["target"]) == ["S1", "S2"]
+    [answered_ms] = [it.at_ms for it in cluster.trace if isinstance(it, Completed)]
+    assert answered_ms == pytest.approx(500, abs=50)
 
 
 def test_only_the_third_fault_makes_the_client_wait(capsys):
@@ -52,6 +56,24 @@ def test_only_the_third_fault_makes_the_client_wait(capsys):
         float(line.split(": ")[1].split()[0]) for line in capsys.readouterr().out.splitlines()
     ]
     assert max(slow) < 1.5 * healthy < 200 < last
+
+
+def test_the_slow_server_falls_behind_and_in_the_end_the_leader_waits_for_it():
+    cluster = cluster_of(LAB, 2)
+    commits = [it for it in cluster.trace if isinstance(it, Committed)]
+    before, last = [it for it in commits if it.server == "S2"][-2:]
+    assert last.at_ms - before.at_ms > 200
+    slow = [it.index for it in commits if it.server == "S5" and it.at_ms <= before.at_ms]
+    assert max(slow, default=0) < before.index - 1
+
+
+def test_with_two_of_five_servers_the_client_gives_up_after_ten_seconds():
+    cluster = cluster_of(LAB, 2)
+    cluster.crash("S5")
+    begin_ms = cluster.now_ms
+    with pytest.raises(UnknownOutcomeError):
+        cluster.submit("SET x 5").result()
+    assert cluster.now_ms - begin_ms == pytest.approx(10_000, abs=200)
 
 
 def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
@@ -79,7 +101,10 @@ def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
     student.play_for(200)
     assert (student.leaders, student.values("x")) == ({"S1": 2}, ["1", None, "1", "1", "1"])
     student.play_to_stop()
-    assert student.notice == Mentions("SET x 1 … twice")
+    assert student.notice == Mentions(
+        "SET x 1 … twice … index 2 … index 4 … without client sessions"
+    )
+    assert student.violated == {"Client Integrity"}
 
 
 @on_any_machine

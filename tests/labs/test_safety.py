@@ -87,7 +87,7 @@ def test_figure_7_takes_three_votes_and_three_messages():
     assert voters(asked, "S1") == {"S1", "S2", "S3", "S6", "S7"}
 
     elect(cluster, "S1", "S7", "S3", "S6")
-    assert [server.id for server in cluster.view.leaders] == ["S1"]
+    assert [(server.id, server.current_term) for server in cluster.view.leaders] == [("S1", 8)]
     refused = logs(cluster)["S7"]
     for expected in (refused, refused, logs(cluster)["S1"]):
         deliver(cluster, "S1", "S7")
@@ -110,7 +110,9 @@ def sentence_below_the_logs(cluster: Cluster) -> str:
 
 
 def test_the_ring_marks_who_can_win():
-    marks = chances(cluster_of(LAB, 1).view)
+    cluster = cluster_of(LAB, 1)
+    assert cluster.config.election_timeout_ms[0] > 5 * 60_000
+    marks = chances(cluster.view)
     assert marks == {"S1": False, "S2": True, "S3": True, "S4": True, "S5": False}
 
 
@@ -180,3 +182,9 @@ def test_three_other_servers_of_figure_7_could_lead():
         cluster.time_out(candidate)
         cluster.run_for(100)
         assert (cluster.leader == candidate) is (candidate in {"S2", "S4", "S5"})
+
+
+def test_logs_that_no_election_can_produce_are_accepted_and_the_help_says_so():
+    logs = dict.fromkeys(["S1", "S2", "S3", "S4"], "1 2 2") | {"S5": "1 3"}
+    assert Cluster(size=5, logs=logs, term=3).view.servers["S5"].log.last_index == 2
+    assert Cluster.__doc__ == Mentions("logs: … not check … elections … term:")

@@ -20,7 +20,7 @@ from raftcore.vocabulary.errors import ControlError
 VOTES_TWICE = Rules(answer_request_vote=vote_twice)
 
 
-def test_every_invariant_has_a_name_a_section_and_a_docstring() -> None:
+def test_every_invariant_has_a_name_and_a_docstring() -> None:
     assert [invariant.name for invariant in INVARIANTS] == [
         "Election Safety",
         "Elected by Majority",

@@ -159,7 +159,7 @@ TIMING = (
         par=4,
         judge=judge_fast_failover,
         hints=(
-            "Most of the time passes before anybody notices the crash: 150 to 300 ms.",
+            "Most of the time passes before anybody notices the crash.",
             (
                 "The Links tab has sliders for the election timeout, its spread, and the latency "
                 "of the network."

@@ -192,7 +192,7 @@ def test_the_time_in_the_reason_shows_whether_the_lease_holds(seed: int, right: 
     ],
 )
 def test_a_reason_that_argues_for_one_answer_is_not_given_for_the_other(text: str) -> None:
-    answers = [Prediction(text, seed=seed).answer for seed in SEEDS]
+    answers = [Prediction(text, seed=seed).answer for seed in range(1, 6)]
     for_yes = {answer.reason for answer in answers if answer.right == "yes"}
     for_no = {answer.reason for answer in answers if answer.right == "no"}
     assert for_yes

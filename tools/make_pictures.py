@@ -179,7 +179,7 @@ def photograph_story(browser: Browser) -> None:
         story.to_html(path, links=["lab/"] * len(story.steps))
         page = browser.new_page(viewport=LAPTOP, device_scale_factor=1.25, reduced_motion="reduce")
         page.goto(f"{path.as_uri()}#19")
-        page.locator("[data-arrived] p[data-current]", has_text="Two leaders do no harm").wait_for()
+        page.locator("[data-arrived] p[data-current]", has_text="S3 commits “Rome”").wait_for()
         page.wait_for_timeout(1_500)
         page.screenshot(path=PICTURES / "story.png")
 

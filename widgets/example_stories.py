@@ -135,16 +135,16 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             840,
-            "S4 becomes a candidate, but a server never votes for a candidate whose log is behind "
-            "its own. S2 and S3 refuse, which leaves S4 with only two votes.",
+            "S4 asks for votes, but servers refuse a log less up to date than their own. The last "
+            "entry's term counts first, then the length. Here the terms are equal and S4's log is "
+            "shorter, so S2 and S3 refuse.",
             show=STORES,
             servers=["S4"],
         ),
         Step(
             900,
-            "This is why a write needs a majority: the servers that lack it are too few to elect "
-            "a leader. If only two servers had “Paris”, the other three could elect one of their "
-            "own and lose the write.",
+            "This is why a write needs a majority. If only two servers had “Paris”, the other "
+            "three could elect one of their own and lose the write.",
             show=STORES,
             servers=["S1", "S2", "S3"],
             entry=3,
@@ -184,8 +184,8 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             1740,
-            "Two leaders do no harm, because only the one with a majority can commit. S3 commits "
-            "“Rome” for another client, C2, while S2 is still stuck with “Berlin”.",
+            "Only the leader with a majority can commit: S3 commits “Rome” for the client C2. S2's "
+            "store still says “Paris”, so S2 must not answer reads on its own.",
             show=STORES,
             servers=["S3", "S4", "S5"],
             entry=6,
@@ -201,8 +201,7 @@ def raft_in_five_minutes() -> Story:
         Step(
             1880,
             "S1 and S2 replace “Berlin” with the leader's entries, and all five copies agree "
-            "again. No promise is broken: “Berlin” was never committed, so its client was never "
-            "told that it was safe.",
+            "again. No promise is broken, because “Berlin” was never committed.",
             show=STORES,
             servers=["S1", "S2"],
             entry=5,
@@ -216,9 +215,9 @@ def raft_in_five_minutes() -> Story:
         ),
         Step(
             1900,
-            "That is how Raft reaches consensus: it takes a majority to elect a leader, and a "
-            "majority to commit a write. Any two majorities share a server, so every new leader "
-            "has every committed write.",
+            "It takes a majority to commit a write, and a majority to elect a leader. So some "
+            "voter has the write, and refuses any log less up to date than its own. That is why "
+            "every new leader has every committed write.",
         ),
     ]
     return Story("Raft in five minutes", cluster, steps)

@@ -11,6 +11,7 @@ from helpers.paths import ROOT
 
 from raftcore import Cluster, Role
 from raftcore._support.lab_files import LABS, is_for_students
+from raftcore.checks import Fate, entry_fate
 from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed, MessageSent
@@ -154,6 +155,17 @@ def test_question_4_the_next_leader_decides_on_an_uncommitted_write():
     assert (second.leader, values_of(second, "x")) == ("S1", {"1"})
     second.run_for(1_500)
     assert "twice" in second.violations[0].sentence
+
+
+def test_questions_1_and_5_come_before_the_story_shows_their_answers(story: Story):
+    asked = dict(re.findall(r"answer question (\d) at step (\d+)", LESSON))
+    assert dict(re.findall(r"\*\*(\d)\. At step (\d+)", LESSON)) == asked
+    election, partition = int(asked["1"]), int(asked["5"])
+    assert not at_step(story, election).view.leaders
+    assert not any("majority" in step.caption for step in story.steps[:election])
+    view = at_step(story, partition).view
+    assert [leader.id for leader in view.leaders] == ["S2"]
+    assert entry_fate(view, "S2", 5) is Fate.OPEN
 
 
 def test_question_5_only_the_leader_with_a_majority_commits(story: Story):

@@ -80,7 +80,7 @@ FIVE_MINUTES: Claims = {
     "SET city Paris": lambda m: m.city == "Paris Paris Paris - -" and m.cut_from_s1 == {"S4", "S5"},
     "S1 crashes": lambda m: m.roles == "down F1 F1 F1 F1" and m.logs == "111 111 111 11 11",
     "refuse": lambda m: (
-        m.voters("S4") == {"S4", "S5"} and m.refused_for_its_log("S4") == {"S2", "S3"}
+        m.logs == "111 111 111 11 11" and m.refused_for_its_log("S4") == {"S2", "S3"}
     ),
     "why a write": lambda m: m.logs == "111 111 111 11 11" and not m.view.leaders,
     "survived": lambda m: m.roles == "down L3 F3 F3 F3" and m.city == "- Paris Paris Paris Paris",
@@ -148,11 +148,18 @@ def test_each_caption_is_true_at_its_moment(make: Callable[[], Story], claims: C
         ("no-op", "changes nothing"),
         ("commit", "never be lost"),
         ("store", "copy of the data"),
+        ("up to date", "term counts first, then the length"),
     ],
 )
 def test_the_first_story_explains_a_word_where_it_first_uses_it(word: str, explanation: str):
     texts = (f"{step.caption} {step.task}" for step in raft_in_five_minutes().steps)
     assert explanation in next(text for text in texts if re.search(rf"\b{word}", text))
+
+
+def test_the_summary_of_the_first_story_includes_the_rule_for_votes():
+    assert re.search(
+        r"majority.*voter.*refuses.*up to date", raft_in_five_minutes().steps[-1].caption
+    )
 
 
 def at_tasks(story: Story) -> list[Cluster]:

@@ -2,12 +2,14 @@
 
 from itertools import permutations
 
+import pytest
 from helpers.mentions import Mentions
 from helpers.notebooks import cluster_of, experiment
 from helpers.student import Student, on_any_machine
 
 from raftcore import FIGURE_2, Cluster
 from raftcore.course.challenges import CHALLENGES
+from raftcore.course.challenges.challenge import in_ring_order
 from raftcore.course.predictions import Prediction
 
 LAB = "01_elections.ipynb"
@@ -26,6 +28,30 @@ def test_the_shortest_timer_wins_with_three_votes():
     ).answer.right == ("S2",)
     cluster.run_for(100)
     assert elections(cluster) == [("S2", 3, "S2")]
+
+
+def test_the_timeouts_and_delays_are_those_in_the_text():
+    assert FIGURE_2.election_timeout_ms == (150, 300)
+    assert FIGURE_2.delay_ms == (10, 20)
+
+
+def test_a_majority_of_the_running_servers_is_explained_as_that_mistake():
+    prediction = Prediction("How many votes does the next leader need?", cluster_of(LAB, 3))
+    prediction.commit(2)
+    assert "3 running servers" in prediction.verdict
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_the_chosen_leader_wins_at_the_time_in_the_hint(seed: int):
+    challenge = CHALLENGES["Chosen leader"]
+    assert "140 ms" in challenge.hints[-1]
+    cluster = challenge.start(seed)
+    leader, wanted, *_ = in_ring_order(cluster.view)
+    cluster.crash(leader)
+    cluster.run_for(140)
+    cluster.time_out(wanted)
+    cluster.run_for(300)
+    assert cluster.leader == wanted
 
 
 def test_one_of_three_candidates_wins():

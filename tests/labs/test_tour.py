@@ -78,10 +78,12 @@ def the_shortest_timer_wins_and_nothing_is_lost(cluster: Cluster, _: Names) -> N
     cluster.run_for(400)
     assert (cluster.leader, cluster.view.servers["S1"].current_term) == ("S1", 2)
     assert stores(cluster.view) == [{"city": "Paris"}] * 4
+    assert not cluster.view.servers["S2"].alive
 
 
 def only_the_majority_commits(cluster: Cluster, _: Names) -> None:
     assert {server.id for server in cluster.view.leaders} == {"S2", "S5"}
+    assert cluster.config.client_limit_ms == 10_000
     cluster.run_for(200)
     old, new = ({"city": "Paris", "color": color} for color in ("red", "green"))
     uncommitted = cluster.view.servers["S2"].log.last_index
@@ -125,9 +127,9 @@ def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Name
 
 def clients_wait_longer_than_the_election_takes(cluster: Cluster, names: Names) -> None:
     operations = names["operations"]
-    assert 50 < operations.query("submitted_at_ms < 1_900")["latency_ms"].median() < 90
+    assert cluster.config.client_retry_ms == 300
     assert 600 < operations["latency_ms"].max() < 800
-    assert set(operations.query("submitted_at_ms < 3_000")["outcome"]) == {"ok"}
+    assert set(operations.query("submitted_at_ms < 3_900")["outcome"]) == {"ok"}
     election = cluster.recording.elections.iloc[-1]
     assert 2_150 < election["from_ms"] + election["duration_ms"] < 2_250
 

@@ -127,10 +127,7 @@ def solve_two_leaders(cluster: Cluster) -> None:
 ELECTIONS = (
     ChallengeSpec(
         name="Chosen leader",
-        goal=(
-            "Make {other} the leader. Its clock is slow, so its election timer "
-            "always runs out last."
-        ),
+        goal="Make {other} the leader. Its election timer runs at half speed.",
         start=start_chosen_leader,
         allowed=(Crash, Restart, Isolate, Heal, TimeOut, SetTimers),
         budget=3,

@@ -157,13 +157,14 @@ def votes_needed(run: Cluster) -> Answer:
         }
     )
     run.run_for(100)
+    # Of two mistakes that lead to the same number, the later one is explained.
     mistakes = {
+        right - 1: "A candidate votes for itself, but that vote is one of those it needs.",
+        alive: "It does not have to wait for all running servers.",
         majority(alive): (
             f"That is a majority of the {alive} running servers. "
             "Crashed servers still count as members."
         ),
-        right - 1: "A candidate votes for itself, but that vote is one of those it needs.",
-        alive: "It does not have to wait for all running servers.",
     }
     return Number(
         right=right,

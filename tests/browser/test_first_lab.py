@@ -40,7 +40,7 @@ def test_a_wrong_answer_a_hint_a_solved_challenge_and_a_crash(
     cell = run_cell(notebook, QUESTION)
     cell.get_by_role("button", name="S1", exact=True).click(timeout=LIMIT_MS)
     cell.get_by_role("button", name="Answer").click()
-    expect(cell.get_by_role("status")).to_contain_text("Not quite: the answer is S2.")
+    expect(cell.get_by_role("status")).to_contain_text("Correct answer: S2.")
     play(notebook)
     assert leader(notebook) == "S2"
 
@@ -63,6 +63,6 @@ def test_a_wrong_answer_a_hint_a_solved_challenge_and_a_crash(
     notebook.get_by_role("button", name="Ok").click(timeout=LIMIT_MS)
     notebook.wait_for_function(CONNECTED, timeout=LIMIT_MS)
     expect(run_cell(notebook, QUESTION).get_by_role("status")).to_contain_text(
-        "Not quite: the answer is S2.", timeout=LIMIT_MS
+        "Correct answer: S2.", timeout=LIMIT_MS
     )
     browser_errors.clear()  # JupyterLab reports the requests that the crash has interrupted

@@ -4,10 +4,11 @@ the cell runs once more.
 
 import re
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS, button
-from browser.notebook_page import put
+from browser.notebook_page import PUT_CELLS, put, run_cell
 
 DOCKED = """
 from pathlib import Path
@@ -27,6 +28,13 @@ TWO_LEADERS = (
     "seed=1)"
 )
 
+ANOTHER_CLUSTER = """
+from raftcore import Cluster
+from widgets import Lab
+
+lab = Lab(Cluster(), playing=False).dock()
+"""
+
 FORGET_ANSWERS = 'from pathlib import Path\nPath("predictions.json").unlink(missing_ok=True)'
 
 
@@ -39,7 +47,7 @@ def test_a_student_predicts_learns_why_and_watches(notebook: Page):
     expect(question.get_by_role("button", name="S1")).to_have_attribute("aria-pressed", "true")
     question.get_by_role("button", name="Answer").press("Enter")
     expect(question.get_by_role("status")).to_contain_text(
-        "Not quite: the answer is S2 and S3.", timeout=LIMIT_MS
+        "Correct answer: S2 and S3.", timeout=LIMIT_MS
     )
     expect(question.get_by_role("status")).to_contain_text("S1 can't win")
 
@@ -54,9 +62,23 @@ def test_a_student_predicts_learns_why_and_watches(notebook: Page):
 
     put(notebook, TWO_LEADERS)
     expect(notebook.locator(".rl-situation [data-server=S1]")).to_be_visible(timeout=LIMIT_MS)
-    ring, logs = (
-        notebook.locator(f".rl-situation .rl-{view}").bounding_box() for view in ("ring", "log")
-    )
+    ring = notebook.locator(".rl-situation .rl-ring").bounding_box()
     assert ring is not None
-    assert logs is not None
-    assert logs["y"] >= ring["y"] + ring["height"], "beside the logs, the servers have no room"
+    assert ring["width"] >= 260, "the servers have no room"
+
+
+@pytest.mark.parametrize(
+    "text", ["At what time does the next election start?", "Which value will x have?"]
+)
+def test_shift_enter_leaves_a_question_in_view_with_its_picture(notebook: Page, text: str):
+    notebook.evaluate("window.jupyterapp.shell.collapseLeft()")
+    asking = f"from widgets.course import predict\npredict({text!r}, seed=1)"
+    notebook.evaluate(PUT_CELLS, [ANOTHER_CLUSTER, asking, "# a long cell\n" * 40])
+    run_cell(notebook, "dock()")
+    expect(button(notebook, "play")).to_be_visible(timeout=LIMIT_MS)
+    run_cell(notebook, text)
+    expect(notebook.locator(".rl-situation [data-log=S1]")).to_be_visible(timeout=LIMIT_MS)
+    question = notebook.locator(".rl-prediction")
+    expect(question).to_contain_text("the cluster above", timeout=LIMIT_MS)
+    for part in (notebook.locator(".rl-situation"), question):
+        expect(part).to_be_in_viewport(ratio=0.98, timeout=LIMIT_MS)

@@ -99,11 +99,13 @@ interface VerdictState {
 /** A question, and its verdict once it is answered.
 
 seed: None if a cluster was given. facts: information that the picture lacks. unit: for a
-numeric answer. can_show: whether there is a continuation to play. */
+numeric answer. has_picture: whether its cluster is drawn above it. can_show: whether there is a
+continuation to play. */
 interface PredictionState {
   question: string;
   seed: number | null;
   facts: string;
+  has_picture: boolean;
   kind: "choice" | "several" | "number" | "order";
   options: string[];
   unit: string;

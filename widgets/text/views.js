@@ -337,6 +337,7 @@ export const LAB = {
 
 export const PREDICTION = {
   title: "Predict",
+  titleWithPicture: "Predict: about the cluster above, not the lab's",
   answer: "Answer",
   show: "Show it",
   again: "Another one",

@@ -264,6 +264,11 @@ def yes_or_no(is_so: bool, *, reason: str, not_yes: str, not_no: str, facts: str
 Answer: TypeAlias = Choice | Several | Number | Order
 
 
+def correction(answer: Answer) -> str:
+    """What a student is told first about a wrong answer. The solution may be a whole clause."""
+    return f"Not quite. Correct answer: {answer.solution}."
+
+
 def _check_strings(options: Iterable[object]) -> None:
     for option in options:
         if not isinstance(option, str):

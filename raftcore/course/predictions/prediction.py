@@ -2,7 +2,7 @@
 
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
-from raftcore.course.predictions.answers import Answer, GivenAnswer
+from raftcore.course.predictions.answers import Answer, GivenAnswer, correction
 from raftcore.course.predictions.question import find_question
 from raftcore.course.predictions.situations import UnsuitableRun
 from raftcore.course.student_seed import student_seed
@@ -118,7 +118,7 @@ class Prediction:
             raise ControlError("commit to an answer first; then you will see whether it is right")
         if self.is_right:
             return f"Right. {self.answer.reason}"
-        said = f"Not quite: the answer is {self.answer.solution}."
+        said = correction(self.answer)
         return " ".join(
             part for part in (said, self.answer.remark(self.given), self.answer.reason) if part
         )

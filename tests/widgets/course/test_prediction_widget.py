@@ -90,7 +90,7 @@ def test_a_question_that_says_everything_in_words_shows_no_cluster() -> None:
 def test_without_a_lab_the_situation_is_shown_and_then_played(cluster: Cluster) -> None:
     widget = predict(QUESTION, cluster)
     _situation, last = widget.children
-    assert last is widget._view, "Shift + Enter leaves only the end of a long output in view"
+    assert last is widget._view
     send(widget, type="CommitAnswer", given=["S1"])
     send(widget, type="ShowContinuation")
     lab = widget.children[1]

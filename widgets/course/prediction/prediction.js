@@ -9,15 +9,51 @@ import { PREDICTION } from "../../text/views.js";
 
 let count = 0;
 
+/**
+ * After Shift + Enter, JupyterLab keeps the next cell in view, and a growing output leaves at the
+ * top. This scrolls the question and its picture back, until the user does something else.
+ * @param {HTMLElement} root
+ * @returns {() => void} Stops it.
+ */
+function keepInView(root) {
+  let frame = 0;
+  let isWholeObserved = false;
+  const listeners = new AbortController();
+  const observer = new ResizeObserver(() => {
+    frame = requestAnimationFrame(reveal); // after JupyterLab's own reaction to the new size
+  });
+  function reveal() {
+    const whole = root.closest(".rl-predict");
+    if (!whole) return;
+    if (!isWholeObserved) observer.observe(whole); // the picture may appear after the question
+    isWholeObserved = true;
+    if (root.closest(".jp-Cell")?.nextElementSibling?.matches(".jp-mod-active")) {
+      whole.scrollIntoView({ block: "nearest" });
+    }
+  }
+  function stop() {
+    cancelAnimationFrame(frame);
+    observer.disconnect();
+    listeners.abort();
+  }
+  observer.observe(root);
+  for (const type of ["wheel", "pointerdown", "keydown"]) {
+    document.addEventListener(type, stop, { capture: true, signal: listeners.signal });
+  }
+  return stop;
+}
+
 class Prediction {
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
+    this.stop = keepInView(root);
     /** @type {PredictionState} */
     this.state = {
       question: "",
       seed: null,
       facts: "",
+      has_picture: false,
       kind: "choice",
       options: [],
       unit: "",
@@ -29,6 +65,7 @@ class Prediction {
     this.group = `rl-prediction-${++count}`;
     /** The options chosen so far, in the order of the clicks. @type {string[]} */
     this.chosen = [];
+    this.title = html("h4");
     this.question = html("h3", { id: this.group });
     this.facts = html("p", { class: "rl-facts" });
     this.hint = html("p", { class: "rl-soft" });
@@ -66,7 +103,7 @@ class Prediction {
     );
     const actions = html("div", { class: "rl-row" }, this.replay, this.again);
     root.append(
-      html("h4", {}, PREDICTION.title),
+      this.title,
       this.question,
       this.facts,
       this.hint,
@@ -125,6 +162,10 @@ class Prediction {
     if (Array.isArray(given)) this.chosen = given;
     else if (typeof given === "string") this.chosen = [given];
     else if (given !== null) this.number.value = String(given);
+    setAttributes(this.title, {
+      // after the answer, the lab may play this cluster too
+      text: state.has_picture && !verdict ? PREDICTION.titleWithPicture : PREDICTION.title,
+    });
     setAttributes(this.question, { text: state.question });
     setAttributes(this.facts, { text: state.facts, hidden: !state.facts });
     setAttributes(this.hint, {

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from raftcore.course.predictions import Prediction
-from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several
+from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several, correction
 from widgets.assets import read_assets
 from widgets.course.prediction.state import AnswerKind, PredictionState, VerdictState
 from widgets.play.frame import Frame
@@ -21,6 +21,7 @@ class PredictionView(View):
     """Sends CommitAnswer, ShowContinuation and AskAgain.
 
     notice: why something was not possible, or "".
+    has_picture: whether the question's cluster is drawn above it when it is asked.
     """
 
     _esm = read_assets("js/dist/prediction.js")
@@ -28,8 +29,10 @@ class PredictionView(View):
 
     prediction: Prediction
     notice = ""
+    has_picture = False
 
-    def ask(self, prediction: Prediction, notice: str) -> None:
+    def ask(self, prediction: Prediction, notice: str, has_picture: bool) -> None:
+        self.has_picture = has_picture
         self.prediction = prediction
         self.notice = notice
         self.update_state()
@@ -45,6 +48,7 @@ class PredictionView(View):
             "question": prediction.question.text,
             "seed": prediction.seed,
             "facts": answer.facts,
+            "has_picture": self.has_picture,
             "kind": KINDS[type(answer)],
             "options": list(answer.options),
             "unit": answer.unit if isinstance(answer, Number) else "",
@@ -64,9 +68,7 @@ def verdict_state(prediction: Prediction, answer: Answer) -> VerdictState:
     remark = "" if prediction.is_right else answer.remark(prediction.given)
     return {
         "right": prediction.is_right,
-        "title": "Right."
-        if prediction.is_right
-        else f"Not quite: the answer is {answer.solution}.",
+        "title": "Right." if prediction.is_right else correction(answer),
         "sentences": [sentence for sentence in (remark, answer.reason) if sentence],
         "solution": [answer.right]
         if isinstance(answer, Choice)

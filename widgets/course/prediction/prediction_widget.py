@@ -55,11 +55,9 @@ class PredictionWidget(Unsendable, VBox):
     def ask(self, prediction: Prediction) -> None:
         """Show this prediction, with the answer that was given earlier, if there is one."""
         self.prediction, notice = _with_saved_answer(prediction, self._file, self._cell or "")
-        self._view.ask(self.prediction, notice)
-        self._hide_fates_until_answered()
         is_shown = self.prediction.question.in_words or _lab_with(self.prediction.cluster)
-        # JupyterLab keeps the next cell in view, so the question stays in view only at the end of
-        # the output.
+        self._view.ask(self.prediction, notice, has_picture=not is_shown)
+        self._hide_fates_until_answered()
         self._arrange([self._view] if is_shown else [situation(self.prediction), self._view])
 
     def _hide_fates_until_answered(self) -> None:

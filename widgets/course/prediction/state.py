@@ -18,12 +18,14 @@ class PredictionState(TypedDict):
     """A question, and its verdict once it is answered.
 
     seed: None if a cluster was given. facts: information that the picture lacks. unit: for a
-    numeric answer. can_show: whether there is a continuation to play.
+    numeric answer. has_picture: whether its cluster is drawn above it. can_show: whether there is a
+    continuation to play.
     """
 
     question: str
     seed: int | None
     facts: str
+    has_picture: bool
     kind: AnswerKind
     options: list[str]
     unit: str

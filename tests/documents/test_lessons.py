@@ -11,7 +11,6 @@ from helpers.paths import ROOT
 
 from raftcore import Cluster, Role
 from raftcore._support.lab_files import LABS, is_for_students
-from raftcore.checks import Fate, entry_fate
 from raftcore.cluster.cluster import run_until_view
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed, MessageSent
@@ -165,7 +164,7 @@ def test_questions_1_and_5_come_before_the_story_shows_their_answers(story: Stor
     assert not any("majority" in step.caption for step in story.steps[:election])
     view = at_step(story, partition).view
     assert [leader.id for leader in view.leaders] == ["S2"]
-    assert entry_fate(view, "S2", 5) is Fate.OPEN
+    assert all(link.up for link in view.links.values()), "after the split, the lab says who can win"
 
 
 def test_question_5_only_the_leader_with_a_majority_commits(story: Story):

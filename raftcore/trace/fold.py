@@ -156,7 +156,15 @@ def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
 
 
 def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
-    return replace(view, at_ms=event.at_ms, messages=view.messages.set(event.id, event))
+    view = replace(view, at_ms=event.at_ms, messages=view.messages.set(event.id, event))
+    request = event.message
+    if type(request) is not ClientRequest or event.copy_of:
+        return view
+    operation = view.pending.get(request.client_id)
+    if operation is None:
+        return view
+    operation = replace(operation, request_num=request.sequence_num)
+    return replace(view, pending=view.pending.set(request.client_id, operation))
 
 
 def _message_rescheduled(view: ClusterView, event: ev.MessageRescheduled) -> ClusterView:
@@ -192,7 +200,8 @@ def _pending_after(
 ) -> Map[ClientId, OperationView]:
     """Record the message as the latest one for its client's pending command."""
     operation = view.pending.get(message.client_id)
-    if operation is None or not operation.needs(message.sequence_num):
+    opens_session = message.sequence_num < 0
+    if operation is None or not (opens_session or operation.needs(message.sequence_num)):
         return view.pending
     mode = operation.mode
     if type(message) is ClientRequest and type(message.command) is Get:
@@ -202,7 +211,8 @@ def _pending_after(
         unanswered = tuple(server for server in unanswered if server != event.source)
     elif event.target not in unanswered:
         unanswered = (*unanswered, event.target)
-    operation = replace(operation, latest=event, mode=mode, unanswered=unanswered)
+    latest = event if operation.needs(message.sequence_num) else operation.latest
+    operation = replace(operation, latest=latest, mode=mode, unanswered=unanswered)
     return view.pending.set(message.client_id, operation)
 
 

@@ -228,6 +228,8 @@ class OperationView(Struct, frozen=True):
             opening its session.
         mode: How a read is answered, as given in its requests.
         unanswered: The servers that were asked, and whose reply has neither arrived nor been lost.
+        request_num: The number of the request that the client sent last, or None before the first.
+            It is negative if that request opens a session.
     """
 
     client: ClientId
@@ -237,10 +239,11 @@ class OperationView(Struct, frozen=True):
     latest: MessageDelivered | MessageDropped | None = None
     mode: ReadMode | None = None
     unanswered: tuple[ServerId, ...] = ()
+    request_num: int | None = None
 
     def needs(self, sequence_num: int) -> bool:
-        """Whether this is the number of the command, or a negative one, which opens a session."""
-        return sequence_num < 0 or sequence_num == self.sequence_num
+        """Whether the client would accept a reply with this number. It ignores earlier ones."""
+        return sequence_num in (self.request_num, self.sequence_num)
 
 
 class RouteView(Struct, frozen=True):

@@ -246,8 +246,12 @@ STATEMENTS: dict[str, Check] = {
         for s, count in re.findall(r"(S\d+) has (.*?) vote", votes)
     ),
     "No server is a candidate": lambda t: not t.asking(),
-    "No candidate can reach": lambda t: (
-        not any(t.each(t.asking(), lambda: t.is_quorum(t.reached())))
+    "<SS> <is> campaigning, but can't get a majority": lambda t, ss: (
+        names(ss) == t.asking() and not any(t.each(names(ss), lambda: t.is_quorum(t.reached())))
+    ),
+    "<SS> counts? votes by the configuration (.*?), and can't get": lambda t, ss, voters: all(
+        t.about(s) and names(voters) == {s, *t.others()} and not t.is_quorum(t.reached())
+        for s in names(ss)
     ),
     "<S>'s election timer runs out first, at <N>": lambda t, s, ms: t.is_first_timer([s], ms),
     "timer runs out at <N>": lambda t, ms: t.is_first_timer(t.running, ms),
@@ -279,10 +283,7 @@ STATEMENTS: dict[str, Check] = {
     ),
     "<S>'s answer to <C> is in flight and due at <N>": Truth.is_due,
     "<S>'s answer to <C>'s request for a session is in flight and due at <N>": lambda t, s, c, ms: (
-        any(
-            sent.message.sequence_num < 0 and round(sent.deliver_at_ms) == ms
-            for sent in t.on_link(s, c)
-        )
+        t.is_due(s, c, ms) and t.request.sequence_num < 0
     ),
     r"<S> refused \((.*?)\); its reply, which tells <C> to ask (.*?), is in flight": (
         lambda t, s, reason, c, whom: any(
@@ -429,3 +430,18 @@ def verdicts(truth: Truth, text: str) -> Iterator[tuple[str, bool]]:
             for group in match.groups()
         ]
         yield kind, bool(CLAIMS[kind](truth, *values))
+
+
+def parts_agree(truth: Truth, text: str) -> bool:
+    """Whether the servers that can win are not also said to lose, and reach more than those that
+    are blamed for their reach.
+    """
+    winners = _compile("<SS> can win").search(text)
+    if winners is None:
+        return True
+    losers = _compile("<SS> (?:can't|counts? votes by|<is> campaigning, but)").findall(text)
+    if names(winners[1]) & names(" ".join(losers)):
+        return False
+    blamed = names(" ".join(_compile("<SS> can't reach a majority").findall(text)))
+    reach = {name: truth.reached() for name in sorted(truth.running) if truth.about(name)}
+    return all(reach[loser] != reach[winner] for loser in blamed for winner in names(winners[1]))

@@ -14,7 +14,7 @@ from raftcore.vocabulary.connection import LinkProblem, link_problem
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import groups_without_majority, is_quorum, majority
 
-PLURALS = {"is": "are", "has": "have", "holds": "hold", "does": "do"}
+PLURALS = {"is": "are", "has": "have", "holds": "hold", "does": "do", "counts": "count"}
 """Plural forms by the first word of a predicate; past-tense verbs don't change."""
 
 

@@ -92,11 +92,11 @@ def _who_can_win(view: ClusterView) -> str:
     each = "its log" if len(winners) == 1 else "each log"
     text = f"{join_with_and(winners)} can win: a majority would find {each} up to date"
     if losers:
-        text += f". {clauses_by_server(losers, lambda name: _why_cannot_win(view, name))}"
+        text += f". {clauses_by_server(losers, lambda name: _why_cannot_win(view, name, winners))}"
     return f"{text}. §5.4.1"
 
 
-def _why_cannot_win(view: ClusterView, name: ServerId) -> str:
+def _why_cannot_win(view: ClusterView, name: ServerId, winners: tuple[ServerId, ...]) -> str:
     """Why a running server can't win, as a predicate that fits one server or several."""
     server = view.servers[name]
     configuration = server.configuration
@@ -104,7 +104,11 @@ def _why_cannot_win(view: ClusterView, name: ServerId) -> str:
         return "can't, without the entry that grants a vote (§6)"
     reached = reachable_voters(view, server, configuration)
     if groups_without_majority(configuration, reached):
-        return "can't reach a majority"
+        groups = configuration.voter_groups
+        if all(view.servers[winner].configuration.voter_groups == groups for winner in winners):
+            return "can't reach a majority"
+        voters = " and ".join(f"({' '.join(group)})" for group in groups)
+        return f"counts votes by the configuration {voters}, and can't get a majority in it (§6)"
     ahead = [other for other in reached if view.servers[other].log.end > server.log.end]
     return f"can't, since {clause(ahead, 'has a more up-to-date log')}"
 
@@ -362,8 +366,8 @@ def _waiting(view: ClusterView) -> str:
     leader = view.latest_leader
     if not timeout:
         return "No running server can become a candidate. §5.2"
-    if _candidates(view):
-        nobody = "No candidate can reach a majority"
+    if candidates := [server.id for server in _candidates(view)]:
+        nobody = clause(candidates, "is campaigning, but can't get a majority")
     else:
         nobody = "No server is a candidate yet"
     return f"{paused_prefix(leader) if leader else ''}{nobody}{timeout}. §5.2"

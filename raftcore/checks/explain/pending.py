@@ -88,7 +88,11 @@ def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
 
 def _request_in_flight(view: ClusterView, operation: OperationView) -> str:
     for sent in view.messages.values():
-        if sent.source == operation.client and isinstance(sent.message, ClientRequest):
+        if (
+            isinstance(sent.message, ClientRequest)
+            and sent.source == operation.client
+            and operation.needs(sent.message.sequence_num)
+        ):
             if isinstance(sent.message.command, OpenSession):
                 what = "request for a session"
             else:

@@ -227,7 +227,7 @@ def test_a_removed_server_in_a_later_term_does_not_determine_the_configuration()
     assert view.servers["S2"].current_term > view.servers["S3"].current_term
     assert view.configuration == view.servers["S3"].configuration
     first = min(("S2", "S3", "S4"), key=lambda name: view.servers[name].timer_ms or ())
-    assert why_no_leader(view) == Mentions(f"No candidate … reach … majority … {first}'s … timer")
+    assert why_no_leader(view) == Mentions(f"campaigning … can't … majority … {first}'s … timer")
     cluster.run_until(lambda cluster: cluster.leader is not None)
 
 

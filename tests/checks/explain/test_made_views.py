@@ -301,7 +301,7 @@ def asked(
     latest: MessageDelivered | MessageDropped | None = None,
 ) -> str:
     command = Get("x") if mode else Set("x", "1")
-    operation = OperationView("C1", 1, command, 900.0, latest, mode)
+    operation = OperationView("C1", 1, command, 900.0, latest, mode, request_num=-1)
     return why_pending(
         cluster_view(
             *view.servers.values(),

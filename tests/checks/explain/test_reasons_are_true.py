@@ -10,7 +10,7 @@ from contextlib import contextmanager, suppress
 from random import Random
 
 import pytest
-from helpers.reason_claims import CLAIMS, Truth, unchecked_sentences, verdicts
+from helpers.reason_claims import CLAIMS, Truth, parts_agree, unchecked_sentences, verdicts
 from helpers.run_history import RunHistory
 
 from raftcore import PRODUCTION, Cluster, Config, Rules
@@ -79,6 +79,8 @@ class Findings:
     def _check(self, cluster: Cluster, truth: Truth, text: str) -> None:
         for kind, is_true in verdicts(truth, text):
             self._note(cluster, kind, is_true, text)
+        if not parts_agree(truth, text):
+            self.false.setdefault(text, "its parts contradict each other")
         for sentence in unchecked_sentences(text):
             self.false.setdefault(sentence, "matches no claim")
 
@@ -176,11 +178,42 @@ def check_runs(seeds: range) -> Findings:
     return findings
 
 
+def check_missed_changes(findings: Findings, seeds: range) -> None:
+    """A voter is replaced while another is cut off. Then servers crash, and all links work."""
+    for seed in seeds:
+        random = Random(seed)
+        config = PRODUCTION if seed % 2 else Config()
+        with findings.run(random.choice([3, 3, 4, 5]), seed, config) as (cluster, leader):
+            unaware, replaced, *others = random.sample(cluster.followers, len(cluster.followers))
+            new = cluster.create_server()
+            cluster.isolate(unaware)
+            cluster.change_membership([leader, unaware, new, *others])
+            cluster.run_for(random.choice([30, 1_000, 1_000]))
+            for name in (leader, replaced, *others[:-1]):
+                cluster.crash(name)
+            cluster.heal()
+            findings.watch(cluster, 400)
+
+
 @pytest.mark.slow
 def test_each_kind_of_reason_occurs_and_is_true() -> None:
     findings = check_runs(range(RUNS))
+    check_missed_changes(findings, range(RUNS // 3))
     assert not findings.false
     assert set(findings.seen) == {*CLAIMS, "can_win"}
+
+
+def test_a_reply_that_the_client_will_ignore_is_not_why_it_waits() -> None:
+    """In this run, a request for a session is refused after the session has been opened."""
+    seed = 202701110022
+    assert not check_runs(range(seed, seed + 1)).false
+
+
+def test_the_parts_of_an_answer_agree_after_a_missed_membership_change() -> None:
+    findings = Findings()
+    check_missed_changes(findings, range(4))
+    assert not findings.false
+    assert findings.seen["<SS> can win"]
 
 
 @pytest.mark.slow

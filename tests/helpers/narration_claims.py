@@ -302,7 +302,11 @@ Sentences that no pattern matches say only what a single event says.
 
 def claims_of(text: str) -> list[tuple[str, tuple[str, ...]]]:
     """The forms that the sentence has, and the words in them."""
-    sentence = re.sub(r" (?:§[\d.]+|Thesis [\d.]+|Figure 2)(?:\. At the same time: .*)?$", "", text)
+    sentence = re.sub(
+        r" (?:§[\d.]+|Thesis [\d.]+|Figure 2)(?:\. (?:Just before|At the same time): .*)?$",
+        "",
+        text,
+    )
     found = ((form, re.fullmatch(form, sentence)) for form in CLAIMS)
     return [(form, match.groups()) for form, match in found if match]
 

@@ -270,7 +270,17 @@ def test_no_fault_is_hidden_by_a_later_action_at_the_same_time():
     cluster.submit("SET x 1", through="S1")
     text = latest(cluster).text
     assert text.startswith("S5 crashes. ")
-    assert text == Mentions("same time: S4 crashed … C1 … SET x 1 … 1 more action")
+    assert text == Mentions("before: S4 crashed … same time: C1 … SET x 1 … 1 more action")
+
+
+@pytest.mark.parametrize("first, second", [("crash", "restart"), ("pause", "resume")])
+def test_an_action_that_the_next_one_ends_is_told_as_earlier(first: str, second: str):
+    cluster = led_by_s1(3)
+    getattr(cluster, first)("S1")
+    getattr(cluster, second)("S1")
+    text = latest(cluster).text
+    assert text == Mentions("before: S1")
+    assert "same time" not in text
 
 
 def test_timeouts_that_end_together_are_told_together():

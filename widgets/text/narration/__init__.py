@@ -14,7 +14,7 @@ from raftcore.checks.format import counted
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
-from raftcore.vocabulary.actions import Action, CreateServer, SetLink, Submit
+from raftcore.vocabulary.actions import CreateServer, SetLink, Submit
 from raftcore.vocabulary.facts import Facts
 from widgets.text.commands import command_text, done_text
 from widgets.text.narration import clients, deliveries, elections, faults, opaque, replication
@@ -104,20 +104,25 @@ def _with_other_actions(text: str, moment: Moment) -> str:
     omitted: tuple[type, ...] = (CreateServer,)
     if isinstance(latest, events.Acted) and isinstance(latest.action, SetLink):
         omitted += (SetLink,)  # the main sentence covers all changes of links
-    done = [
-        _done_text(action) for action in moment.other_actions if not isinstance(action, omitted)
-    ]
-    if not done:
+    others = [action for action in moment.other_actions if not isinstance(action, omitted)]
+    if not others:
         return text
-    unnamed = len(done) - MAX_ACTIONS
-    more = f", and {counted(unnamed, 'more action')}" if unnamed > 0 else ""
-    return f"{text.removesuffix('.')}. At the same time: {', '.join(done[-MAX_ACTIONS:])}{more}."
+    named = others[-MAX_ACTIONS:]
+    # only a command can come after the action that the moment is about
+    earlier = [done_text(action) for action in named if not isinstance(action, Submit)]
+    commands = [_submit_text(action) for action in named if isinstance(action, Submit)]
+    text = text.removesuffix(".")
+    if earlier:
+        text += f". Just before: {', '.join(earlier)}"
+    if commands:
+        text += f". At the same time: {', '.join(commands)}"
+    if unnamed := len(others) - len(named):
+        text += f", and {counted(unnamed, 'more action')}"
+    return f"{text}."
 
 
-def _done_text(action: Action) -> str:
-    if isinstance(action, Submit):
-        return f"{action.client} asks to {command_text(action.command)}"
-    return done_text(action)
+def _submit_text(action: Submit) -> str:
+    return f"{action.client} asks to {command_text(action.command)}"
 
 
 def _narrate_moment(moment: Moment) -> Narration | None:

@@ -41,7 +41,7 @@ def solve_slow_disk(cluster: Cluster) -> None:
 
 
 def start_false_disks(seed: int) -> Cluster:
-    cluster = cluster_with_leader(seed, size=3, clients=1, config=PRODUCTION)
+    cluster = cluster_with_leader(seed, size=3, config=PRODUCTION)
     for name in cluster.server_ids:
         cluster.set_disk(name, loses_writes=True)
     return cluster

@@ -82,3 +82,24 @@ def test_the_client_gives_up_after_a_second_as_the_goal_says() -> None:
     last = cluster.view.completed[-1]
     assert "after a second" in challenge.goal
     assert (last.ok, last.attempts, last.latency_ms) == (None, 1, pytest.approx(1_000))
+
+
+@each
+def test_it_does_not_say_that_no_write_was_acknowledged_if_one_was(challenge: ChallengeSpec):
+    cluster = challenge.start(1)
+    if verify(cluster, challenge.name, seed=1).text.startswith("No writes acknowledged"):
+        assert cluster.recording.operations.query("outcome == 'ok'").empty
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_a_power_failure_of_all_lying_disks_loses_every_acknowledged_write(seed: int) -> None:
+    name = "Disks that lose writes"
+    cluster = CHALLENGES[name].start(seed)
+    cluster.client("C1").set("x", 1)
+    for server in cluster.server_ids:
+        cluster.crash(server)
+    for server in cluster.server_ids:
+        cluster.restart(server)
+    cluster.run_for(2_000)
+    assert verify(cluster, name, seed).solved
+    assert not any(server.encoded_store for server in cluster.view.servers.values())

@@ -189,6 +189,9 @@ def test_the_time_in_the_reason_shows_whether_the_lease_holds(seed: int, right: 
         "Can the old leader still commit its newest entry?",
         "Will the leader keep its term when the network heals?",
         "A majority has this entry. Can it still be lost?",
+        "Will the client have to wait for a slow disk?",
+        "Will the cluster have another leader after this change of the membership?",
+        "Will this transfer of the leadership succeed?",
     ],
 )
 def test_a_reason_that_argues_for_one_answer_is_not_given_for_the_other(text: str) -> None:
@@ -198,3 +201,8 @@ def test_a_reason_that_argues_for_one_answer_is_not_given_for_the_other(text: st
     assert for_yes
     assert for_no
     assert for_yes.isdisjoint(for_no)
+
+
+def test_a_right_answer_about_a_snapshot_gets_no_objection() -> None:
+    answer = Prediction("What will the leader send to the server that returns?", seed=1).answer
+    assert answer.right not in answer.why

@@ -118,25 +118,15 @@ def one_more_server(run: Cluster) -> Answer:
     run.run_for(700)
     right = crashes_tolerated(run)
     mistakes = {
-        before + 1: (
-            f"A majority of {size + 1} servers is {majority(size + 1)}, "
-            "which is one more than before."
-        ),
-        before: (
-            f"A majority of {size + 1} servers is {majority(size + 1)}, the same as of {size}. "
-            "So one more can be down."
-        ),
+        before + 1: "The majority grows by one as well.",
+        before: "The majority stays the same, so one more server can be down.",
         size: "One server alone can't commit anything.",
     }
     return Number(
         right=right,
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=(
-            f"{size + 1} servers need a majority of {majority(size + 1)}, so {right} may fail. "
-            "An even number of servers survives no "
-            "more crashes than the odd one below it. §5.3, §6"
-        ),
+        reason=f"A majority of {size + 1} servers is {majority(size + 1)}, so {right} may fail. §2",
         facts=f"The cluster has {size} servers now.",
     )
 
@@ -168,7 +158,7 @@ def completes(run: Cluster) -> Answer:
         )
     alive = running(run.view)
     down = [name for name, server in run.view.servers.items() if not server.alive]
-    groups = {"the old voters": configuration.voters, "the new ones": configuration.next_voters}
+    groups = {"the old voters": configuration.voters, "the new voters": configuration.next_voters}
     lacking = [
         text
         for text, voters in groups.items()
@@ -274,16 +264,18 @@ def removed_leader(run: Cluster) -> Answer:
             "this question needs a membership change that has just begun: cluster.remove_server(…)"
         )
     run.run_for(SETTLED_MS)
+    is_replaced = run.leader != leader.id
+    if is_replaced:
+        reason = "A leader that removes itself completes the change, and then steps down."
+    else:
+        reason = "A change needs no election if the leader stays a member."
     return yes_or_no(
-        run.leader != leader.id,
+        is_replaced,
         not_yes=f"{leader.id} stays a member, and goes on leading.",
         not_no=(
             f"{leader.id} is not among the new members. It steps down when the change is committed."
         ),
-        reason=(
-            "A leader manages the change even if it removes itself, and steps down only after "
-            "that. §6"
-        ),
+        reason=f"{reason} §6",
         facts=f"{leader.id} leads. The new members are {join_with_and(new.voters)}.",
     )
 
@@ -389,6 +381,10 @@ def transfer(run: Cluster) -> Answer:
         if behind
         else "has the whole log, and starts an election at once"
     )
+    if done:
+        reason = "The leader updates its successor's log, and tells it to start an election."
+    else:
+        reason = "A transfer fails if the successor does not take over within an election timeout."
     return yes_or_no(
         done,
         not_yes=(
@@ -396,9 +392,6 @@ def transfer(run: Cluster) -> Answer:
             "and accepts commands again."
         ),
         not_no=f"{target.id} {state}.",
-        reason=(
-            "The old leader brings its successor's log up to date, and then tells it to start an "
-            "election at once. Thesis 3.10"
-        ),
+        reason=f"{reason} Thesis 3.10",
         facts=f"{leader.id} leads, and is transferring leadership to {target.id}.",
     )

@@ -51,9 +51,7 @@ def persistent_state(run: Cluster) -> Answer:
     why = {
         "its term": "The term must survive, or the server could vote twice in it.",
         "its vote": "The vote must survive, or the server could vote twice in a term.",
-        "its log": (
-            "The log must survive: the server has told the leader that it has these entries."
-        ),
+        "its log": "The log must survive: entries were committed because this server had them.",
         "its role": "Every server restarts as a follower.",
         "its commit index": "The commit index is not on disk. The next leader tells the server.",
         "its key–value store": "The store was in memory. The server rebuilds it from the log.",
@@ -199,6 +197,12 @@ def slow_disk(run: Cluster) -> Answer:
     waited = run.now_ms - begin_ms >= SLOW_MS
     run.run_for(50)
     quick = [name for name in running(run.view) if name not in slow]
+    if not waited:
+        reason = "Any majority can commit a command, so a few slow followers do not matter."
+    elif leader.id in slow:
+        reason = "This leader stores entries before it sends them, so everything waits for it."
+    else:
+        reason = "A majority must store the command, and here each majority has a slow disk."
     too_few = (
         f"Only {join_with_and(quick)} {'is' if len(quick) == 1 else 'are'} fast, and that is not "
         "a majority."
@@ -206,17 +210,8 @@ def slow_disk(run: Cluster) -> Answer:
     return yes_or_no(
         waited,
         not_yes=f"{join_with_and(quick)} are fast, and they form a majority.",
-        not_no=(
-            f"{leader.id}'s slow disk delays everything: a leader here stores entries before it "
-            "sends them."
-        )
-        if leader.id in slow
-        else too_few,
-        reason=(
-            "A command is committed when any majority has it on disk, "
-            "so a few slow followers do not matter. A leader could send "
-            "entries while it writes them, but this one does not. Thesis 10.2.1"
-        ),
+        not_no=f"{leader.id}'s own disk is slow." if leader.id in slow else too_few,
+        reason=f"{reason} Thesis 10.2.1",
         facts=(
             f"{leader.id} leads. These servers need {SLOW_MS:g} ms for each write to their disk: "
             f"{join_with_and(slow)}."

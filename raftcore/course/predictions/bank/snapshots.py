@@ -59,19 +59,16 @@ def entries_or_snapshot(run: Cluster) -> Answer:
             "this question needs a leader with one snapshot, and a follower that has just "
             "restarted and lacks entries that it covers"
         )
+    if right == SNAPSHOT:
+        why = {ENTRIES: f"{leader.id} has deleted entry {last + 1}, which {behind} needs next."}
+        reason = "A leader sends its snapshot if it no longer has the entry that is needed next."
+    else:
+        why = {SNAPSHOT: f"{leader.id} still has entry {last + 1}, which {behind} needs next."}
+        reason = "A leader sends entries as long as it has the one that is needed next."
     return Choice(
         right=right,
-        why={
-            ENTRIES: (
-                f"{behind} needs entry {last + 1} next, and {leader.id} has deleted the entries "
-                f"up to {deleted}."
-            ),
-            SNAPSHOT: f"{leader.id} still has entry {last + 1}, which {behind} needs next.",
-        },
-        reason=(
-            "A leader sends its snapshot only if it has deleted the next entry that the follower "
-            "needs: the snapshot is larger. §7"
-        ),
+        why=why,
+        reason=f"{reason} §7",
         facts=(
             f"The log of {behind} ends at index {last}. {leader.id}, the leader, "
             f"has a snapshot of the entries up to {covered}. It has "

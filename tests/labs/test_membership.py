@@ -49,6 +49,7 @@ def test_one_link_completes_the_joint_change(waited_ms: int):
     cluster = cluster_of(LAB, 2)
     cluster.run_for(waited_ms)
     assert cluster.view.configuration.is_joint
+    assert [leader.id for leader in cluster.view.leaders] == ([] if waited_ms else ["S1"])
     assert {server.commit_index for server in cluster.view.servers.values()} <= {1, 2}
     cluster.mend("S1", "S4")
     cluster.run_for(2_000)
@@ -62,6 +63,7 @@ def test_one_link_completes_the_joint_change(waited_ms: int):
 @pytest.mark.parametrize("side", ["S1 S2", "S1 S3", "S2 S3", "S1 S2 S3", "S1 S2 S4", "S1 S2 S5"])
 def test_either_majority_shows_two_leaders_of_one_term(side: str):
     student = Student(experiment(LAB, 3))
+    assert all(server.configuration.is_joint for server in student.view.servers.values())
     old_majority = set(side.split())
     others = student.view.servers.keys() - old_majority
     student.click("Partition", groups=[sorted(old_majority), sorted(others)])

@@ -1,17 +1,24 @@
 """What lab 06 says about its clusters, after what it asks the student to do."""
 
 import pytest
-from helpers.notebooks import cluster_of, experiment
+from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
+from raftcore import RECIPES
+from raftcore.bugs import PLANTED_BUGS
+from raftcore.storage.sim_disk import SECTOR_BYTES
+
 LAB = "06_persistence.ipynb"
+COLUMNS = 58
+"""The characters that fit into a line of output on a laptop, while a lab is docked."""
 
 
 @pytest.mark.parametrize("power_loss, left", [(False, 3), (True, 2)])
 def test_an_entry_without_a_sync_survives_only_the_end_of_the_process(power_loss: bool, left: int):
     cluster = cluster_of(LAB, 1)
     assert cluster.leader == "S1"
-    assert cluster.view.servers["S1"].log.last_index == 3
+    assert [server.log.last_index for server in cluster.view.servers.values()] == [3, 2, 2]
+    assert not any(getattr(sent.message, "entries", ()) for sent in cluster.view.messages.values())
     cluster.crash("S1", power_loss=power_loss)
     cluster.restart("S1")
     assert cluster.view.servers["S1"].log.last_index == left
@@ -22,6 +29,18 @@ def test_the_third_slow_disk_delays_the_client(capsys):
     waits = [int(line.split()[-2]) for line in capsys.readouterr().out.splitlines()]
     assert len(set(waits[:3])) == 1
     assert min(waits[3:]) > waits[0] + 90
+
+
+def test_the_leaders_slow_disk_alone_delays_the_client(capsys):
+    run_cell(experiment(LAB, 2).replace("sorted(followers)", "[cluster.leader]"))
+    waits = [int(line.split()[-2]) for line in capsys.readouterr().out.splitlines()]
+    assert waits[1] > waits[0] + 90
+
+
+@pytest.mark.parametrize("number", [2, 4, 5, 6])
+def test_no_output_wraps_beside_the_docked_lab(number: int, capsys):
+    cluster_of(LAB, number)
+    assert max(map(len, capsys.readouterr().out.splitlines())) <= COLUMNS
 
 
 def test_only_the_value_without_an_answer_is_lost_and_sent_again():
@@ -39,6 +58,7 @@ def test_the_records_of_the_file_begin_where_the_lab_says():
         for offset in range(len(content))
         if content[offset : offset + 4] == bytes.fromhex("3cc3a55a")
     ]
+    assert content.startswith(b"raft-wal")
     assert begins == [16, 56, 109]
     for begin, text in zip(
         begins, (b"hard_state\x01\xa2S1", b"log_suffix\x01", b"log_suffix\x02"), strict=True
@@ -51,6 +71,8 @@ def test_a_torn_record_is_dropped_and_a_damaged_one_is_not(capsys):
     assert "184 of 1,500 letters are left\nS1 runs: True\nentries: 2\n" in capsys.readouterr().out
     assert torn.view.servers["S1"].alive
     assert "checksum" in damaged.view.servers["S1"].halted
+    assert damaged.client("C1").set("x", 2)
+    assert SECTOR_BYTES == 512
 
 
 def elect_s1_and_restart_its_voter(student: Student) -> None:
@@ -78,3 +100,16 @@ def test_a_sound_disk_prevents_the_second_leader():
     student.click("TimeOut", server="S2")
     student.play_for(100)
     assert student.leaders == {"S1": 1}
+
+
+def test_the_recipe_of_exercise_2_elects_a_leader_without_the_acknowledged_value():
+    cluster = RECIPES["Disk that loses writes"].cluster()
+    assert list(cluster.recording.operations["outcome"]) == ["ok"]
+    cluster.run_for(1_000)
+    assert cluster.leader in ("S2", "S3")
+    assert not cluster.view.servers[cluster.leader].encoded_store
+
+
+def test_the_planted_bugs_that_it_names_are_about_disks():
+    assert all("durable" in repr(PLANTED_BUGS[number]) for number in ("2", "13", "15"))
+    assert "two writes" in repr(PLANTED_BUGS["4"])

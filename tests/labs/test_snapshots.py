@@ -3,7 +3,8 @@
 from helpers.notebooks import cluster_of, experiment
 from helpers.student import Student, on_any_machine
 
-from raftcore.vocabulary.events import SnapshotInstalled
+from raftcore.bugs import PLANTED_BUGS
+from raftcore.vocabulary.events import MessageSent, SnapshotInstalled
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 LAB = "07_snapshots.ipynb"
@@ -32,14 +33,18 @@ def test_a_follower_takes_a_snapshot_alone():
 
 def test_the_follower_gets_a_snapshot_in_pieces():
     cluster = cluster_of(LAB, 3)
-    assert cluster.view.servers["S3"].log.last_index < cluster.view.servers["S1"].log.base_index
+    *others, behind = cluster.view.servers.values()
+    assert all(behind.log.last_index < other.log.base_index for other in others)
     cluster.run_for(100)
+    sent = [it.message for it in cluster.trace if isinstance(it, MessageSent)]
+    assert max(len(it.data) for it in sent if isinstance(it, InstallSnapshot)) == 64
     assert [it.server for it in cluster.trace if isinstance(it, SnapshotInstalled)] == ["S3"]
     assert len(cluster.view.servers["S3"].encoded_store) == 8
 
 
 def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):
-    cluster_of(LAB, 4)
+    cluster = cluster_of(LAB, 4)
+    assert [it.server for it in cluster.trace if isinstance(it, SnapshotInstalled)] == ["S2"]
     assert [line.split()[-1] for line in capsys.readouterr().out.splitlines()] == ["False"] * 3 + [
         "True"
     ] * 2
@@ -59,3 +64,8 @@ def test_the_lab_stops_when_a_late_snapshot_has_removed_a_confirmed_entry(slice_
     student.play_to_stop()
     assert [server.log.last_index for server in student.view.servers.values()] == [11, 11, 10]
     assert "Monotonic Commit" in student.notice
+
+
+def test_the_bug_of_exercise_2_appends_twice():
+    servers = PLANTED_BUGS["29"].reproduce().view.servers.values()
+    assert any(server.encoded_store.get("x", "").endswith("++") for server in servers)

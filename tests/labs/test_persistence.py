@@ -7,6 +7,7 @@ from helpers.student import Student, on_any_machine
 from raftcore import RECIPES
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.storage.sim_disk import SECTOR_BYTES
+from widgets.text.cluster_status import cluster_status
 
 LAB = "06_persistence.ipynb"
 COLUMNS = 58
@@ -89,6 +90,7 @@ def test_the_lab_stops_with_two_leaders_of_one_term_if_a_disk_forgets(slice_ms: 
     elect_s1_and_restart_its_voter(student)
     student.play_to_stop()
     assert "S3" in student.notice
+    assert "announcing" not in cluster_status(student.view).text, "S1 has committed an entry"
     student.click("TimeOut", server="S2")
     student.play_to_stop_with(lambda: "S2" in student.leaders)
     assert student.leaders == {"S1": 1, "S2": 1}

@@ -169,7 +169,8 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if view.known < Facts.FIGURE_2:  # no server reports whom it follows
         return f"{leads}{_absent_text(view, leader, following)}."
     is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
-    if is_new and not is_quorum(leader.configuration, following):
+    has_committed = leader.log.term_at(leader.commit_index) == leader.current_term
+    if is_new and not has_committed and not is_quorum(leader.configuration, following):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
     followers = _followers_text(view, leader, following - {leader.id})
     return f"{leads}, and {followers}{_absent_text(view, leader, following)}."

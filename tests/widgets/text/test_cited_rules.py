@@ -167,4 +167,4 @@ def test_no_sentence_runs_on() -> None:
     cluster.crash("S3")
     cluster.run_for(500)
     for text in sentences(cluster):
-        assert not re.search(r"sends open|\d \(At the same time", text)
+        assert not re.search(r"sends open|\d \((?:At the same time|Just before)", text)

@@ -18,7 +18,7 @@ public_module(__name__)
 
 @public_function
 def earliest_timeout(servers: int) -> float:
-    """The mean time from the shortest possible timeout to the first actual one (thesis 9.2).
+    """The mean time from the shortest possible timeout to the first actual one (thesis 9.1).
 
     Args:
         servers: The number of servers whose timers are running.
@@ -38,7 +38,7 @@ def earliest_timeout(servers: int) -> float:
 
 @public_function
 def split_vote_rate(size: int, alive: int, latency: float) -> float:
-    """The probability that no candidate wins an election (thesis 9.3).
+    """The probability that no candidate wins an election (thesis 9.2).
 
     That happens if too many servers become candidates before the first one's request arrives.
 
@@ -74,7 +74,7 @@ def split_vote_rate(size: int, alive: int, latency: float) -> float:
 
 @public_function
 def expected_downtime(size: int, alive: int, latency: float) -> float:
-    """The mean time from a leader's crash to the next leader (thesis 9.5).
+    """The mean time from a leader's crash to the next leader (thesis 9.3).
 
     Timeouts are uniform between 1 and 2, so all times are in units of the shortest timeout. Unlike
     `raft_paper.downtime`, this leaves out the latencies of the old leader's last heartbeat and the

@@ -1,6 +1,5 @@
 """The result of a check that failed."""
 
-import builtins
 from typing import NamedTuple
 
 from msgspec import Struct
@@ -26,6 +25,7 @@ class Violation(Struct, frozen=True):
         servers: The servers involved.
         evidence: The trace positions of the events that show it. The last is the violation itself.
         section: Where the paper or the thesis states the property, or "".
+        index: The log index that the sentence is about, or None.
         entries: The log entries that the sentence names. The lab marks them.
     """
 
@@ -35,12 +35,8 @@ class Violation(Struct, frozen=True):
     servers: tuple[ServerId, ...]
     evidence: tuple[int, ...]
     section: str = ""
+    index: Index | None = None
     entries: tuple[NamedEntry, ...] = ()
-
-    @builtins.property
-    def index(self) -> Index | None:
-        """The index of the first entry that the sentence names, or None."""
-        return self.entries[0].log_index if self.entries else None
 
     def headline(self) -> str:
         """What has happened, in a few words."""

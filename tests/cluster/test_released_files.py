@@ -1,12 +1,15 @@
 """Files and links that earlier releases wrote keep their meaning. Never regenerate them."""
 
+import pickle
 from pathlib import Path
 
+import msgspec
 import pandas as pd
 import pytest
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Recording, Scenario
+from raftcore.checks import Violation
 from raftcore.checks.monitor import check_trace
 from raftcore.recording.table_schemas import TABLES
 from raftcore.vocabulary.errors import FileError
@@ -46,6 +49,21 @@ def test_a_recording_of_0_4_0_has_its_values_in_the_tables():
     call = run.operations.iloc[-1]
     assert list(call[["arguments", "result", "changes"]]) == [["bo", 30], 130, {"bo": 130}]
     assert list(run.faults["kind"]) == ["crash"]
+
+
+def test_a_violation_of_0_4_0_keeps_its_index():
+    in_header = (
+        b'{"property":"Leader Completeness","at_ms":9.0,"sentence":"lost","servers":["S1"],'
+        b'"evidence":[4],"section":"","index":7}'
+    )
+    pickled = (
+        b"craftcore.checks.violation\nViolation\n"
+        b"(VLeader Completeness\nF9.0\nVlost\n(VS1\nt(I4\ntV\nI7\ntR."
+    )
+    built = Violation("Leader Completeness", 9.0, "lost", ("S1",), (4,), index=7)
+    assert built.index == 7
+    assert msgspec.json.decode(in_header, type=Violation) == built
+    assert pickle.loads(pickled) == built
 
 
 def test_a_scenario_repeats_its_recording(run: Recording):

@@ -54,7 +54,10 @@ class Invariant:
         """
         evidence = (*sorted({other for other in earlier if 0 <= other < position}), position)
         named = named_entries(entries)
-        return Violation(self.name, event.at_ms, sentence, servers, evidence, self.section, named)
+        index = named[0].log_index if named else None
+        return Violation(
+            self.name, event.at_ms, sentence, servers, evidence, self.section, index, named
+        )
 
 
 def named_entries(entries: Iterable[tuple[ServerId, EntryNode | None]]) -> tuple[NamedEntry, ...]:

@@ -72,7 +72,13 @@ def violation_of_invariant(
     sentence = f"after {event.server} applied {entry} at index {event.index}, {event.sentence}"
     entries = named_entries([(event.server, node)])
     return Violation(
-        event.name, event.at_ms, sentence, (event.server,), (position,), entries=entries
+        event.name,
+        event.at_ms,
+        sentence,
+        (event.server,),
+        (position,),
+        index=event.index,
+        entries=entries,
     )
 
 

@@ -1,5 +1,6 @@
 """A failure that a hunt has found, as text, as a cluster, as code and as a test."""
 
+import textwrap
 from contextlib import suppress
 from typing import Any
 
@@ -94,7 +95,14 @@ class Counterexample(Struct, frozen=True):
 
     def as_code(self) -> str:
         """Python code that reproduces the violation."""
-        return f"{self._code(self.scenario, self.violation.at_ms)}# {self.violation}\n"
+        comment = textwrap.fill(
+            str(self.violation),
+            initial_indent="# ",
+            subsequent_indent="# ",
+            break_long_words=False,
+            break_on_hyphens=False,
+        )
+        return f"{self._code(self.scenario, self.violation.at_ms)}{comment}\n"
 
     def as_test(self) -> str:
         """A pytest test that fails until the rules are corrected."""

@@ -19,6 +19,8 @@ from raftcore.fuzz.run_statistics import RunStatistics
 INTERVAL_S = 0.25
 """The minimum time between two updates of the display."""
 
+CAPTION = "abstract states reached (ways in which two servers compare)"
+
 # the size of the curve, and the margins for its labels, in pixels
 WIDTH = 420
 HEIGHT = 80
@@ -61,7 +63,7 @@ class HuntProgress:
             f'<polyline points="{points}" fill="none" stroke="currentColor" stroke-width="2"/>'
             f'<text x="{LEFT - 6}" y="{TOP + 6}" text-anchor="end">{states:,}</text>'
             f'<text x="{LEFT - 6}" y="{bottom}" text-anchor="end">0</text>'
-            f'<text x="{LEFT}" y="12">abstract states reached</text>'
+            f'<text x="{LEFT}" y="12">{CAPTION}</text>'
             f'<text x="{right}" y="{bottom + 15}" text-anchor="end">{effort}</text>'
             f"</svg>{text}"
         )

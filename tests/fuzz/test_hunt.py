@@ -97,6 +97,12 @@ def test_counterexample_as_code_repeats_the_run(found: Counterexample) -> None:
     assert names["cluster"].trace.to_bytes() == found.cluster().trace.to_bytes()  # type: ignore[attr-defined]
 
 
+def test_the_code_ends_with_the_violation_in_short_lines(found: Counterexample) -> None:
+    comment = [line for line in found.as_code().splitlines() if line.startswith("# ")]
+    assert " ".join(line.removeprefix("# ") for line in comment).endswith(str(found.violation))
+    assert max(map(len, comment)) <= 70 < len(str(found.violation))
+
+
 def test_the_code_for_a_node_has_no_settings_that_the_cluster_makes_itself() -> None:
     found = hunt(node=Tutorial, seeds=10, size=3, config=Config(), cores=1)
     assert found

@@ -60,8 +60,8 @@ APPLICATIONS = (
     ChallengeSpec(
         name="Expired on arrival",
         goal=(
-            "ACQUIRE takes a lock for 500 ms, and returns a token. Make C1 receive its token "
-            "after C2 has received a later one."
+            "ACQUIRE takes a lock that expires in 500 ms, and returns a rising number, the token. "
+            "Make C1 get its token after C2 has a higher one."
         ),
         start=start_with_lock,
         allowed=(Submit, DropMessage),
@@ -71,13 +71,16 @@ APPLICATIONS = (
         hints=(
             "Without an answer, these clients retry after 2 s, and get the original answer.",
             (
-                "Set the speed to 10 ms/s. Let C1 send ACQUIRE, click Play, and pause when the "
-                "answer is on its way. Click the answer, then Drop."
+                "Pause, let C1 send ACQUIRE, and click › until the answer is on its way. "
+                "Click the answer, then Drop."
             ),
-            "Raise the speed. After 500 ms, let C2 send ACQUIRE. Then wait until C1 tries again.",
+            "Click Play. After 500 ms, let C2 send ACQUIRE. Then wait until C1 tries again.",
         ),
         solution=solve_expired_on_arrival,
         section="§8",
-        teaches="A lock can expire before its holder hears of it, so writes need a fencing token.",
+        teaches=(
+            "A lock can expire before its holder hears of it, so whatever it protects must refuse "
+            "old tokens."
+        ),
     ),
 )

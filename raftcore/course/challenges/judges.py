@@ -43,8 +43,8 @@ def judge_lost_write(start: ClusterView) -> Judge:
                     and entry not in log.window(index, index)
                 ):
                     return (
-                        f"{event.server} leads term {event.term} without entry {index}, which "
-                        f"{entry.client_id} was told was committed"
+                        f"{event.server} leads term {event.term} without a write that "
+                        f"{entry.client_id} was told had succeeded"
                     )
 
 

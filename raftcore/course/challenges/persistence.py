@@ -125,7 +125,7 @@ PERSISTENCE = (
     ChallengeSpec(
         name="Disks that lose writes",
         goal=(
-            "These disks report writes as done, but lose them in a power failure. Lose a write "
+            "These disks report writes as done, but lose them in a crash. Lose a write "
             "that a client was told had succeeded."
         ),
         start=start_false_disks,
@@ -135,10 +135,7 @@ PERSISTENCE = (
         judge=judge_lost_write,
         hints=(
             "One server that still has the entry is enough to save it.",
-            (
-                "Let C1 send a command, and wait for the answer. "
-                "Then all three servers must lose power."
-            ),
+            "Let C1 send a command, and wait for the answer. Then all three servers must crash.",
             (
                 "Crash all three, and restart {other} and one more. "
                 "They elect a leader without the entry."
@@ -146,7 +143,7 @@ PERSISTENCE = (
         ),
         solution=solve_false_disks,
         section="Figure 2",
-        teaches="Raft is safe only if the disk keeps what it has reported as synced.",
+        teaches="Raft is safe only if the disk keeps what it has reported as written.",
     ),
     ChallengeSpec(
         name="Full disk",

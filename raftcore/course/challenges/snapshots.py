@@ -53,22 +53,25 @@ def solve_needed_snapshot(cluster: Cluster) -> None:
 
 
 def judge_interrupted_snapshot(start: ClusterView) -> Judge:
-    received: set[ServerId] = set()  # a part of a snapshot
+    status = "No transfer was interrupted"
+    receiving: set[ServerId] = set()
     interrupted: set[ServerId] = set()
     while True:
-        event, _ = (
-            yield f"{min(interrupted)} crashed during a transfer"
-            if interrupted
-            else "No transfer was interrupted"
-        )
+        event, view = yield status
         if isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot):
-            received.add(event.target)
-        if isinstance(event, Crashed) and event.server in received:
+            # A repeated part may arrive after the snapshot is complete.
+            is_new = view.servers[event.target].log.base_index < event.message.last_included_index
+            if is_new and event.target not in receiving:
+                receiving.add(event.target)
+                status = f"{event.target} has a part of the snapshot"
+        elif isinstance(event, Crashed) and event.server in receiving:
             interrupted.add(event.server)
-        if isinstance(event, SnapshotInstalled):
-            received.discard(event.server)
+            status = f"{event.server} crashed during a transfer"
+        elif isinstance(event, SnapshotInstalled):
             if event.server in interrupted:
                 return f"{event.server} has the whole snapshot, after a crash in the middle"
+            receiving.discard(event.server)
+            status = f"Too late: {event.server} got the whole snapshot. Rewind, and crash it sooner"
 
 
 def start_interrupted_snapshot(seed: int) -> Cluster:
@@ -82,6 +85,7 @@ def start_interrupted_snapshot(seed: int) -> Cluster:
     cluster.crash(other)
     for number in range(6):
         cluster.client("C1").set(f"x{number}", 1)
+    cluster.run_for(100)  # until the running follower knows that the last entry is committed
     cluster.take_snapshot(leader)
     return cluster
 
@@ -141,7 +145,7 @@ SNAPSHOTS = (
         judge=judge_interrupted_snapshot,
         hints=(
             "Restart {other}. {leader} soon sends it the first part of the snapshot.",
-            "Pause when {other} has received a part, and crash it.",
+            "Pause, and click › until the lab says that {other} has a part. Then crash it.",
             "Restart it again. It starts over, and needs nothing from the first attempt.",
         ),
         solution=solve_interrupted_snapshot,

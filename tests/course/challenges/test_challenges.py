@@ -7,6 +7,7 @@ from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
 from raftcore.course.challenges.challenge import MAX_POINTS, Start
 from raftcore.vocabulary.actions import Action, Partition, SetClockRate, SetDisk, SetLink, SetTimers
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.events import SnapshotInstalled
 
 SEEDS = (1, 2, 3)
 
@@ -103,3 +104,22 @@ def test_a_power_failure_of_all_lying_disks_loses_every_acknowledged_write(seed:
     cluster.run_for(2_000)
     assert verify(cluster, name, seed).solved
     assert not any(server.encoded_store for server in cluster.view.servers.values())
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("later_ms", [5, 25, 100])
+def test_a_crash_after_the_last_part_interrupts_no_transfer(seed: int, later_ms: int) -> None:
+    name = "Interrupted snapshot"
+    cluster = CHALLENGES[name].start(seed)
+    (behind,) = (server.id for server in cluster.view.servers.values() if not server.alive)
+    cluster.restart(behind)
+    cluster.run_until(lambda _: any(isinstance(it, SnapshotInstalled) for it in cluster.trace))
+    cluster.run_for(later_ms)
+    cluster.crash(behind)
+    assert verify(cluster, name, seed).text.startswith("Too late")
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_the_running_servers_know_all_commits_before_the_snapshot_is_sent(seed: int) -> None:
+    servers = CHALLENGES["Interrupted snapshot"].start(seed).view.servers.values()
+    assert all(server.commit_index == server.log.last_index for server in servers if server.alive)

@@ -68,7 +68,8 @@ def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
     cluster.run_for(5_000)
     assert leaders(cluster) == ["S2"]
     assert cluster.view.pending
-    assert [entry.command for entry in cluster.view.servers["S2"].log].count(Set("x", "1")) > 5
+    assert [entry.command for entry in cluster.view.servers["S2"].log].count(Set("x", "1")) > 8
+    assert [entry.command for entry in cluster.view.servers["S1"].log].count(Set("x", "1")) == 8
     cluster = with_production(3)
     cluster.run_for(2_000)
     assert len(leaders(cluster)) == 2

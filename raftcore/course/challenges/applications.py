@@ -60,8 +60,8 @@ APPLICATIONS = (
     ChallengeSpec(
         name="Expired on arrival",
         goal=(
-            "ACQUIRE takes a lock that expires in 500 ms, and returns a rising number, the token. "
-            "Make C1 get its token after C2 has a higher one."
+            "ACQUIRE takes a lock that expires in 500 ms, and returns a number, the token. "
+            "Make C1 get one after C2 has a higher one."
         ),
         start=start_with_lock,
         allowed=(Submit, DropMessage),

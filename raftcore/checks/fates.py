@@ -196,9 +196,10 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
     term = holder.log.term_at(index)
     start = f"Entry {index} of {holder.id} is open"
     if not holder.alive and index > holder.synced_index:
+        # the view does not say whether the power failed or only the process ended
         return [
-            f"{start}: it was not synced before the crash, so {holder.id} may have lost it.",
-            f"{holder.id} may have lost entry {index} in the crash.",
+            f"{start}: it was not synced, so it is not safe from a power failure.",
+            f"{holder.id} is down, and has not synced entry {index}.",
         ]
     holders = _would_keep(view, index, term)
     keepers = [server for server in holders if server.alive or index <= server.synced_index]

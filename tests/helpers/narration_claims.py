@@ -235,6 +235,10 @@ CLAIMS: dict[str, Callable[..., object]] = {
         not s.after.servers[name].alive
         and (s.before.servers[name].role is Role.LEADER) == (term is not None)
     ),
+    rf"The process of {S}(?:, the leader of term {N},)? ends\. .*\.": lambda s, name, term: (
+        s.has(ev.Crashed, server=name, power_loss=False)
+        and (s.before.servers[name].role is Role.LEADER) == (term is not None)
+    ),
     rf"{S} restarts as a follower\. Its disk kept term {N} and .*\.": lambda s, name, term: (
         s.after.servers[name].alive and s.has(ev.Restarted, server=name, current_term=int(term))
     ),

@@ -222,7 +222,7 @@ STATEMENTS: dict[str, Check] = {
     ),
     # ---- elections
     "leave only these groups: ([^.]*)": Truth.are_groups,
-    "No leader yet": lambda t: all(t.state[s].role is not LEADER for s in t.alive),
+    "No leader now": lambda t: all(t.state[s].role is not LEADER for s in t.alive),
     "No (?:other )?leader (?:is possible|can commit)": Truth.nobody_can_win,
     "A leader needs votes from": Truth.nobody_can_win,
     "only <OF> (?:server|voter)s <is> running": lambda t, of: any(

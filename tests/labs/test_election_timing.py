@@ -37,13 +37,20 @@ def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):
     assert median["150 to 155"] > 287  # the paper's median
 
 
-def test_pre_vote_costs_little_and_improves_the_worst_case(names):
+def test_pre_vote_costs_little_and_helps_the_narrowest_range(names):
     code = experiment(LAB, 2).replace("FIGURE_2, rules", "FIGURE_2.replace(pre_vote=True), rules")
     downtime_ms = names_after(code)["downtime_ms"]
     times = [downtime_ms(seed, 150, 300) for seed in range(names["TRIALS"])]
     without = names["upper"]["150 to 300"]
     assert statistics.median(times) == pytest.approx(without.median(), abs=5)
     assert max(times) < without.max()
+
+    medians = [
+        statistics.median(downtime_ms(seed, 150, high) for seed in range(names["TRIALS"]))
+        for high in (155, 175, 200, 300)
+    ]
+    assert round(names["upper"]["150 to 155"].median()) == 426
+    assert round(medians[0]) == round(min(medians)) == 129
 
 
 def test_with_timeouts_of_seconds_a_crash_costs_about_two():

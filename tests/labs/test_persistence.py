@@ -90,10 +90,12 @@ def test_the_lab_stops_with_two_leaders_of_one_term_if_a_disk_forgets(slice_ms: 
     elect_s1_and_restart_its_voter(student)
     student.play_to_stop()
     assert "S3" in student.notice
+    assert "Monotonic Term" in student.notice
     assert "announcing" not in cluster_status(student.view).text, "S1 has committed an entry"
     student.click("TimeOut", server="S2")
     student.play_to_stop_with(lambda: "S2" in student.leaders)
     assert student.leaders == {"S1": 1, "S2": 1}
+    assert "can commit" not in cluster_status(student.view).text, "both depend on S3"
 
 
 def test_a_sound_disk_prevents_the_second_leader():

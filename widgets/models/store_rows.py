@@ -124,7 +124,7 @@ def remark(keys: StoreKeys) -> str:
         entries = counted(max(lags), "committed entry", "committed entries")
         lag = entries if len(lags) == 1 else f"up to {entries}"
         verb = "has" if len(stale) == 1 else "have"
-        sentences.append(f"{join_with_and(stale)} {verb} yet to apply {lag}.")
+        sentences.append(f"{join_with_and(stale)} {verb} not applied {lag}.")
     if down := keys.servers_in("crashed"):
         verb = "is" if len(down) == 1 else "are"
         sentences.append(f"{join_with_and(down)} {verb} down, with no store.")

@@ -51,13 +51,13 @@ def cluster_status(view: ClusterView) -> ClusterStatus:
     leaders = sorted(view.leaders, key=lambda server: -server.current_term)
     if not view.uses("is_quorum"):
         claims = [f"{leader.id} leads term {leader.current_term}." for leader in leaders]
-        return ClusterStatus(" ".join(claims) or "No leader yet.", unclear=not leaders)
+        return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not leaders)
     blocked = why_no_quorum(view)
     if not leaders and blocked:
         text = f"No leader {_is_possible_text(view)}: {blocked}."
         return ClusterStatus(text, "alarm", unclear=True)
     if not leaders:
-        return ClusterStatus(f"No leader yet. {election_text(view)}".rstrip(), unclear=True)
+        return ClusterStatus(f"No leader now. {election_text(view)}".rstrip(), unclear=True)
     able = [leader for leader in leaders if can_commit(view, leader)]
     text = rivals_text(view, leaders, able) if len(leaders) > 1 else leader_text(view, leaders[0])
     is_transfer = leaders[0].transfer is not None
@@ -138,12 +138,17 @@ def _is_later(view: ClusterView, name: ServerId, leader: ServerView) -> bool:
 
 def rivals_text(view: ClusterView, leaders: list[ServerView], able: list[ServerView]) -> str:
     """Several leaders, the latest first, and which of them can commit."""
+    count = COUNT_WORDS.get(len(leaders), "Many")
+    if len({leader.current_term for leader in leaders}) < len(leaders):
+        # Leaders of one term compete for the same followers, so reaching a quorum proves nothing.
+        each = ", ".join(f"{leader.id} (term {leader.current_term})" for leader in leaders)
+        return f"{count} servers believe they lead: {each}."
     clauses = []
     for leader in leaders:
         ability = "can commit" if leader in able else f"can't commit{_in_time(view, leader)}"
         clauses.append(f"{leader.id} (term {leader.current_term}) {ability}")
     each = ", ".join(clauses)
-    return f"{COUNT_WORDS.get(len(leaders), 'Many')} servers believe they lead: {each}."
+    return f"{count} servers believe they lead: {each}."
 
 
 def leader_text(view: ClusterView, leader: ServerView) -> str:

@@ -303,6 +303,8 @@ def done_text(action: actions.Action) -> str:
     'S1 S2 partitioned'
     >>> done_text(actions.TimeOut(0.0, "S2"))
     'S2 timed out'
+    >>> done_text(actions.Crash(0.0, "S1", power_loss=False))
+    'S1 killed'
     """
     match action:
         case actions.Partition():
@@ -313,6 +315,12 @@ def done_text(action: actions.Action) -> str:
             return f"link {action.source} → {action.target} changed"
         case actions.TransferLeadership():
             return f"leadership transferred to {action.target}"
+        case actions.Crash(power_loss=False):
+            return f"{action.server} killed"
+        case actions.SetDisk():
+            return f"disk of {action.server} changed"
+        case actions.FlipBit():
+            return f"bit flipped on the disk of {action.server}"
     participle = PARTICIPLES.get(type(action))
     # these actions have a server
     return f"{action.server} {participle}" if participle else action_text(action)  # type: ignore[union-attr]

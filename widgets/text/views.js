@@ -84,7 +84,7 @@ export const ENTRY = {
   committed: "committed",
   uncommitted: "not known to be committed",
   unsynced: "not known to be committed, not synced",
-  mayBeLost: "not synced before the crash: it may be lost",
+  mayBeLost: "not synced: it may be lost in a power failure",
   /** @type {Record<string, string>} */
   fates: {
     safe: "and safe",

@@ -176,8 +176,7 @@ TIMING = (
     ChallengeSpec(
         name="Endless elections",
         goal=(
-            "Get ten terms in a row without a leader by changing only the timing. These servers "
-            "have no pre-vote."
+            "Get ten terms in a row without a leader by changing only the timing, in the Links tab."
         ),
         start=lambda seed: cluster_with_leader(
             seed, config=Config(check_quorum=True, leader_guard=True)

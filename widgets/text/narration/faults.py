@@ -21,8 +21,9 @@ def crashed(event: events.Crashed, context: EventContext) -> Narration:
     if server.role is Role.LEADER:
         who += f", the leader of term {server.current_term},"
     if not event.power_loss:
-        kept = "keeps everything that was written"
-    elif server.disk and server.disk.loses_writes:
+        text = f"The process of {who} ends. Its disk keeps everything that was written. Figure 2"
+        return Narration(text, (event.server,))
+    if server.disk and server.disk.loses_writes:
         kept = "may lose even what was synced"
     else:
         kept = "keeps what was synced"

@@ -275,7 +275,7 @@ STEPS = (
     "the entries arrive",
     "they are on its disk",
     "it answers the leader",
-    "it carries them out",
+    "it applies them",
 )
 
 

@@ -1,36 +1,39 @@
-"""Hunt planted bugs on one core, and print how often and how fast each is found and shrunk."""
+"""Hunt planted bugs, and print how many hunts find each, and after how many runs.
+
+The figures are counts, so they are the same on every machine.
+"""
 
 import argparse
-import time
-from itertools import count
 from statistics import median
 
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.fuzz import hunt
+from raftcore.fuzz.guided_run import run_type_of
+from raftcore.fuzz.runner import run_seed, with_long_timeout
 
 FIRST_SEEDS = range(1_000_000, 6_000_000, 1_000_000)
 """None of them was used to tune the search."""
 
-LIMIT_S = 60
+RUNS = 300
+"""The length of one hunt: about a minute on one slow core."""
+
+
+def runs_until_found(number: str, first_seed: int) -> int | None:
+    """How many runs a hunt needs until one fails, or None. Nothing is shrunk."""
+    rules = with_long_timeout(PLANTED_BUGS[number].rules)
+    seeds = range(first_seed, first_seed + RUNS)
+    for runs, seed in enumerate(seeds, start=1):
+        if run_seed(seed, rules, run_type=run_type_of(seed)).failure:
+            return runs
+    return None
 
 
 def search(number: str) -> str:
     """Hunt one bug from each first seed, and describe the result."""
-    times_s = []
-    for first_seed in FIRST_SEEDS:
-        start_s = time.monotonic()
-        found = hunt(
-            PLANTED_BUGS[number].rules,
-            seeds=count(first_seed),
-            seconds=LIMIT_S,
-            cores=1,
-            on_progress=lambda _: None,
-        )
-        if found:
-            times_s.append(time.monotonic() - start_s)
-    result = f"bug {number}: found by {len(times_s)} of {len(FIRST_SEEDS)} hunts of {LIMIT_S} s"
-    if times_s:
-        result += f"; with shrinking, median {median(times_s):.1f} s, slowest {max(times_s):.1f} s"
+    outcomes = [runs_until_found(number, first_seed) for first_seed in FIRST_SEEDS]
+    needed = [runs for runs in outcomes if runs is not None]
+    result = f"bug {number}: found by {len(needed)} of {len(outcomes)} hunts of {RUNS} runs"
+    if needed:
+        result += f"; median {median(needed):g} runs, at most {max(needed)}"
     return result
 
 

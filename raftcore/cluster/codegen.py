@@ -199,7 +199,7 @@ def action_call(action: Action, rule_names: RuleNames) -> str:
     """The Cluster method call for this action, with optional fields passed by keyword."""
     method = method_name(type(action))
     if isinstance(action, act.Partition):
-        return f"{method}({', '.join(map(repr, action.groups))})"
+        return f"{method}({', '.join(repr(list(group)) for group in action.groups)})"
     if isinstance(action, act.Submit):
         return _submit_call(action)
     if isinstance(action, act.StartWorkload) and action.programs:

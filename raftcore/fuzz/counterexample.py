@@ -21,8 +21,8 @@ from raftcore.fuzz.application import custom_properties
 from raftcore.fuzz.failure import is_endless
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import FINAL_PROPERTIES, LINEARIZABILITY, REFUSALS
-from raftcore.fuzz.story import Step, describe_action, describe_store, numbered, steps_of
-from raftcore.vocabulary.actions import SetDisk
+from raftcore.fuzz.story import Step, describe_store, numbered, planned_steps, steps_of
+from raftcore.vocabulary.actions import SetDisk, StartWorkload
 from raftcore.vocabulary.errors import RaftLabError, RuleError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
@@ -63,8 +63,7 @@ class Counterexample(Struct, frozen=True):
         return Diagnosis(self.violation, self.cause)
 
     def __repr__(self) -> str:
-        actions = counted(len(self.scenario.actions), "action")
-        return f"<Counterexample of seed {self.seed}, {actions}: {self.diagnosis}>"
+        return f"<Counterexample of seed {self.seed}: {self.diagnosis}>"
 
     def cluster(self) -> Cluster:
         """Replay the failure, and return the cluster at the moment of the violation.
@@ -122,15 +121,23 @@ class Counterexample(Struct, frozen=True):
         return f"{imports}\n{extra_import}\n\n{header}\n{body}\n"
 
     def __str__(self) -> str:
-        actions = counted(len(self.scenario.actions), "action")
-        heading = f"seed {self.seed}: {self.diagnosis}\n{actions}, shrunk from {self.actions}"
-        return "\n".join([heading, *self._story()])
+        return "\n".join([f"seed {self.seed}: {self.diagnosis}", *self._story()])
 
     def _repr_pretty_(self, printer: Any, _cycle: bool) -> None:
         lines = str(self).splitlines()
         if len(lines) > FIRST_LINES + LAST_LINES + 1:
             lines[FIRST_LINES:-LAST_LINES] = ["... print() shows all steps"]
         printer.text("\n".join(lines))
+
+    def _listed(self, steps: list[Step]) -> list[str]:
+        """The numbered steps, below their count."""
+        heading = counted(len(steps), "step")
+        actions = self.scenario.actions
+        # a workload's commands are steps but not actions, so the numbers can't be compared
+        has_workload = any(isinstance(action, StartWorkload) for action in actions)
+        if len(actions) < self.actions and not has_workload:
+            heading += f", shrunk from a run with {counted(self.actions, 'action')}"
+        return [heading, *numbered(steps)]
 
     @unattended()
     def _story(self) -> list[str]:
@@ -139,13 +146,13 @@ class Counterexample(Struct, frozen=True):
         if name == NONDETERMINISTIC:  # its sentence says that the run can't be repeated
             return []
         if is_endless(name):  # a replay would run into the limit again
-            return numbered(Step(one.at_ms, describe_action(one)) for one in self.scenario.actions)
+            return self._listed(planned_steps(self.scenario))
         try:
             cluster = self.cluster()
         except RaftLabError as error:
             return [f"The replay could not start: {error}"]
         with cluster:
-            story = [*numbered(steps_of(cluster.trace)), describe_store(cluster.view)]
+            story = [*self._listed(steps_of(cluster.trace)), describe_store(cluster.view)]
             again = [one.sentence for one in cluster.violations if one.property == name]
         # a replay makes only the checks that happen during a run
         checked = {*ALL_PROPERTIES, *custom_properties(self.rules)} - set(FINAL_PROPERTIES)

@@ -11,7 +11,6 @@ from typing import Any
 from raftcore._support.progress_line import silent
 from raftcore._support.reprs import short_repr
 from raftcore._support.stopwatch import Stopwatch
-from raftcore.checks.format import counted
 from raftcore.checks.invariants.commands import DeterministicCommands
 from raftcore.checks.liveness.convergence import ANSWERED
 from raftcore.checks.violation import RuleFailure
@@ -205,7 +204,7 @@ def hunt(
             show(f"interrupted after {counts.summary(wanted)}")
             raise
         totals = counts.summary(wanted) + note if keep_going or not found else ""
-        outcome = _outcome(found) if found else ""
+        outcome = f"seed {found.seed}: {found.violation.headline()}" if found else ""
         lines = totals, counts.exception, str(exclusions), outcome
         show("\n".join(line for line in lines if line))
     if found is None and on_progress is None:
@@ -284,10 +283,7 @@ def _shortest(
     """Shrink failures until one is SHORT_ENOUGH, and return the shortest."""
     best: Counterexample | None = None
     for seed, failure in islice(failures, MAX_SHRUNK):
-        show(
-            f"seed {seed}: {failure.violation.headline()}; "
-            f"shrinking {counted(len(failure.scenario.actions), 'action')}"
-        )
+        show(f"seed {seed}: {failure.violation.headline()}; shrinking the run")
         found = minimize(seed, failure, book, show, min_size=min_size)
         if best is None or _length(found) < _length(best):
             best = found
@@ -302,11 +298,6 @@ def _length(found: Counterexample) -> int:
         with found.cluster() as cluster:
             return count_steps(cluster, found.violation.at_ms)
     return len(found.scenario.actions)
-
-
-def _outcome(found: Counterexample) -> str:
-    actions = counted(len(found.scenario.actions), "action")
-    return f"seed {found.seed}: {found.violation.headline()} after {actions}"
 
 
 def _verdict(result: RunResult, wanted: str | None) -> str:

@@ -199,6 +199,11 @@ class Shrinker:
         """How many commands a candidate's workload may send."""
         return inf
 
+    @property
+    def _remaining(self) -> str:
+        """The size of the failure, for the progress line."""
+        return counted(len(self.scenario.actions), "action")
+
     def try_scenario(self, scenario: Scenario, earlier_ms: float = 0.0) -> bool:
         """Replay a candidate. If it fails with the same signature, keep it and return True.
 
@@ -213,7 +218,7 @@ class Shrinker:
         encoded = msgpack.encode((scenario, until_ms))
         if encoded in self._refused:
             return False
-        self._on_progress(f"shrinking: {counted(len(self.scenario.actions), 'action')}")
+        self._on_progress(f"shrinking: {self._remaining} left")
         shorter, events = counted_replay(
             scenario, self._rules, self.failure.violation.property, until_ms, self._max_commands
         )

@@ -11,6 +11,7 @@ from random import Random
 
 from msgspec.structs import replace
 
+from raftcore.checks.format import counted
 from raftcore.cluster.cluster import AnyRules
 from raftcore.fuzz.application import programs_in
 from raftcore.fuzz.application_runs import AFTER_FAULTS_MS, STALLS_MS, client_names
@@ -61,6 +62,10 @@ class ProgramShrinker(Shrinker):
     @property
     def _max_commands(self) -> float:
         return self.failure.steps
+
+    @property
+    def _remaining(self) -> str:
+        return counted(self.failure.steps, "command or fault", "commands and faults")
 
     def _may_replace_failure(self, other: Failure) -> bool:
         return other.steps <= self.failure.steps and super()._may_replace_failure(other)

@@ -4,23 +4,22 @@ A command is listed at the time when it took effect, so the steps explain the st
 server has executed is listed at the time when it was sent.
 """
 
-import re
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, short_repr
 from raftcore.cluster.client_calls import short_command
-from raftcore.cluster.codegen import action_call
-from raftcore.custom_rules.rule_code import RuleNames
+from raftcore.fuzz.action_sentences import describe_action
 from raftcore.fuzz.changed_parts import Part, changed_parts
 from raftcore.fuzz.sent_commands import Execution, SentCommand, sent_commands
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import Action, MessageAction, Submit
+from raftcore.vocabulary.actions import CreateServer, MessageAction, Submit
+from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.commands import Call, Changes, Get
-from raftcore.vocabulary.events import Acted, MessageSent
-
-_LONG_DECIMAL = re.compile(r"\d+\.\d{4,}")
+from raftcore.vocabulary.events import Acted, LinkChanged, MessageSent
+from raftcore.vocabulary.messages import Opaque
+from raftcore.vocabulary.scenario import Scenario
 
 
 class Step(NamedTuple):
@@ -41,17 +40,22 @@ def steps_of(trace: Trace) -> list[Step]:
     return [Step(trace[position].at_ms, texts[position]) for position in sorted(texts)]
 
 
+def planned_steps(scenario: Scenario) -> list[Step]:
+    """The actions of a run that can't be replayed, without their results."""
+    servers = [f"S{number}" for number in range(1, scenario.size + 1)]
+    steps = []
+    for action in scenario.actions:
+        if isinstance(action, CreateServer) and action.server not in servers:
+            servers.append(action.server)
+        steps.append(Step(action.at_ms, describe_action(action, servers)))
+    return steps
+
+
 def numbered(steps: Iterable[Step]) -> list[str]:
     """A line for each step, with its number and time."""
     return [
         f"{number:>3}. {step.at_ms:>7,.0f} ms  {step.text}" for number, step in enumerate(steps, 1)
     ]
-
-
-def describe_action(action: Action) -> str:
-    """An action as the call of a Cluster method, with rounded numbers."""
-    call = action_call(action, RuleNames(True, None))
-    return _short(_LONG_DECIMAL.sub(lambda number: str(round(float(number[0]), 3)), call))
 
 
 def describe_store(view: ClusterView) -> str:
@@ -63,15 +67,27 @@ def describe_store(view: ClusterView) -> str:
 
 def _action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
     messages: dict[int, MessageSent] = {}
+    cut: set[tuple[Address, Address]] = set()
     for position, event in enumerate(trace):
         if type(event) is MessageSent:
             messages[event.id] = event
+        elif type(event) is LinkChanged and event.link.up:
+            cut.discard((event.source, event.target))
+        elif type(event) is LinkChanged:
+            cut.add((event.source, event.target))
         elif type(event) is Acted and not isinstance(event.action, Submit):
-            text = describe_action(event.action)
+            servers = trace.view_after(position).servers
             if isinstance(event.action, MessageAction):
-                sent = messages[event.action.message]
-                text += f": {type(sent.message).__name__} from {sent.source} to {sent.target}"
-            yield position, text
+                message = _message_text(messages[event.action.message])
+                yield position, describe_action(event.action, servers, message=message)
+            else:
+                yield position, describe_action(event.action, servers, cut)
+
+
+def _message_text(sent: MessageSent) -> str:
+    message = sent.message
+    kind = _short(message.label) if isinstance(message, Opaque) else type(message).__name__
+    return f"the {kind} from {sent.source} to {sent.target}"
 
 
 def _command_texts(sent: SentCommand) -> Iterator[tuple[int, str]]:

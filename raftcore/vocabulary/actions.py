@@ -8,7 +8,8 @@ How to add an action:
    commands then know it.
 2. Write its handler in `raftcore/cluster/apply_action.py`, with `@applies(YourAction)`. Refuse what
    does not fit before anything changes.
-3. Write its sentence in `widgets/text/commands.py`, unless "<name of the class> <server>" says it.
+3. Write its sentence in `widgets/text/commands.py`, unless "<name of the class> <server>" says it,
+   and its step of a counterexample in `raftcore/fuzz/action_sentences.py`.
 4. Write its method in `raftcore/cluster/action_methods.py`.
 
 A field that can hold impossible values of the right type needs a check in `validation.py`.

@@ -60,7 +60,7 @@ def test_each_fault_of_a_random_run_is_a_step(seed: int) -> None:
     run.run(lambda: False)
     trace = run.cluster.trace
     faults = [one for one in trace if type(one) is Acted and not hasattr(one.action, "command")]
-    told = [step for step in steps_of(trace) if not step.text.startswith("C")]
+    told = [step for step in steps_of(trace) if not re.match(r"C\d+: ", step.text)]
     assert [step.at_ms for step in told] == [fault.at_ms for fault in faults]
 
 

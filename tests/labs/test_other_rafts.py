@@ -163,7 +163,7 @@ def test_a_hunt_without_choices_finds_the_forgotten_vote_first():
     assert found.violation.property == "Vote Once"
 
 
-def test_the_progress_of_the_first_hunt_names_the_mistake_and_its_one_action(answers):
+def test_the_first_hunt_names_the_mistake_and_its_one_step(answers):
     said: list[str] = []
     found = hunt(
         node=Tutorial,
@@ -172,8 +172,8 @@ def test_the_progress_of_the_first_hunt_names_the_mistake_and_its_one_action(ans
         on_progress=said.append,
         **answers["QUICK"],
     )
-    assert said[-1] == "seed 0: Entry is applied wrongly after 1 action"
-    assert "1 action, shrunk from" in str(found)
+    assert said[-1] == "seed 0: Entry is applied wrongly"
+    assert "1 step, shrunk from" in str(found)
 
 
 @needs_pysyncobj

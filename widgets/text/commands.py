@@ -6,10 +6,10 @@ from collections.abc import Iterable, Sequence
 from msgspec import UNSET
 from msgspec.structs import replace
 
-from raftcore.checks.format import LONGEST_KEY, describe_configuration, key_text
+from raftcore.checks.format import LONGEST_KEY, describe_configuration, join_with_and, key_text
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import actions, events
-from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.basic_types import ServerId, is_client_name
 from raftcore.vocabulary.commands import (
     Append,
     Call,
@@ -244,6 +244,8 @@ def rule_text(rule: CustomRule) -> str:
 def action_text(action: actions.Action) -> str:
     """What an action does: "crash S1"."""
     match action:
+        case actions.Partition(groups=[group]) if all(map(is_client_name, group)):
+            return f"cut off only {join_with_and(group)}"
         case actions.Partition():
             return f"partition {' | '.join(' '.join(group) for group in action.groups)}"
         case actions.Submit():
@@ -307,6 +309,8 @@ def done_text(action: actions.Action) -> str:
     'S1 killed'
     """
     match action:
+        case actions.Partition(groups=[group]) if all(map(is_client_name, group)):
+            return f"only {join_with_and(group)} cut off"
         case actions.Partition():
             return f"{' | '.join(' '.join(group) for group in action.groups)} partitioned"
         case actions.Heal():

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from raftcore.checks.format import counted
+from raftcore.checks.format import counted, describe_partition
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions, events
@@ -78,7 +78,12 @@ def acted(event: events.Acted, context: EventContext) -> Narration | None:
 
 def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     named = {name for group in action.groups for name in group}
-    rest = tuple(name for name in context.before.servers if name not in named)
+    servers = context.before.servers
+    cut = {ends for ends, link in context.before.links.items() if not link.up}
+    if not named.union(*cut) <= servers.keys():  # clients are cut off, or come back
+        text = describe_partition(action.groups, servers, cut)
+        return Narration(f"{text[0].upper()}{text[1:]}. §8")
+    rest = tuple(name for name in servers if name not in named)
     sides = [" ".join(group) for group in (*action.groups, rest) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")

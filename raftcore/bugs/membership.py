@@ -285,7 +285,7 @@ MEMBERSHIP = (
             "In a joint configuration, one of the two majorities is enough to elect and commit."
         ),
         property="Election Safety",
-        violates_first=("Joint Quorum", "Committed Is Durable"),
+        violates_first=("Joint Quorum", "Committed Is Durable", "Monotonic Rounds"),
         seen_in="camunda#60086",
         rules=Rules(is_quorum=either_majority),
         trigger=partition_joint_configuration,

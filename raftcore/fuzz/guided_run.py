@@ -14,9 +14,11 @@ from raftcore.cluster.cluster import simulation_of
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.aimed_faults import AimedFaults
+from raftcore.fuzz.application import has_application
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.focus import ENDINGS, LEADER_PROTECTIONS, draw_focused
 from raftcore.fuzz.liveness_after_heal import reconnect_all
+from raftcore.fuzz.quick_restarts import QuickRestarts
 from raftcore.fuzz.workload import RandomRun, never_stop
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached
@@ -90,6 +92,17 @@ class GuidedRun(RandomRun):
             if stop():
                 return
         self._apply_last_faults()
+
+    @property
+    def has_quick_restarts(self) -> bool:
+        """Whether the run tests Raft itself, with the faults that `restart_quickly` needs."""
+        has_faults = self._mix.crashes > 0 and self._mix.partitions > 0
+        has_rivals = len(self.cluster.server_ids) >= 3
+        return has_faults and has_rivals and not has_application(self.cluster.scenario)
+
+    def restart_quickly(self) -> None:
+        """Restart servers while what they forget still matters. The cluster must have converged."""
+        QuickRestarts(self.cluster, self.random, self.requests).apply(self._mix)
 
     def _add_aimed_actions(self, aimed: AimedFaults) -> None:
         """Add the aimed faults to the possible actions, each repeated according to its weight."""

@@ -1,18 +1,22 @@
 """The runs of a hunt that test an application: with client programs, or lasting for minutes."""
 
 from collections.abc import Callable, Collection
+from contextlib import suppress
 from random import Random
 
 from msgspec.structs import replace
 
+from raftcore.cluster.cluster import simulation_of
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.guided_run import GuidedRun, run_type_of
 from raftcore.fuzz.liveness_after_heal import heal_all
+from raftcore.fuzz.lost_answers import LostAnswers
 from raftcore.fuzz.workload import RandomRun, never_stop
 from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, StartWorkload
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import ConditionNotReached
 
 STALLS_MS = (3_000, 12_000, 33_000, 66_000, 130_000, 310_000)
 """How long clients stall. Each is longer than a common lease."""
@@ -22,13 +26,27 @@ HOUR_MS = 3_600_000.0
 AFTER_FAULTS_MS = 2_000
 """How long client programs go on after the faults, so that they notice what went wrong."""
 
+IDLE_MS = 3_000
+"""A run stops losing answers when no client has waited for one for this long."""
+
+MAX_ANSWERS = 60
+"""How many answers a run may choose from when it loses some."""
+
+LONGEST_CLIENT_LIMIT_MS = 60_000
+"""With a longer `Config.client_limit_ms`, it takes too long to wait until a client gives up."""
+
 
 def application_run_type(seed: int, has_programs: bool, faults: FaultMix | None) -> type[RandomRun]:
-    """The kind of run for this seed. With programs, a long run needs partitions."""
+    """The kind of run for this seed. With programs, it is one that `faults` allows."""
     if not has_programs:
         return LongRun if seed % 4 == 3 else run_type_of(seed)
-    may_stall = faults is None or faults.partitions
-    return LongRun if may_stall and seed % 2 == 0 else ProgramRun
+    run_types: list[type[RandomRun]] = []
+    if faults is None or faults.partitions:
+        run_types.append(LongRun)
+    run_types.append(ProgramRun)
+    if faults is None or faults.links:
+        run_types.append(LostAnswerRun)
+    return run_types[seed % len(run_types)]
 
 
 def client_names(workload: StartWorkload) -> list[ClientId]:
@@ -60,6 +78,47 @@ class ProgramRun(GuidedRun):
         if not stop():
             heal_all(self.cluster)
             self.cluster.run_for(AFTER_FAULTS_MS)
+
+
+class LostAnswerRun(RandomRun):
+    """Some commands of client programs take effect, but their clients time out."""
+
+    @staticmethod
+    def _draw(
+        _seed: int, random: Random, _rules: Rulebook, _excluded: Collection[str], /
+    ) -> tuple[int, Config, FaultMix]:
+        # clients give up early, so that the others send few commands in the meantime
+        return random.choice([1, 3]), Config(client_limit_ms=1_000), FaultMix()
+
+    def prepare(self) -> None:
+        """Wait for a leader, since a client may give up before the first election ends."""
+        with suppress(ConditionNotReached):
+            simulation_of(self.cluster).run_until_won(10 * self.election_wait_ms)
+        self.cluster.run_for(4 * self.round_ms)
+
+    def run(self, stop: Callable[[], object] = never_stop) -> None:
+        """Start the programs, lose some of their answers, and let them go on."""
+        cluster = self.cluster
+        self._start_programs()
+        if cluster.config.client_limit_ms <= LONGEST_CLIENT_LIMIT_MS:
+            self._lose_answers(stop)
+        if not stop():
+            cluster.run_for(AFTER_FAULTS_MS)
+
+    def _lose_answers(self, stop: Callable[[], object]) -> None:
+        random = self.random
+        answers = LostAnswers(self.cluster, random, chance=random.choice([0.3, 0.6, 0.9]))
+        clients = client_names(self._programs) if self._programs else []
+        # some mistakes show only while another client is behind, as at a barrier
+        if len(clients) > 1 and random.random() < 0.8:
+            answers.hold_back(random.choice(clients))
+        for _ in range(MAX_ANSWERS):
+            was_answered = answers.lose_or_deliver_next(IDLE_MS)
+            if stop():
+                return
+            if not was_answered:
+                break
+        answers.finish()
 
 
 class LongRun(RandomRun):

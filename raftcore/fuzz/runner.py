@@ -148,6 +148,7 @@ def run_seed(
     """
 
     def set_up_and_run(stop: Callable[[], object]) -> None:
+        run.prepare()
         run_setup(run.cluster, setup)
         run.run(stop)
 

@@ -9,7 +9,7 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId
 from raftcore.vocabulary.commands import Changes
-from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.messages import ClientReply, Entry
 
 
 class Execution(Struct, frozen=True):
@@ -33,12 +33,14 @@ class SentCommand(Struct):
         position: The position of `invoked` in the trace.
         executions: By index. A retry adds one if it is a read, or if there are no sessions.
         answer: None while the client waits.
+        lost_answer: Whether the network has dropped an answer while the client waited.
     """
 
     position: int
     invoked: ev.Invoked
     executions: dict[Index, Execution] = {}
     answer: ev.Completed | None = None
+    lost_answer: bool = False
 
     @property
     def execution(self) -> Execution | None:
@@ -83,6 +85,10 @@ def sent_commands(trace: Trace) -> list[SentCommand]:
             read.executions.setdefault(event.index, Execution(position))
         elif type(event) is ev.Completed and (event.client, event.sequence_num) in commands:
             commands[event.client, event.sequence_num].answer = event
+        elif type(event) is ev.MessageDropped and type(reply := event.message) is ClientReply:
+            asked = commands.get((reply.client_id, reply.sequence_num))
+            if asked and asked.answer is None and reply.is_answer:
+                asked.lost_answer = True
     return list(commands.values())
 
 

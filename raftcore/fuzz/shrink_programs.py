@@ -23,7 +23,7 @@ from raftcore.fuzz.simplifications import (
     with_simpler_actions,
     with_usual_settings,
 )
-from raftcore.vocabulary.actions import Action, Partition, StartWorkload
+from raftcore.vocabulary.actions import Action, Partition, SetLink, StartWorkload
 from raftcore.vocabulary.scenario import Scenario
 
 ATTEMPTS_PER_STEP = 5
@@ -144,7 +144,7 @@ def _without_some_servers(scenario: Scenario, random: Random) -> Scenario:
 
 
 def _without_one_client(scenario: Scenario, random: Random) -> Scenario:
-    """Remove the last client, unless its program has no other one. Another gets its partitions."""
+    """Remove the last client, unless its program has no other one. Another gets its faults."""
     workload = programs_in(scenario)
     if workload is None or workload.clients <= len(workload.programs or ()):
         return scenario
@@ -157,6 +157,8 @@ def _without_one_client(scenario: Scenario, random: Random) -> Scenario:
         if isinstance(action, Partition):
             groups = ({renamed.get(name, name) for name in group} for group in action.groups)
             return replace(action, groups=tuple(tuple(sorted(group)) for group in groups))
+        if isinstance(action, SetLink):
+            return replace(action, target=renamed.get(action.target, action.target))
         return action
 
     return replace(scenario, actions=tuple(map(changed, scenario.actions)))

@@ -102,6 +102,8 @@ def _command_texts(sent: SentCommand) -> Iterator[tuple[int, str]]:
 def _outcome(sent: SentCommand) -> str:
     result = sent.result
     unanswered = "the client gave up" if sent.answer else "no answer yet"
+    if sent.answer and sent.lost_answer:
+        unanswered = f"the answer was lost, and {unanswered}"
     if result is None:
         return unanswered
     command = sent.invoked.command

@@ -109,6 +109,9 @@ class RandomRun(FaultInjector):
         mix = FaultMix.sampled(random, Random(f"random run {seed} rare kinds"))
         return size, config, replace(mix, **dict.fromkeys(excluded, 0))
 
+    def prepare(self) -> None:
+        """Do what this kind of run needs before the setup commands. Most need nothing."""
+
     def run_faults(
         self, stop: Callable[[], object] = never_stop, rounds: int = STEPS_PER_RUN
     ) -> None:

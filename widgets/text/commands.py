@@ -244,7 +244,7 @@ def rule_text(rule: CustomRule) -> str:
 def action_text(action: actions.Action) -> str:
     """What an action does: "crash S1"."""
     match action:
-        case actions.Partition(groups=[group]) if all(map(is_client_name, group)):
+        case actions.Partition(groups=[group]) if group and all(map(is_client_name, group)):
             return f"cut off only {join_with_and(group)}"
         case actions.Partition():
             return f"partition {' | '.join(' '.join(group) for group in action.groups)}"
@@ -309,7 +309,7 @@ def done_text(action: actions.Action) -> str:
     'S1 killed'
     """
     match action:
-        case actions.Partition(groups=[group]) if all(map(is_client_name, group)):
+        case actions.Partition(groups=[group]) if group and all(map(is_client_name, group)):
             return f"only {join_with_and(group)} cut off"
         case actions.Partition():
             return f"{' | '.join(' '.join(group) for group in action.groups)} partitioned"

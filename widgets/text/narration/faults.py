@@ -80,7 +80,11 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     named = {name for group in action.groups for name in group}
     servers = context.before.servers
     cut = {ends for ends, link in context.before.links.items() if not link.up}
-    if not named.union(*cut) <= servers.keys():  # clients are cut off, or come back
+    affects_clients = not named.union(*cut) <= servers.keys()
+    splits_servers = any(
+        0 < len(servers.keys() & set(group)) < len(servers) for group in action.groups
+    )
+    if affects_clients and not splits_servers:
         text = describe_partition(action.groups, servers, cut)
         return Narration(f"{text[0].upper()}{text[1:]}. §8")
     rest = tuple(name for name in servers if name not in named)

@@ -39,7 +39,7 @@ UNGUIDED_EVERY = 5
 def run_type_of(seed: int) -> type[RandomRun]:
     """The kind of run that a hunt makes with this seed."""
     is_unguided = seed >= FIRST_UNGUIDED and (seed - FIRST_UNGUIDED) % UNGUIDED_EVERY == 0
-    return UnguidedRun if is_unguided else GuidedRun
+    return UnguidedRun if is_unguided else RestartingRun
 
 
 class UnguidedRun(RandomRun):
@@ -93,17 +93,6 @@ class GuidedRun(RandomRun):
                 return
         self._apply_last_faults()
 
-    @property
-    def has_quick_restarts(self) -> bool:
-        """Whether the run tests Raft itself, with the faults that `restart_quickly` needs."""
-        has_faults = self._mix.crashes > 0 and self._mix.partitions > 0
-        has_rivals = len(self.cluster.server_ids) >= 3
-        return has_faults and has_rivals and not has_application(self.cluster.scenario)
-
-    def restart_quickly(self) -> None:
-        """Restart servers while what they forget still matters. The cluster must have converged."""
-        QuickRestarts(self.cluster, self.random, self.requests).apply(self._mix)
-
     def _add_aimed_actions(self, aimed: AimedFaults) -> None:
         """Add the aimed faults to the possible actions, each repeated according to its weight."""
         mix = self._mix
@@ -118,3 +107,18 @@ class GuidedRun(RandomRun):
         with suppress(ConditionNotReached):
             simulation_of(self.cluster).run_until_won(self.election_wait_ms)
             self.cluster.run_for(self.random.choice([0, 4]) * self.round_ms)
+
+
+class RestartingRun(GuidedRun):
+    """A guided run that goes on with quick restarts once it has passed its checks."""
+
+    @property
+    def has_quick_restarts(self) -> bool:
+        """Whether the run tests Raft itself, with the faults that `restart_quickly` needs."""
+        has_faults = self._mix.crashes > 0 and self._mix.partitions > 0
+        has_rivals = len(self.cluster.server_ids) >= 3
+        return has_faults and has_rivals and not has_application(self.cluster.scenario)
+
+    def restart_quickly(self) -> None:
+        """Restart servers while what they forget still matters. The cluster must have converged."""
+        QuickRestarts(self.cluster, self.random, self.requests).apply(self._mix)

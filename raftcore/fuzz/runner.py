@@ -48,7 +48,7 @@ from raftcore.fuzz.availability import LivenessResult, check_while_connected
 from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
 from raftcore.fuzz.fault_mix import FaultMix
-from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.fuzz.guided_run import RestartingRun
 from raftcore.fuzz.liveness_after_heal import check_after_heal
 from raftcore.fuzz.lost_writes import LostWrites
 from raftcore.fuzz.message_storm import check_message_storm
@@ -160,7 +160,7 @@ def run_seed(
             if result.failure is None and CONVERGENCE in result.properties:
                 check_message_storm(run.cluster, Rulebook.of(rules).custom_code())
                 # only after the checks, since these faults cause an election that could hide a bug
-                if isinstance(run, GuidedRun) and run.has_quick_restarts:
+                if isinstance(run, RestartingRun) and run.has_quick_restarts:
                     result = run_and_check(
                         run.cluster, lambda _stop: run.restart_quickly(), wanted, ignored=ignored
                     )

@@ -9,7 +9,7 @@ from raftcore import FIGURE_2, PRODUCTION, Cluster, Rules
 from raftcore.consensus.extensions import stickiness
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix, hunt
-from raftcore.fuzz.guided_run import GuidedRun, run_type_of
+from raftcore.fuzz.guided_run import RestartingRun, run_type_of
 from raftcore.fuzz.quick_restarts import QuickRestarts
 from raftcore.fuzz.runner import run_seed
 
@@ -75,4 +75,4 @@ def test_a_default_hunt_shrinks_a_vote_right_after_a_restart():
     [(["crashes"], False), (["partitions"], False), (["crashes", "partitions"], True)],
 )
 def test_quick_restarts_need_both_kinds_of_faults(kinds: list[str], expected: bool):
-    assert GuidedRun(0, faults=FaultMix.only(kinds), size=3).has_quick_restarts is expected
+    assert RestartingRun(0, faults=FaultMix.only(kinds), size=3).has_quick_restarts is expected

@@ -269,6 +269,7 @@ def apply_start_workload(world: SimWorld, action: act.StartWorkload) -> None:
     world.emit_action(action)
     if world.stop_workload:
         world.stop_workload()
+    world.programs = []
     start = ProgramWorkload if action.programs else Workload
     world.stop_workload = start(world, action, partial(apply_action, world)).stop
 

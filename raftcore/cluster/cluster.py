@@ -39,6 +39,7 @@ from raftcore.cluster.client_operation import ClientOperation
 from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint, has_same_past
+from raftcore.cluster.program_state import describe_waits
 from raftcore.cluster.run_relations import RunRelations, living
 from raftcore.cluster.servers import Servers
 from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
@@ -68,6 +69,7 @@ from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config, takes_settings, with_settings
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import (
+    ConditionNotReached,
     ConfigError,
     ControlError,
     FileError,
@@ -90,6 +92,9 @@ AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
 
 _HANDLES_LOCK = RLock()
 """Guards the clusters in `RunRelations`. No other lock is taken while it is held."""
+
+PROGRAM_POLL_MS = 10.0
+"""How often `run_until_finished` looks at the client programs."""
 
 
 @public_class
@@ -653,6 +658,55 @@ class Cluster(ActionMethods, RunHandle):
             return result
 
         simulation.run_until(is_reached_in_this_run, name, limit_ms, check_kinds(after))
+
+    def run_until_finished(self, *clients: ClientId, limit_ms: float = 60_000) -> None:
+        """Run the cluster until the client programs of its workload have ended.
+
+        A program also ends if it raises an exception, which `violations` then lists.
+
+        Args:
+            *clients: The clients to wait for, such as "C101", if the others never finish. By
+                default, all.
+            limit_ms: How long to wait, in simulated milliseconds.
+
+        Raises:
+            ControlError: No client program is running, or one of these clients has none.
+            ConditionNotReached: A program has not ended after `limit_ms`. The message says where
+                each one waits.
+
+        Examples:
+            >>> async def visitor(client):
+            ...     await client.append("visits", "x")
+            >>> cluster = Cluster(size=3)
+            >>> cluster.start_workload(visitor, clients=2)
+            >>> cluster.run_until_finished()
+            >>> cluster.client().get("visits")
+            'xx'
+        """
+        limit_ms = check_time("wait for", limit_ms)
+        self.run_for(0)  # a replay may start its workload at this time
+        simulation = self._simulation
+        programs = self._world.programs
+        if not programs or self._world.stop_workload is None:
+            raise ControlError("no client program is running; start_workload(program) starts one")
+        names = [program.client for program in programs]
+        for client in clients:
+            if client not in names:
+                raise ControlError(
+                    f"{short_repr(client)} is not a client with a program; choose from "
+                    f"{', '.join(names)}"
+                )
+        awaited = [program for program in programs if program.client in (clients or names)]
+        end_ms = self.now_ms + limit_ms
+        # the end of a program is not an event, so run_until would not notice it
+        while any(program.is_unfinished for program in awaited):
+            if self.now_ms >= end_ms:
+                raise ConditionNotReached(
+                    f"the client programs have not finished after {limit_ms:,.0f} ms: "
+                    f"{describe_waits(programs)}"
+                )
+            self.run_to(min(self.now_ms + PROGRAM_POLL_MS, end_ms))
+            require_same_run(simulation, self._simulation)
 
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
         """Run until the cluster has a new leader that a majority follows. This needs no trace.

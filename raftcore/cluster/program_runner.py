@@ -19,6 +19,7 @@ from typing import Any, NoReturn, TypeAlias, cast
 from raftcore._support.garbage import collection_paused
 from raftcore._support.source_lines import is_user_code, line_of
 from raftcore.cluster.program_client import OnAnswer, ProgramClient
+from raftcore.cluster.program_state import Line, ProgramState
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.world import SimWorld
 from raftcore.custom_rules.application import describe_error
@@ -26,15 +27,12 @@ from raftcore.custom_rules.client_programs import program_title
 from raftcore.custom_rules.errors import error_at
 from raftcore.custom_rules.printing import PrintRecorder
 from raftcore.custom_rules.timeout import limited
-from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWorkload
+from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWorkload, Submit
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.errors import Refused, RuleError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, ProgramFailed
 
 Apply: TypeAlias = Callable[[Action], SubmittedCommand | None]
-
-Line: TypeAlias = tuple[str, int] | None
-"""A file and a line of the user's code, if one is known."""
 
 SHORTEST_COMMAND_MS = 1.0
 """Without this, a correct loop of commands would stop time in a network without delays."""
@@ -113,6 +111,8 @@ class ProgramRunner:
         self._client = client
         self._program = program
         self._apply = apply
+        self._state = ProgramState(client, program)
+        world.programs.append(self._state)
         self._limited = partial(
             limited, timeout_s=world.rules.timeout_s, title=program_title(program)
         )
@@ -158,7 +158,10 @@ class ProgramRunner:
             raise self._mistake
         if isinstance(outcome, Wait):
             self._begin(outcome)
-        elif outcome and self._world.emit:
+            return
+        self._state.ended_ms = self._world.now_ms
+        self._state.has_raised = outcome is not None
+        if outcome and self._world.emit:
             self._world.emit(outcome)
 
     def _advance(self, answer: Completed | None) -> Wait | ProgramFailed | None:
@@ -187,8 +190,12 @@ class ProgramRunner:
     def _begin(self, wait: Wait) -> None:
         if isinstance(wait.subject, float):
             self._check_time_passes(wait)
+            self._state.sleep = wait.subject, wait.line
             self._world.clock.call_after(wait.subject, self._step, None)
             return
+        assert isinstance(wait.subject, Submit)
+        self._state.command = wait.subject.command, wait.line
+        self._state.sleep = None
         self._world.workload_commands += 1
         submitted = self._apply(wait.subject)
         assert submitted is not None  # it is a Submit

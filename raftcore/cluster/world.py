@@ -16,6 +16,7 @@ from msgspec import Struct
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.loopback_transport import LoopbackTransport
+from raftcore.cluster.program_state import ProgramState
 from raftcore.cluster.sim_client import SimClient
 from raftcore.consensus.rule_table import Rules
 from raftcore.custom_rules.application import CommandSet, StoreInvariants
@@ -100,6 +101,7 @@ class SimWorld:
         "disks",
         "emit",
         "network",
+        "programs",
         "rules",
         "scenario",
         "server_ids",
@@ -156,6 +158,8 @@ class SimWorld:
         """Stops the running workload; None if there is none."""
         self.stop_nemesis: Callable[[], None] | None = None
         """Stops the running nemesis; None if there is none."""
+        self.programs: list[ProgramState] = []
+        """The client programs of the latest workload."""
         self.workload_commands = 0
         """How many commands all workloads have submitted so far."""
         self.disks: dict[ServerId, SimDisk] = {}

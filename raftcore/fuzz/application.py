@@ -23,6 +23,9 @@ from raftcore.vocabulary.scenario import Scenario
 
 SETUP_CLIENT = "C100"
 
+TERMINATION = "Termination"
+"""The property that programs which finish without faults also finish after them."""
+
 
 def checked_commands(argument: str, given: object, book: Rulebook) -> tuple[Command, ...]:
     """Parse the argument `setup` or `requests`. Raises ConfigError or CommandError."""
@@ -60,7 +63,7 @@ def custom_properties(book: Rulebook) -> list[str]:
     if book.commands:
         names.append(DeterministicCommands.name)
     if book.programs:
-        names.append(CLIENT_PROGRAMS)
+        names += [CLIENT_PROGRAMS, TERMINATION]
     return names
 
 

@@ -7,10 +7,13 @@ from typing import Self
 from msgspec import Struct, field
 
 from raftcore.checks.format import counted
+from raftcore.cluster.program_state import ProgramState
 from raftcore.fuzz.application import SETUP_CLIENT
 from raftcore.fuzz.sent_commands import SentCommand, sent_commands
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
+from raftcore.vocabulary.actions import StopWorkload
+from raftcore.vocabulary.scenario import Scenario
 
 SUCCEEDED = "succeeded"
 REFUSED = "refused"
@@ -29,6 +32,9 @@ class CommandCoverage(Struct):
         longest_ms: The simulated time of the longest run.
         latest_ms: The latest time at which a command was sent.
         most_commands: The highest number of commands in a run.
+        unfinished: For each program, the number of runs that ended before it did.
+        stuck: For each verb of those programs, the number of runs in which it no longer succeeded
+            after the faults.
     """
 
     outcomes: Counter[tuple[str, str]] = field(default_factory=Counter)
@@ -38,6 +44,8 @@ class CommandCoverage(Struct):
     longest_ms: float = 0.0
     latest_ms: float = 0.0
     most_commands: int = 0
+    unfinished: Counter[str] = field(default_factory=Counter)
+    stuck: Counter[str] = field(default_factory=Counter)
 
     @classmethod
     def of(cls, trace: Trace, verbs: Iterable[str], clients: Collection[str] | None = None) -> Self:
@@ -47,7 +55,7 @@ class CommandCoverage(Struct):
         """
         run = cls(expected=set(verbs), runs=1, total_ms=trace.end_ms, longest_ms=trace.end_ms)
         for sent in sent_commands(trace):
-            verb = format_command(sent.invoked.command).partition(" ")[0]
+            verb = _verb(sent)
             run.latest_ms = sent.invoked.at_ms
             if sent.invoked.client == SETUP_CLIENT:
                 run.expected.discard(verb)
@@ -56,7 +64,40 @@ class CommandCoverage(Struct):
         run.most_commands = run.outcomes.total()
         return run
 
+    def add_unfinished(
+        self, trace: Trace, scenario: Scenario, programs: Iterable[ProgramState]
+    ) -> None:
+        """Count the programs that this run has stopped, and their commands that got stuck.
+
+        A command counts if it only failed after the faults, or if it is no longer sent although a
+        client had repeated it. One that each client sends once, at its start, does not count.
+        """
+        running = {program.client: program.name for program in programs if program.is_unfinished}
+        stops = (place for place, one in enumerate(scenario.actions) if type(one) is StopWorkload)
+        stop = next(stops, None)
+        if not running or stop is None:
+            return
+        healed_ms = scenario.actions[stop - 1].at_ms
+        earlier: Counter[tuple[str, str]] = Counter()
+        expected: set[str] = set()
+        succeeded: set[str] = set()
+        for sent in sent_commands(trace):
+            client = sent.invoked.client
+            outcome = _outcome(sent)
+            is_after_faults = sent.answer is None or sent.answer.at_ms >= healed_ms
+            if outcome == SUCCEEDED and is_after_faults:
+                succeeded.add(_verb(sent))
+            elif outcome == SUCCEEDED and client in running:
+                earlier[client, _verb(sent)] += 1
+            elif outcome != UNKNOWN and is_after_faults and client in running:
+                expected.add(_verb(sent))
+        expected.update(verb for (_, verb), count in earlier.items() if count > 1)
+        self.unfinished.update(set(running.values()))
+        self.stuck.update(expected - succeeded)
+
     def add(self, other: Self) -> None:
+        self.unfinished += other.unfinished
+        self.stuck += other.stuck
         self.outcomes += other.outcomes
         self.expected |= other.expected
         self.runs += other.runs
@@ -66,7 +107,7 @@ class CommandCoverage(Struct):
         self.most_commands = max(self.most_commands, other.most_commands)
 
     def lines(self) -> list[str]:
-        """A line for each command, and one about the lengths of the runs."""
+        """A line for each command, for those that got stuck, and for the lengths of the runs."""
         if not self.runs:
             return []
         lengths = (
@@ -75,7 +116,15 @@ class CommandCoverage(Struct):
             f"{counted(self.most_commands, 'command')}; none was sent after "
             f"{self.latest_ms / 1_000:,.1f} s"
         )
-        return [*(f"{verb}: {self._counts(verb)}" for verb in self._verbs()), lengths]
+        lines = [f"{verb}: {self._counts(verb)}" for verb in self._verbs()]
+        for what, runs in (
+            ("programs that were still running at the end", self.unfinished),
+            ("commands that no longer succeeded after the faults ended", self.stuck),
+        ):
+            if runs:
+                names = (f"{name} in {counted(runs[name], 'run')}" for name in sorted(runs))
+                lines.append(f"{what}: {', '.join(names)}")
+        return [*lines, lengths]
 
     def warnings(self) -> list[str]:
         """A sentence for each command that never succeeded."""
@@ -101,6 +150,10 @@ class CommandCoverage(Struct):
         if not any(counts.values()):
             return "never sent"
         return ", ".join(f"{count:,} {outcome}" for outcome, count in counts.items())
+
+
+def _verb(sent: SentCommand) -> str:
+    return format_command(sent.invoked.command).partition(" ")[0]
 
 
 def _outcome(sent: SentCommand) -> str:

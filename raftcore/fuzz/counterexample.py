@@ -17,11 +17,12 @@ from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
 from raftcore.custom_rules.determinism import NONDETERMINISTIC
 from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.fuzz.application import custom_properties
+from raftcore.fuzz.application import TERMINATION, custom_properties
 from raftcore.fuzz.failure import is_endless
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import FINAL_PROPERTIES, LINEARIZABILITY, REFUSALS
 from raftcore.fuzz.story import Step, describe_store, numbered, planned_steps, steps_of
+from raftcore.fuzz.termination import expected_to_finish
 from raftcore.vocabulary.actions import SetDisk, StartWorkload
 from raftcore.vocabulary.errors import RaftLabError, RuleError
 from raftcore.vocabulary.public import public_class
@@ -101,7 +102,18 @@ class Counterexample(Struct, frozen=True):
             break_long_words=False,
             break_on_hyphens=False,
         )
-        return f"{self._code(self.scenario, self.violation.at_ms)}{comment}\n"
+        code = f"{self._code(self.scenario, self.violation.at_ms)}{comment}\n"
+        if self.violation.property == TERMINATION:
+            code += f"# To see where they wait: {self._wait_for_programs()}\n"
+        return code
+
+    @unattended()
+    def _wait_for_programs(self) -> str:
+        """Code that raises ConditionNotReached unless the programs finish."""
+        with self.cluster() as cluster:
+            clients, limit_ms = expected_to_finish(cluster)
+        arguments = [*map(repr, clients), f"limit_ms={limit_ms:_.0f}"]
+        return f"cluster.run_until_finished({', '.join(arguments)})"
 
     def as_test(self) -> str:
         """A pytest test that fails until the rules are corrected."""
@@ -113,6 +125,8 @@ class Counterexample(Struct, frozen=True):
         extra_import, assertion = _ASSERTIONS.get(self.violation.property) or _no_violation(
             scenario
         )
+        if self.violation.property == TERMINATION:
+            run += f"{self._wait_for_programs()}\n"
         body = "\n".join(
             INDENT + line
             for line in (*run.splitlines(), f"{assertion}  # was: {self.violation.property}")
@@ -155,7 +169,8 @@ class Counterexample(Struct, frozen=True):
             story = [*self._listed(steps_of(cluster.trace)), describe_store(cluster.view)]
             again = [one.sentence for one in cluster.violations if one.property == name]
         # a replay makes only the checks that happen during a run
-        checked = {*ALL_PROPERTIES, *custom_properties(self.rules)} - set(FINAL_PROPERTIES)
+        checked = {*ALL_PROPERTIES, *custom_properties(self.rules)}
+        checked -= {*FINAL_PROPERTIES, TERMINATION}
         if name not in checked or self.violation.sentence.startswith(tuple(again)):
             return story
         if again:

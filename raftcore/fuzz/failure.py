@@ -30,8 +30,8 @@ class Failure(Struct, frozen=True):
         faults_end_ms: When the failed liveness check began; for other properties, when the run
             ended.
         full_scenario: `scenario`, followed by the actions of the failed liveness check, if any.
-        evidence_kinds: The types of the events that show the violation, or the kind of
-            NotConverged.
+        evidence_kinds: The types of the events that show the violation, the kind of
+            NotConverged, or the names of the programs that did not finish.
         expired_timers: The election timers that ran out by themselves, as actions for the shrinker.
         cause: What probably led to a node's failure.
         setup_count: The number of setup commands that succeeded before any other client began.

@@ -27,6 +27,7 @@ from raftcore.custom_rules.determinism import (
 from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.fuzz.application import (
+    TERMINATION,
     checked_commands,
     checked_programs,
     count_steps,
@@ -50,6 +51,7 @@ from raftcore.fuzz.runner import (
 from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.fuzz.shrink import replay_without_actions, shrink
 from raftcore.fuzz.shrink_programs import shrink_programs
+from raftcore.fuzz.termination import may_finish
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
@@ -171,6 +173,12 @@ def hunt(
     workers = count_cores(cores)
     exclusions = Exclusions.of(ignore, min_size, custom)
     _check_choices(wanted, size, exclusions, custom)
+    setup_commands = checked_commands("setup", setup, book)
+    state_before = outside_state(book.programs.values())
+    unchecked = exclusions.ignored
+    checks_termination = wanted in (None, TERMINATION) and TERMINATION not in unchecked
+    if programs and checks_termination and not may_finish(book, programs, setup_commands, config):
+        unchecked += (TERMINATION,)
     work = partial(
         _run,
         rules=with_long_timeout(book),
@@ -178,15 +186,14 @@ def hunt(
         wanted=wanted,
         size=size,
         config=config,
-        ignored=exclusions.ignored,
+        ignored=unchecked,
         min_size=exclusions.min_size,
-        setup=checked_commands("setup", setup, book),
+        setup=setup_commands,
         requests=requests,
         programs=programs,
     )
     note = single_core_note(work, workers)
     counts = RunStatistics(book.known, custom)
-    state_before = outside_state(book.programs.values())
     with (
         hunt_progress(counts, on_progress) as show,
         closing(map_seeds(work, numbers, workers)) as runs,

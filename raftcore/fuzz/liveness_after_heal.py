@@ -25,6 +25,7 @@ from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.actions import FlipBit
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority
@@ -42,6 +43,21 @@ def _stop_load_and_faults(cluster: Cluster) -> None:
         cluster.stop_workload()
     if cluster.view.nemesis:
         cluster.stop_nemesis()
+
+
+def has_faults(cluster: Cluster) -> bool:
+    """Whether `heal_all` has anything to repair."""
+    view = cluster.view
+    config = cluster.config
+    if config != cluster.scenario.config or view.held_ms:
+        return True
+    if any(link != config.healthy_link for link in view.links.values()):
+        return True
+    healthy_disks = None, DiskState(config.sync_ms)
+    return any(
+        not one.alive or one.paused or one.clock_rate != 1 or one.disk not in healthy_disks
+        for one in view.servers.values()
+    )
 
 
 def heal_all(cluster: Cluster) -> None:

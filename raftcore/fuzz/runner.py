@@ -35,6 +35,7 @@ from raftcore.custom_rules.errors import rule_frames
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.application import (
+    TERMINATION,
     count_setup,
     count_steps,
     exercised_custom_properties,
@@ -53,6 +54,7 @@ from raftcore.fuzz.liveness_after_heal import check_after_heal
 from raftcore.fuzz.lost_writes import LostWrites
 from raftcore.fuzz.message_storm import check_message_storm
 from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
+from raftcore.fuzz.termination import Unfinished, check_termination, programs_of
 from raftcore.fuzz.workload import RandomRun
 from raftcore.trace.run import known_in, observed_rules_in
 from raftcore.vocabulary.actions import StartWorkload
@@ -65,8 +67,11 @@ LINEARIZABILITY = "Linearizability"
 
 LIVENESS = CONVERGENCE, ANSWERED
 
+ALL_LIVENESS = *LIVENESS, TERMINATION
+"""The properties of liveness of Raft and of client programs."""
+
 FINAL_PROPERTIES = *LIVENESS, LINEARIZABILITY
-"""Properties that are checked once, at the end of a run."""
+"""Properties of Raft that are checked once, at the end of a run."""
 
 NEED_SESSIONS = frozenset({ClientIntegrity.name, LINEARIZABILITY})
 """Properties that correct servers violate too if `Config.client_sessions` is off.
@@ -177,7 +182,11 @@ def _coverage(cluster: Cluster) -> CommandCoverage | None:
         return None
     verbs = (one.source.rule for one in scenario.commands)
     programs = programs_in(scenario)
-    return CommandCoverage.of(cluster.trace, verbs, client_names(programs) if programs else None)
+    coverage = CommandCoverage.of(
+        cluster.trace, verbs, client_names(programs) if programs else None
+    )
+    coverage.add_unfinished(cluster.trace, scenario, programs_of(cluster))
+    return coverage
 
 
 def with_long_timeout(rules: AnyRules) -> Rulebook:
@@ -208,11 +217,17 @@ def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) ->
 
 @unattended()
 def counted_replay(
-    scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float, max_commands: float = inf
+    scenario: Scenario,
+    rules: AnyRules,
+    wanted: str,
+    until_ms: float,
+    max_commands: float = inf,
+    is_patient: bool = False,
 ) -> tuple[Failure | None, int]:
     """Like `replay`, but also return the number of events.
 
-    The replay ends early once a workload has sent more than `max_commands`.
+    The replay ends early once a workload has sent more than `max_commands`. For `is_patient`, see
+    `check_termination`.
     """
     until_ms = max([until_ms, *(action.at_ms for action in scenario.actions)])
     start = replace(scenario, actions=(), rules=())
@@ -235,7 +250,9 @@ def counted_replay(
         Cluster.from_scenario(start, rules, checks=checks) as cluster,
     ):
         try:
-            failure = run_and_check(cluster, repeat, wanted, check_end=wanted in LIVENESS).failure
+            failure = run_and_check(
+                cluster, repeat, wanted, check_end=wanted in ALL_LIVENESS, is_patient=is_patient
+            ).failure
         finally:
             events = len(cluster.trace)
     return failure, events
@@ -257,11 +274,13 @@ def run_and_check(
     wanted: str | None,
     check_end: bool = True,
     ignored: Collection[str] = (),
+    is_patient: bool = True,
 ) -> RunResult:
     """Call `run` with a function that says when to stop, and check the cluster.
 
     With `check_end`, it is then healed, and checked for liveness and linearizability. If
     linearizability is wanted, it is checked in any case. The `ignored` properties may be violated.
+    For `is_patient`, see `check_termination`.
     """
     lost_writes = LostWrites(cluster.trace)
 
@@ -282,6 +301,7 @@ def run_and_check(
         faults_end_ms = cluster.now_ms
         found = first_violation()
         if found is None and check_end:
+            _check_programs(cluster, wanted, final, is_patient)
             _check_liveness(cluster, wanted, final)
         if check_end or wanted == LINEARIZABILITY:
             found = first_violation() or _check_at_end(cluster, wanted, final)
@@ -293,14 +313,17 @@ def run_and_check(
         return _result(cluster, wanted, final, None)
 
     # a replay repeats a failed liveness check itself, so the scenario must end before that check
-    if found.property not in LIVENESS:
+    if found.property not in ALL_LIVENESS:
         scenario = cluster.scenario
         faults_end_ms = cluster.now_ms
     elif found.property == CONVERGENCE:
         scenario, faults_end_ms = final.before_heal
-    if found.property in LIVENESS:
+    elif found.property == TERMINATION and final.unfinished:
+        scenario = final.unfinished.scenario
+        faults_end_ms = scenario.actions[-1].at_ms
+    if found.property in ALL_LIVENESS:
         found = replace(found, sentence=found.sentence + lost_writes.remark())
-    kinds = _evidence_kinds(cluster, found, final.not_live)
+    kinds = _evidence_kinds(cluster, found, final)
     failure = Failure(
         scenario,
         faults_end_ms,
@@ -346,6 +369,7 @@ class FinalChecks:
         before_heal: The scenario and the time when the latest liveness check began.
         checked: The properties whose premise held, so that they were exercised.
         not_live: What a liveness check has found, or None.
+        unfinished: The client programs that should have finished, or None.
         undecided: Whether the linearizability check had no verdict.
     """
 
@@ -354,6 +378,7 @@ class FinalChecks:
         self.before_heal = cluster.scenario, cluster.now_ms
         self.checked: set[str] = set()
         self.not_live: NotConverged | None = None
+        self.unfinished: Unfinished | None = None
         self.undecided = False
 
 
@@ -367,7 +392,10 @@ def _result(
     invariants = (
         name for name in exercised(applicable, seen) if wanted or _is_failure(name, None, cluster)
     )
-    checked = (*invariants, *(name for name in FINAL_PROPERTIES if name in final.checked))
+    checked = (
+        *invariants,
+        *(name for name in (*FINAL_PROPERTIES, TERMINATION) if name in final.checked),
+    )
     exception = None
     if has_application(cluster.scenario):
         checked += tuple(exercised_custom_properties(cluster))
@@ -383,6 +411,17 @@ def _result(
         exception=exception,
         observed_rules=observed_rules_in(cluster),
     )
+
+
+def _check_programs(
+    cluster: Cluster, wanted: str | None, final: FinalChecks, is_patient: bool
+) -> None:
+    """Check that the client programs finish, and update `final`."""
+    is_wanted = wanted in (None, TERMINATION) and TERMINATION not in final.ignored
+    if is_wanted and programs_of(cluster):
+        is_exercised, final.unfinished = check_termination(cluster, is_patient)
+        if is_exercised:
+            final.checked.add(TERMINATION)
 
 
 def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) -> None:
@@ -403,6 +442,9 @@ def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) ->
         final.before_heal = cluster.scenario, cluster.now_ms
         result = check_live(cluster)
         final.checked.update(result.checked)
+        if final.unfinished and (result.not_live or not result.checked):
+            final.unfinished = None  # programs can only finish if the servers recover
+            final.checked.discard(TERMINATION)
         if result.not_live and result.not_live.property in final.ignored:
             continue
         if result.not_live and wanted in (None, result.not_live.property):
@@ -418,6 +460,8 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
         if not_live.property == CONVERGENCE:
             sentence = f"{convergence_limit_ms(cluster.config):,.0f} ms after the heal {sentence}"
         return Violation(not_live.property, cluster.now_ms, sentence, (), ())
+    if final.unfinished:
+        return final.unfinished.violation
     must_converge = wanted in (None, CONVERGENCE) and CONVERGENCE not in final.ignored
     if must_converge and (repeated := find_repeated_snapshot(cluster)):
         return repeated
@@ -435,9 +479,10 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
     )
 
 
-def _evidence_kinds(
-    cluster: Cluster, found: Violation, not_live: NotConverged | None
-) -> tuple[str, ...]:
+def _evidence_kinds(cluster: Cluster, found: Violation, final: FinalChecks) -> tuple[str, ...]:
+    if final.unfinished and found.property == TERMINATION:
+        return final.unfinished.names
+    not_live = final.not_live
     if not_live and found.property == not_live.property:
         return (not_live.kind,)
     return tuple(sorted({type(cluster.trace[position]).__name__ for position in found.evidence}))

@@ -19,7 +19,7 @@ from raftcore.checks.format import counted
 from raftcore.cluster.cluster import AnyRules
 from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.failure import Failure
-from raftcore.fuzz.runner import FINAL_PROPERTIES, LIVENESS, counted_replay, replay
+from raftcore.fuzz.runner import ALL_LIVENESS, FINAL_PROPERTIES, counted_replay, replay
 from raftcore.fuzz.simplifications import (
     Simplification,
     named_in,
@@ -172,7 +172,7 @@ class Shrinker:
         """Candidates that were already refused. They are encoded, since dicts can't be hashed."""
         self._timeout_ms = failure.scenario.config.election_timeout_ms[1]
         """The longest election timeout of the original run."""
-        self._is_liveness = failure.violation.property in LIVENESS
+        self._is_liveness = failure.violation.property in ALL_LIVENESS
         self._replays_left = max_replays
         self._events_left = MAX_EVENTS
         self._min_size = min_size

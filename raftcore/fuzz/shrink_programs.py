@@ -7,15 +7,17 @@ search tries these combinations.
 """
 
 from collections.abc import Callable
+from math import inf
 from random import Random
 
 from msgspec.structs import replace
 
 from raftcore.checks.format import counted
 from raftcore.cluster.cluster import AnyRules
-from raftcore.fuzz.application import programs_in
+from raftcore.fuzz.application import TERMINATION, programs_in
 from raftcore.fuzz.application_runs import AFTER_FAULTS_MS, STALLS_MS, client_names
 from raftcore.fuzz.failure import Failure
+from raftcore.fuzz.runner import counted_replay
 from raftcore.fuzz.shrink import DEFAULTS, ROUND_TIMES_MS, Shrinker, fails_in_raft
 from raftcore.fuzz.simplifications import (
     with_fewer_servers,
@@ -49,7 +51,14 @@ def shrink_programs(
     shrinker.try_together(with_simpler_actions(shrinker.scenario))
     for grid_ms in ROUND_TIMES_MS:
         shrinker.try_together(with_rounder_times(grid_ms, shrinker.scenario))
-    return shrinker.failure
+    short = shrinker.failure
+    if short.violation.property != TERMINATION:
+        return short
+    # the candidates' programs had little time, so they may only have been slow
+    confirmed, _ = counted_replay(
+        short.scenario, rules, TERMINATION, short.faults_end_ms, is_patient=True
+    )
+    return confirmed or failure
 
 
 class ProgramShrinker(Shrinker):
@@ -61,7 +70,7 @@ class ProgramShrinker(Shrinker):
 
     @property
     def _max_commands(self) -> float:
-        return self.failure.steps
+        return inf if self._is_liveness else self.failure.steps
 
     @property
     def _remaining(self) -> str:

@@ -183,7 +183,8 @@ def test_the_summary_has_the_counts_that_the_programs_saw() -> None:
                 seen["refused"] += 1
 
     lines: list[str] = []
-    application = {"commands": [lock], "workload": locker}
+    # the check of Termination would run the programs once more
+    application = {"commands": [lock], "workload": locker, "ignore": "Termination"}
     search(application, seeds=2, faults=["commands"], on_progress=lines.append)
     assert all(count and f" {count} {outcome}" in lines[-1] for outcome, count in seen.items())
 

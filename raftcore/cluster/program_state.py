@@ -1,0 +1,52 @@
+"""How far a client's program has come: where it waits, or how it has ended."""
+
+from collections.abc import Iterable
+from typing import TypeAlias
+
+from msgspec import Struct
+
+from raftcore._support.source_lines import line_of
+from raftcore.cluster.client_calls import short_command
+from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.commands import Command
+
+Line: TypeAlias = tuple[str, int] | None
+"""A file and a line of the user's code, if one is known."""
+
+
+class ProgramState(Struct):
+    """One client's program.
+
+    Attributes:
+        command: Its latest command, with the line that sent it.
+        sleep: The length and the line of its sleep, unless it awaits `command`.
+        ended_ms: When it returned or raised an exception. A stopped program has done neither.
+    """
+
+    client: ClientId
+    name: str
+    command: tuple[Command, Line] | None = None
+    sleep: tuple[float, Line] | None = None
+    ended_ms: float | None = None
+    has_raised: bool = False
+
+    @property
+    def is_unfinished(self) -> bool:
+        return self.ended_ms is None
+
+    def __str__(self) -> str:
+        who = f"{self.name} of {self.client}"
+        sent = f"{short_command(self.command[0])}{_at(self.command[1])}" if self.command else ""
+        if self.sleep is None:
+            return f"{who} awaits {sent}" if sent else f"{who} has not started"
+        sleeps = f"{who} sleeps for {self.sleep[0]:,g} ms{_at(self.sleep[1])}"
+        return f"{sleeps}, after {sent}" if sent else sleeps
+
+
+def describe_waits(programs: Iterable[ProgramState]) -> str:
+    """Where each unfinished program waits, and for what."""
+    return "; ".join(str(program) for program in programs if program.is_unfinished)
+
+
+def _at(line: Line) -> str:
+    return f" at {line_of(*line)}" if line else ""

@@ -1,0 +1,218 @@
+"""Checks that client programs which finish without faults also finish after the faults end.
+
+A program may be endless or slow on purpose. So a run without faults shows which programs finish,
+and how long they take.
+"""
+
+from collections.abc import Callable, Collection, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from raftcore._support.console import unattended
+from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.program_state import ProgramState, describe_waits
+from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.fuzz.application import SETUP_CLIENT, TERMINATION, programs_in
+from raftcore.fuzz.application_runs import STALLS_MS
+from raftcore.fuzz.liveness_after_heal import has_faults, heal_all
+from raftcore.statemachine.command_text import format_command
+from raftcore.trace.trace import Trace
+from raftcore.vocabulary.actions import StartWorkload, Submit
+from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.scenario import Scenario
+
+PATIENCE_MS = max(STALLS_MS)
+"""How long a correct program may wait, for example until a lease expires."""
+
+MAX_COMMANDS = 1_000
+"""Programs count as endless if they need more commands than this, or more than PATIENCE_MS."""
+
+TRIAL_SEEDS = range(3)
+"""Several, since a deadlock may depend on the order of commands."""
+
+SLOWDOWN = 10
+"""How many times longer than without faults a program may take, in addition to PATIENCE_MS."""
+
+RECOVERY_MS = 1_500
+"""Time for an election and for the clients' retries."""
+
+SLICE_MS = 100.0
+"""Simulated time after which a run looks at its programs again."""
+
+
+class Unfinished(NamedTuple):
+    """Programs that should have finished.
+
+    Attributes:
+        scenario: The run up to the end of its faults.
+        names: The names of the programs.
+    """
+
+    violation: Violation
+    scenario: Scenario
+    names: tuple[str, ...]
+
+
+class TerminationResult(NamedTuple):
+    """Whether any program was expected to finish, and those that did not."""
+
+    is_exercised: bool
+    unfinished: Unfinished | None = None
+
+
+def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
+    """Heal the cluster, and let its programs finish.
+
+    Waiting for PATIENCE_MS is too slow for each candidate of the shrinker, so a failure is only a
+    suspicion unless the check `is_patient`. Once a program has raised an exception, the check does
+    not apply, since the others may be waiting for that one.
+    """
+    cluster.run_for(0)  # as in a replay, the check sees all that happens at this time
+    programs = programs_of(cluster)
+    if any(program.has_raised for program in programs):
+        return TerminationResult(False)
+    if not any(program.is_unfinished for program in programs):
+        return TerminationResult(True)
+    needed_ms = _times_without_faults(cluster)
+    if not needed_ms:
+        return TerminationResult(False)
+
+    if has_faults(cluster):  # or a counterexample would end with a needless step
+        heal_all(cluster)
+    scenario = cluster.scenario
+    healed_ms = scenario.actions[-1].at_ms
+    usual_ms = max(needed_ms.values())
+    waited_ms = 2 * usual_ms + RECOVERY_MS
+    late = _run_programs(cluster, needed_ms, healed_ms + waited_ms)
+    if not late:
+        return TerminationResult(True)
+    stuck_ms = _last_new_answer_ms(cluster.trace, healed_ms, healed_ms + waited_ms)
+
+    if is_patient:
+        waited_ms = _limit_ms(usual_ms)
+        rules = simulation_of(cluster).world.rules
+        # a copy without a trace is several times faster
+        with Cluster.from_scenario(scenario, rules, checks=False, trace=False) as copy:
+            copy.run_to(healed_ms)
+            late = _run_programs(copy, needed_ms, healed_ms + waited_ms)
+            programs = programs_of(copy)
+            if any(program.has_raised for program in programs):
+                cluster.run_to(max(cluster.now_ms, copy.now_ms))  # so that the hunt reports it
+        if not late:
+            return TerminationResult(True)
+
+    names = tuple(sorted({program.name for program in late}))
+    sentence = (
+        f"{', '.join(names)} finished within {usual_ms:,.0f} ms in a run without faults, but here "
+        f"not within {waited_ms / 1_000:,.0f} s after the faults ended: {describe_waits(programs)}"
+    )
+    violation = Violation(TERMINATION, stuck_ms, sentence, (), ())
+    cluster.run_for(SLICE_MS)  # later actions must not become part of the counterexample
+    return TerminationResult(True, Unfinished(violation, scenario, names))
+
+
+def programs_of(cluster: Cluster) -> list[ProgramState]:
+    return simulation_of(cluster).world.programs
+
+
+def expected_to_finish(cluster: Cluster) -> tuple[list[ClientId], float]:
+    """The clients whose programs must finish after the faults, and how long they may take."""
+    needed_ms = _times_without_faults(cluster)
+    clients = [program.client for program in programs_of(cluster) if program.name in needed_ms]
+    return clients, _limit_ms(max(needed_ms.values(), default=0.0))
+
+
+def _limit_ms(usual_ms: float) -> float:
+    return SLOWDOWN * usual_ms + PATIENCE_MS
+
+
+@unattended()
+def may_finish(
+    rules: Rulebook, start: StartWorkload, setup: Sequence[Command], config: Config | None
+) -> bool:
+    """Whether any program finishes without faults. If none does, a hunt can save the check."""
+    config = config or Config()
+    try:
+        return any(_time_programs(rules, start, setup, seed, config) for seed in TRIAL_SEEDS)
+    except RuleError:  # the hunt's own runs report it, with a seed
+        return True
+
+
+def _times_without_faults(cluster: Cluster) -> dict[str, float]:
+    scenario = cluster.scenario
+    start = programs_in(scenario)
+    assert start is not None  # the cluster has programs
+    setup = [
+        action.command
+        for action in scenario.actions
+        if isinstance(action, Submit) and action.client == SETUP_CLIENT
+    ]
+    rules = simulation_of(cluster).world.rules
+    return _time_programs(rules, start, setup, scenario.seed, scenario.config)
+
+
+def _time_programs(
+    rules: Rulebook, start: StartWorkload, setup: Sequence[Command], seed: int, config: Config
+) -> dict[str, float]:
+    """How long each program takes on one server without faults, if all its clients finish."""
+    rules = rules.with_correct_raft()
+    # rare heartbeats make the run cheap
+    config = replace(config, heartbeat_ms=900, election_timeout_ms=(2_000, 4_000))
+    with Cluster(size=1, seed=seed, config=config, rules=rules, checks=False, trace=False) as calm:
+        simulation = simulation_of(calm)
+        submitted = [simulation.submit(command, client=SETUP_CLIENT) for command in setup]
+        _run_while(calm, lambda: not calm.leader or not all(one.answer for one in submitted))
+        start_ms = calm.now_ms
+        calm.act(replace(start, at_ms=start_ms))
+        calm.run_for(0)
+        programs = programs_of(calm)
+        _run_while(
+            calm,
+            lambda: (
+                any(program.is_unfinished for program in programs)
+                and simulation.world.workload_commands <= MAX_COMMANDS
+            ),
+        )
+    endless = {one.name for one in programs if one.is_unfinished or one.has_raised}
+    needed_ms: dict[str, float] = {}
+    for one in programs:
+        if one.name not in endless and one.ended_ms is not None:
+            needed_ms[one.name] = max(needed_ms.get(one.name, 0.0), one.ended_ms - start_ms)
+    return needed_ms
+
+
+def _run_while(cluster: Cluster, condition: Callable[[], bool]) -> None:
+    end_ms = cluster.now_ms + PATIENCE_MS
+    while cluster.now_ms < end_ms and condition():
+        cluster.run_for(SLICE_MS)
+
+
+def _run_programs(cluster: Cluster, names: Collection[str], until_ms: float) -> list[ProgramState]:
+    """Run until these programs have finished, and return those that have not.
+
+    The result is empty if any program raises an exception.
+    """
+    while True:
+        programs = programs_of(cluster)
+        if any(program.has_raised for program in programs):
+            return []
+        late = [one for one in programs if one.is_unfinished and one.name in names]
+        if not late or cluster.now_ms >= until_ms:
+            return late
+        cluster.run_to(min(cluster.now_ms + SLICE_MS, until_ms))
+
+
+def _last_new_answer_ms(trace: Trace, start_ms: float, end_ms: float) -> float:
+    """The time in this period after which answers only repeat, so a counterexample can end."""
+    first_ms: dict[object, float] = {}
+    for event in trace:
+        if type(event) is Completed and start_ms <= event.at_ms <= end_ms:
+            answer = event.client, format_command(event.command), event.ok, event.value
+            first_ms.setdefault(answer, event.at_ms)
+    return max(first_ms.values(), default=start_ms)

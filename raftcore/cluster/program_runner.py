@@ -191,6 +191,7 @@ class ProgramRunner:
         if isinstance(wait.subject, float):
             self._check_time_passes(wait)
             self._state.sleep = wait.subject, wait.line
+            self._state.longest_sleep_ms = max(self._state.longest_sleep_ms, wait.subject)
             self._world.clock.call_after(wait.subject, self._step, None)
             return
         assert isinstance(wait.subject, Submit)

@@ -20,6 +20,7 @@ class ProgramState(Struct):
     Attributes:
         command: Its latest command, with the line that sent it.
         sleep: The length and the line of its sleep, unless it awaits `command`.
+        longest_sleep_ms: The length of its longest sleep so far.
         ended_ms: When it returned or raised an exception. A stopped program has done neither.
     """
 
@@ -27,6 +28,7 @@ class ProgramState(Struct):
     name: str
     command: tuple[Command, Line] | None = None
     sleep: tuple[float, Line] | None = None
+    longest_sleep_ms: float = 0.0
     ended_ms: float | None = None
     has_raised: bool = False
 

@@ -33,6 +33,7 @@ class CommandCoverage(Struct):
         latest_ms: The latest time at which a command was sent.
         most_commands: The highest number of commands in a run.
         unfinished: For each program, the number of runs that ended before it did.
+        waits: For each of those programs, where it waited at the end of the first such run.
         stuck: For each verb of those programs, the number of runs in which it no longer succeeded
             after the faults.
     """
@@ -45,6 +46,7 @@ class CommandCoverage(Struct):
     latest_ms: float = 0.0
     most_commands: int = 0
     unfinished: Counter[str] = field(default_factory=Counter)
+    waits: dict[str, str] = field(default_factory=dict)
     stuck: Counter[str] = field(default_factory=Counter)
 
     @classmethod
@@ -65,7 +67,7 @@ class CommandCoverage(Struct):
         return run
 
     def add_unfinished(
-        self, trace: Trace, scenario: Scenario, programs: Iterable[ProgramState]
+        self, trace: Trace, scenario: Scenario, programs: Collection[ProgramState]
     ) -> None:
         """Count the programs that this run has stopped, and their commands that got stuck.
 
@@ -93,10 +95,14 @@ class CommandCoverage(Struct):
                 expected.add(_verb(sent))
         expected.update(verb for (_, verb), count in earlier.items() if count > 1)
         self.unfinished.update(set(running.values()))
+        for program in programs:
+            if program.is_unfinished:
+                self.waits.setdefault(program.name, str(program))
         self.stuck.update(expected - succeeded)
 
     def add(self, other: Self) -> None:
         self.unfinished += other.unfinished
+        self.waits = other.waits | self.waits
         self.stuck += other.stuck
         self.outcomes += other.outcomes
         self.expected |= other.expected
@@ -107,7 +113,7 @@ class CommandCoverage(Struct):
         self.most_commands = max(self.most_commands, other.most_commands)
 
     def lines(self) -> list[str]:
-        """A line for each command, for those that got stuck, and for the lengths of the runs."""
+        """Lines about the commands, the unfinished programs, and the lengths of the runs."""
         if not self.runs:
             return []
         lengths = (
@@ -117,13 +123,16 @@ class CommandCoverage(Struct):
             f"{self.latest_ms / 1_000:,.1f} s"
         )
         lines = [f"{verb}: {self._counts(verb)}" for verb in self._verbs()]
-        for what, runs in (
-            ("programs that were still running at the end", self.unfinished),
-            ("commands that no longer succeeded after the faults ended", self.stuck),
-        ):
-            if runs:
-                names = (f"{name} in {counted(runs[name], 'run')}" for name in sorted(runs))
-                lines.append(f"{what}: {', '.join(names)}")
+        for name, runs in sorted(self.unfinished.items()):
+            lines.append(
+                f"{name} had not finished at the end of {counted(runs, 'run')}; "
+                f"in the first, {self.waits[name]}"
+            )
+        if self.stuck:
+            stuck = ", ".join(
+                f"{verb} in {counted(runs, 'run')}" for verb, runs in sorted(self.stuck.items())
+            )
+            lines.append(f"commands that no longer succeeded after the faults ended: {stuck}")
         return [*lines, lengths]
 
     def warnings(self) -> list[str]:

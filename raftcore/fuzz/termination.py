@@ -39,6 +39,9 @@ TRIAL_SEEDS = range(3)
 SLOWDOWN = 10
 """How many times longer than without faults a program may take, in addition to PATIENCE_MS."""
 
+LONGEST_BACKOFF_MS = 60_000
+"""A program that sleeps longer than this may only be backing off, so its run has no verdict."""
+
 RECOVERY_MS = 1_500
 """Time for an election and for the clients' retries."""
 
@@ -106,11 +109,14 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
                 cluster.run_to(max(cluster.now_ms, copy.now_ms))  # so that the hunt reports it
         if not late:
             return TerminationResult(True)
+        if max(one.longest_sleep_ms for one in late) > max(usual_ms, LONGEST_BACKOFF_MS):
+            return TerminationResult(False)
 
     names = tuple(sorted({program.name for program in late}))
+    since = "the start" if isinstance(scenario.actions[-1], StartWorkload) else "the faults ended"
     sentence = (
         f"{', '.join(names)} finished within {usual_ms:,.0f} ms in a run without faults, but here "
-        f"not within {waited_ms / 1_000:,.0f} s after the faults ended: {describe_waits(programs)}"
+        f"not within {waited_ms / 1_000:,.0f} s after {since}: {describe_waits(programs)}"
     )
     violation = Violation(TERMINATION, stuck_ms, sentence, (), ())
     cluster.run_for(SLICE_MS)  # later actions must not become part of the counterexample
@@ -166,8 +172,9 @@ def _time_programs(
     config = replace(config, heartbeat_ms=900, election_timeout_ms=(2_000, 4_000))
     with Cluster(size=1, seed=seed, config=config, rules=rules, checks=False, trace=False) as calm:
         simulation = simulation_of(calm)
+        _run_while(calm, lambda: not calm.leader)  # or the setup might time out
         submitted = [simulation.submit(command, client=SETUP_CLIENT) for command in setup]
-        _run_while(calm, lambda: not calm.leader or not all(one.answer for one in submitted))
+        _run_while(calm, lambda: not all(one.answer for one in submitted))
         start_ms = calm.now_ms
         calm.act(replace(start, at_ms=start_ms))
         calm.run_for(0)

@@ -78,6 +78,24 @@ async def hold_with_lease(client: Any) -> None:
     await hold_once(client, 300_000)
 
 
+async def hold_after_backoff(client: Any) -> None:
+    delay_ms = POLL_MS
+    while True:
+        try:
+            await client.call("lock", client.id, 300_000)
+            break
+        except (Refused, TimeoutError):
+            await client.sleep(delay_ms)
+            delay_ms *= 2
+    with suppress(TimeoutError):
+        await client.call("unlock", client.id)
+
+
+async def hold_after_setup(client: Any) -> None:
+    await wait_for_keys(client, "ready")
+    await hold_once(client)
+
+
 async def hold_forever(client: Any) -> None:
     while True:
         await hold_once(client)
@@ -116,8 +134,11 @@ CORRECT: dict[str, Any] = {
     "endless": {"workload": ticker},
 }
 
-STALLED = range(0, 60, 2)
+STALLED = range(0, 60, 3)
 """Seeds of runs in which clients stall."""
+
+LOST_ANSWERS = range(2, 18, 3)
+"""Seeds of runs in which answers are lost."""
 
 
 def search(application: Any, **changed: Any) -> Any:
@@ -150,6 +171,40 @@ def test_a_deadlock_shows_where_programs_wait_and_repeats(bug: str) -> None:
 @pytest.mark.parametrize("name", CORRECT)
 def test_correct_programs_pass_however_long_they_take(name: str) -> None:
     assert search(CORRECT[name], seeds=[0, 1, 2, 4]) is None
+
+
+def test_a_program_may_back_off_for_longer_than_the_hunt_waits() -> None:
+    assert search(LOCK | {"workload": hold_after_backoff}, seeds=LOST_ANSWERS) is None
+
+
+def test_a_deadlock_is_found_if_the_setup_could_time_out_before_the_first_election() -> None:
+    application = LOCK | {"workload": hold_after_setup, "setup": ["SET ready 1"]}
+    found = search(application, seeds=LOST_ANSWERS[:1])
+    assert found.violation.property == "Termination"
+
+
+def test_a_deadlock_that_needs_no_fault_is_not_blamed_on_faults() -> None:
+    def now(store: Any) -> float:
+        return float(store.now_ms)
+
+    async def early_waiter(client: Any) -> None:
+        # the hunt's run without faults elects its leader later than this
+        if await retry(client, "NOW") < 2_000:
+            await reader(client)
+
+    application = {"commands": [now], "workload": early_waiter, "faults": ["snapshots"]}
+    found = search(application, seeds=[0], clients=1)
+    assert found.violation.property == "Termination"
+    assert len(found.scenario.actions) == 1
+    assert "faults ended" not in found.violation.sentence
+
+
+def test_the_summary_says_where_a_program_waits_that_never_finishes() -> None:
+    lines: list[str] = []
+    assert search({"workload": reader}, seeds=[2], on_progress=lines.append) is None
+    (wait,) = (line for line in lines[-1].splitlines() if "GET result" in line)
+    assert "reader" in wait
+    assert line_of_retry() in wait
 
 
 def test_a_program_that_raises_is_reported_and_not_the_one_that_waits_for_it() -> None:

@@ -6,9 +6,12 @@ from helpers.mentions import Mentions
 from helpers.waiting import wait_until
 
 from raftcore import Cluster, Config, Rules
+from raftcore.checks.causes import Diagnosis
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.linearizability import Verdict
 from raftcore.checks.state_invariants import STATE_INVARIANTS
+from raftcore.checks.violation import Violation
+from raftcore.cluster.cluster import simulation_of
 from raftcore.vocabulary.messages import RequestVoteReply
 from widgets import Lab
 from widgets.play import run_checker as checking_module
@@ -382,3 +385,18 @@ def test_a_long_history_is_checked_at_the_pause_and_not_at_each_past_moment(monk
     assert judge(now, paused=True).result
     past = judge(now - 1, paused=True)
     assert (past.operation_count, past.result) == (2, None)
+
+
+def test_the_checks_show_a_violation_of_liveness_from_when_a_hunt_found_it() -> None:
+    cluster = Cluster(size=1)
+    cluster.run_to(1_000)
+    violation = Violation("Termination", 2_000, "worker waits", (), ())
+    simulation_of(cluster).replayed_failure = Diagnosis(violation, None)
+    assert not checks_note(rows_to_frame(cluster)).alarming
+
+    cluster.run_to(2_000)
+    frame = rows_to_frame(cluster)
+    assert checks_note(frame).alarming
+    finding = ChecksPanel().view_state(frame)["overdue"]
+    assert finding is not None
+    assert "Termination" in finding["title"]

@@ -9,7 +9,7 @@ from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, NOT_REPORTED, checks_all_step_rules
-from raftcore.checks.violation import RuleDifference
+from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from widgets.assets import read_assets
@@ -51,7 +51,7 @@ class ChecksPanel(View):
     _css = read_assets("js/list_panel.css", "views/checks/checks_panel.css")
 
     def inputs(self, frame: Frame) -> object:
-        return frame.check_report
+        return frame.check_report, hunted_violation(frame)
 
     def view_state(self, frame: Frame) -> ChecksState:
         checked = frame.check_report
@@ -74,9 +74,21 @@ class ChecksPanel(View):
                 violation_state(visible, checked.known)
                 for visible in checked.visible_violations[:MAX_SHOWN]
             ],
-            "overdue": overdue_state(checked.overdue) if checked.overdue else None,
+            "overdue": liveness_state(frame),
             "unchecked": unchecked_reads_state(lease_reads, checked.known) if lease_reads else None,
         }
+
+
+def hunted_violation(frame: Frame) -> Violation | None:
+    """What a hunt has found up to this moment with a check that the lab does not make."""
+    checked = frame.check_report
+    if checked.failure is None:
+        return None
+    violation = checked.failure.violation
+    own = {first.violation.property for first in checked.first_violations}
+    if violation.evidence or violation.property in own or frame.view.at_ms < violation.at_ms:
+        return None
+    return violation
 
 
 def checked_properties(checked: CheckReport) -> tuple[type[Invariant | StateInvariant], ...]:
@@ -211,6 +223,17 @@ def evidence_events(broken: ViolationReport, known: Facts) -> list[EvidenceState
         }
         for position, event in broken.events
     ]
+
+
+def liveness_state(frame: Frame) -> FindingState | None:
+    if violation := hunted_violation(frame):
+        return {
+            "title": f"The hunt found a violation of {violation.property}",
+            "sentence": clip(violation.sentence, 400) + ".",
+            "events": [],
+        }
+    overdue = frame.check_report.overdue
+    return overdue_state(overdue) if overdue else None
 
 
 def overdue_state(overdue: NotConverged) -> FindingState:

@@ -11,7 +11,7 @@ from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.text.faults import cut_links
 from widgets.views.base import View, ViewState
-from widgets.views.checks.checks_panel import ChecksPanel, checked_properties
+from widgets.views.checks.checks_panel import ChecksPanel, checked_properties, hunted_violation
 from widgets.views.drawer.state import DrawerState, TabState
 from widgets.views.event_feed.event_feed import FRAMES_PER_UPDATE, EventFeed
 from widgets.views.links.links_panel import LinksPanel
@@ -30,6 +30,8 @@ class TabNote(NamedTuple):
 def checks_note(frame: Frame) -> TabNote:
     """How many properties are violated, or else how many the run has exercised."""
     violated = {visible.violation.property for visible in frame.check_report.visible_violations}
+    if hunted := hunted_violation(frame):
+        violated.add(hunted.property)
     if violated:
         return TabNote(f"{len(violated)} violated", alarming=True)
     properties = checked_properties(frame.check_report)

@@ -27,6 +27,7 @@ class ProgressLine:
     def __init__(self, stream: TextIO) -> None:
         self.last = "nothing is finished yet"
         self._stream = stream
+        self._logged: str | None = None
         # a notebook is not a terminal, but it can replace a line too
         self._interactive = stream.isatty() or hasattr(sys, "ps1")
         self._interval_s = INTERACTIVE_INTERVAL_S if self._interactive else LOG_INTERVAL_S
@@ -41,6 +42,7 @@ class ProgressLine:
                 first_line = message.partition("\n")[0]
                 self._write(f"\r{first_line[:LINE_WIDTH].ljust(LINE_WIDTH)}\r")
             else:
+                self._logged = message
                 self._write(f"{message}\n")
 
     def clear(self) -> None:
@@ -49,8 +51,11 @@ class ProgressLine:
             self._write(f"\r{'':{LINE_WIDTH}}\r")
 
     def finish(self) -> None:
-        """Leave the latest message on the screen, in full length."""
-        if self._interactive:
+        """Leave the latest message on the screen, in full length.
+
+        A log gets it only if it has an earlier one, which would look like the result.
+        """
+        if self._interactive or self._logged not in (None, self.last):
             self.clear()
             self._write(f"{self.last}\n")
 

@@ -2,6 +2,7 @@
 
 import sys
 from io import StringIO
+from types import SimpleNamespace
 
 import pytest
 
@@ -73,6 +74,18 @@ def test_log_gets_a_line_from_time_to_time(
     show.clear()
     show.finish()
     assert log.getvalue() == lines
+
+
+def test_log_that_shows_progress_ends_with_the_result(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(progress_line, "LOG_INTERVAL_S", 1_000.0)
+    watch = SimpleNamespace(seconds=1_000.0)
+    monkeypatch.setattr(progress_line, "Stopwatch", lambda: watch)
+    log = StringIO()
+    show = ProgressLine(log)
+    for message in ["one", "two", "the\nsummary"]:
+        show(message)
+    show.finish()
+    assert log.getvalue() == "one\nthe\nsummary\n"
 
 
 @pytest.mark.slow

@@ -528,6 +528,7 @@ class Cluster(ActionMethods, RunHandle):
                 trusted=True,
                 state_invariants=self.checks == "full",
                 reference=self._rules.reference_names(),
+                programs=self._world.rules.program_sources(),
             )
 
     def as_test(self) -> str:
@@ -541,6 +542,7 @@ class Cluster(ActionMethods, RunHandle):
                 trusted=True,
                 state_invariants=self.checks == "full",
                 reference=self._rules.reference_names(),
+                programs=self._world.rules.program_sources(),
             )
 
     # ---- time
@@ -662,7 +664,9 @@ class Cluster(ActionMethods, RunHandle):
     def run_until_finished(self, *clients: ClientId, limit_ms: float = 60_000) -> None:
         """Run the cluster until the client programs of its workload have ended.
 
-        A program also ends if it raises an exception, which `violations` then lists.
+        A program also ends if it raises an exception, as when an `assert` fails. Like the other
+        methods that run the cluster, this one does not raise an error for a violation, so follow
+        it with `assert not cluster.violations` in a test.
 
         Args:
             *clients: The clients to wait for, such as "C101", if the others never finish. By
@@ -680,6 +684,7 @@ class Cluster(ActionMethods, RunHandle):
             >>> cluster = Cluster(size=3)
             >>> cluster.start_workload(visitor, clients=2)
             >>> cluster.run_until_finished()
+            >>> assert not cluster.violations
             >>> cluster.client().get("visits")
             'xx'
         """

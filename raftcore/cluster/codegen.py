@@ -17,6 +17,7 @@ from msgspec.structs import asdict, fields
 from raftcore.cluster.client_calls import result_of
 from raftcore.cluster.servers import ClusterState, ServerState
 from raftcore.custom_rules.rule_code import (
+    ProgramSources,
     Reference,
     RuleNames,
     commands_code,
@@ -48,6 +49,7 @@ def as_code(
     state_invariants: bool = False,
     reference: Reference = None,
     refused: Refused = NONE_REFUSED,
+    programs: ProgramSources = None,
 ) -> str:
     """Lines of Python that repeat the run up to now.
 
@@ -58,8 +60,9 @@ def as_code(
         state_invariants: Whether the run had `checks="full"`.
         reference: The rules with which the run compared its custom ones.
         refused: The errors that actions may raise, by position in the scenario.
+        programs: Where the client programs are defined. A scenario has only their names.
     """
-    names = RuleNames(trusted, reference)
+    names = RuleNames(trusted, reference, programs)
     errors = {error.__name__ for error in refused.values()}
     lines = ["from contextlib import suppress"] if refused else []
     lines += import_lines(scenario, ["Cluster", *errors], names)
@@ -75,9 +78,10 @@ def as_test(
     trusted: bool = False,
     state_invariants: bool = False,
     reference: Reference = None,
+    programs: ProgramSources = None,
 ) -> str:
     """Generate a pytest test that repeats the run and asserts its outcome. See `as_code`."""
-    names = RuleNames(trusted, reference)
+    names = RuleNames(trusted, reference, programs)
     head = [
         *import_lines(scenario, ["Cluster"], names),
         "",

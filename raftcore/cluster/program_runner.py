@@ -86,7 +86,9 @@ class Wait:
         self._runner = runner
         self._on_answer = on_answer
         self.subject = subject
-        self.line = _running_line()
+        lines = _running_lines()
+        self.line = lines[0] if lines else None
+        self.callers = lines[1:]
 
     def __await__(self) -> Generator["Wait", Completed | None, Any]:
         if 0 < self._runner.cancelled_waits < MAX_CANCELLED_WAITS:
@@ -197,6 +199,7 @@ class ProgramRunner:
         assert isinstance(wait.subject, Submit)
         self._state.command = wait.subject.command, wait.line
         self._state.sleep = None
+        self._state.callers = wait.callers
         self._world.workload_commands += 1
         submitted = self._apply(wait.subject)
         assert submitted is not None  # it is a Submit
@@ -234,7 +237,8 @@ class _RefusingLoop:
         self._report = report
 
     def __getattr__(self, name: str) -> NoReturn:
-        self._report(_running_line())
+        lines = _running_lines()
+        self._report(lines[0] if lines else None)
         _close_unstarted_coroutines()
         raise RuntimeError("a client program has no event loop")
 
@@ -290,12 +294,15 @@ def _reporting_unawaited(report: Callable[[str, Line], object]) -> Iterator[None
             sys.set_coroutine_origin_tracking_depth(depth)
 
 
-def _running_line() -> Line:
-    """The innermost line of the user's code that is running now."""
+def _running_lines() -> tuple[tuple[str, int], ...]:
+    """The lines of the program and its helpers that are running now, innermost first."""
+    lines: list[tuple[str, int]] = []
     for frame, line in walk_stack(inspect.currentframe()):
+        if frame.f_code is ProgramRunner._advance.__code__:  # noqa: SLF001  in this module
+            break
         if is_user_code(frame.f_code.co_filename):
-            return frame.f_code.co_filename, line
-    return None
+            lines.append((frame.f_code.co_filename, line))
+    return tuple(dict.fromkeys(lines))  # a recursion repeats its lines
 
 
 def _suspended_line(coroutine: object) -> Line:

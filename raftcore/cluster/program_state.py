@@ -1,6 +1,7 @@
 """How far a client's program has come: where it waits, or how it has ended."""
 
 from collections.abc import Iterable
+from itertools import pairwise
 from typing import TypeAlias
 
 from msgspec import Struct
@@ -22,6 +23,7 @@ class ProgramState(Struct):
         sleep: The length and the line of its sleep, unless it awaits `command`.
         longest_sleep_ms: The length of its longest sleep so far.
         ended_ms: When it returned or raised an exception. A stopped program has done neither.
+        callers: The lines that led to the one that sent `command`, innermost first.
     """
 
     client: ClientId
@@ -31,6 +33,7 @@ class ProgramState(Struct):
     longest_sleep_ms: float = 0.0
     ended_ms: float | None = None
     has_raised: bool = False
+    callers: tuple[tuple[str, int], ...] = ()
 
     @property
     def is_unfinished(self) -> bool:
@@ -38,11 +41,24 @@ class ProgramState(Struct):
 
     def __str__(self) -> str:
         who = f"{self.name} of {self.client}"
-        sent = f"{short_command(self.command[0])}{_at(self.command[1])}" if self.command else ""
+        sent = self._describe_command()
         if self.sleep is None:
             return f"{who} awaits {sent}" if sent else f"{who} has not started"
         sleeps = f"{who} sleeps for {self.sleep[0]:,g} ms{_at(self.sleep[1])}"
         return f"{sleeps}, after {sent}" if sent else sleeps
+
+    def _describe_command(self) -> str:
+        if self.command is None:
+            return ""
+        command, line = self.command
+        text = f"{short_command(command)}{_at(line)}"
+        if line is None or not self.callers:
+            return text
+        places = [
+            f"line {number}" if file == previous_file else line_of(file, number)
+            for (previous_file, _), (file, number) in pairwise([line, *self.callers])
+        ]
+        return f"{text} (called from {', from '.join(places)})"
 
 
 def describe_waits(programs: Iterable[ProgramState]) -> str:

@@ -3,7 +3,7 @@
 A scenario may come from anybody, so rules of other packages are imported only if they are trusted.
 """
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from importlib import import_module
 from inspect import signature
 from typing import Any, TypeAlias
@@ -22,6 +22,9 @@ from raftcore.vocabulary.scenario import MAX_SERVERS
 
 Reference: TypeAlias = Collection[CustomRule] | None
 """The custom rules among the reference rules of a run, or None for a run without a reference."""
+
+ProgramSources: TypeAlias = Mapping[str, CustomRule] | None
+"""Where each client program is defined, or None if the run's functions are not available."""
 
 
 USED_NAMES = {
@@ -94,8 +97,11 @@ class RuleNames:
     trusted: import rules even if they are not part of this package. No two rules get the same name.
     """
 
-    def __init__(self, trusted: bool, reference: Reference = None) -> None:
+    def __init__(
+        self, trusted: bool, reference: Reference = None, programs: ProgramSources = None
+    ) -> None:
         self._trusted = trusted
+        self._programs = programs or {}
         self.reference = reference
         self._meaning = dict.fromkeys(USED_NAMES, "")
         """The function for which each name is reserved; "" for the code's own names."""
@@ -153,8 +159,17 @@ class RuleNames:
         return self._reserve(name if keeps_name else safe_name, f"the program {name}")
 
     def program_definition(self, name: str) -> str:
-        """A comment that asks for a client program, of which a scenario has only the name."""
-        return f"# Define {self.of_program(name)} first. It was the client program {name!r}."
+        """The line that imports a client program, or a comment that asks for it."""
+        variable = self.of_program(name)
+        source = self._programs.get(name)
+        if source is None or not self.is_imported(source):
+            return f"# Define {variable} first. It was the client program {name!r}."
+        root, dot, _ = source.name.partition(".")
+        if dot:
+            return f"{self.definition(source)}\n{variable} = {self.of(source)}"
+        return f"from {source.module} import {root}" + (
+            f" as {variable}" if variable != root else ""
+        )
 
     def _reserve(self, name: str, meaning: str) -> str:
         """Take the first of "name", "name_2", "name_3" … that means nothing else."""

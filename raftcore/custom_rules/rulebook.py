@@ -355,6 +355,10 @@ class Rulebook(Struct, frozen=True):
             programs=self.programs,
         )
 
+    def program_sources(self) -> dict[str, CustomRule]:
+        """Where each client program is defined, so that generated code can import it."""
+        return {name: name_rule(None, "program", one) for name, one in self.programs.items()}
+
     def program_code(self) -> dict[str, Callable[..., Any]]:
         """The client programs, by their names in error messages."""
         return {program_title(name): program for name, program in self.programs.items()}

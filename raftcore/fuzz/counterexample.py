@@ -91,7 +91,10 @@ class Counterexample(Struct, frozen=True):
 
     def _code(self, scenario: Scenario, until_ms: float, refused: Refused = NONE_REFUSED) -> str:
         reference = self.rules.reference_names()
-        return as_code(scenario, until_ms, True, self._needs_full_checks, reference, refused)
+        programs = self.rules.program_sources()
+        return as_code(
+            scenario, until_ms, True, self._needs_full_checks, reference, refused, programs
+        )
 
     def as_code(self) -> str:
         """Python code that reproduces the violation."""

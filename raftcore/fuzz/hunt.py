@@ -137,7 +137,9 @@ def hunt(
         requests: The commands that clients draw from at random, such as ["TRANSFER ada bo 30"].
         workload: In place of `requests`, a client program or a list of them, as for
             `Cluster.start_workload`.
-        clients: The number of clients that run `workload`. Shrinking may lower it.
+        clients: The number of clients that run `workload`: by default 3, or one for each program
+            if there are more. Programs are dealt to the clients in turn, so `[alice, bob]` runs
+            `alice` twice unless you pass `clients=2`. Shrinking may lower the number.
 
     Returns:
         The shortest failure, or None if no check failed.

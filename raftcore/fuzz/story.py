@@ -16,7 +16,7 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import CreateServer, MessageAction, Submit
 from raftcore.vocabulary.basic_types import Address
-from raftcore.vocabulary.commands import Call, Changes, Get
+from raftcore.vocabulary.commands import Call, Cas, Changes, Get
 from raftcore.vocabulary.events import Acted, LinkChanged, MessageSent
 from raftcore.vocabulary.messages import Opaque
 from raftcore.vocabulary.scenario import Scenario
@@ -103,7 +103,7 @@ def _outcome(sent: SentCommand) -> str:
     result = sent.result
     unanswered = "the client gave up" if sent.answer else "no answer yet"
     if sent.answer and sent.lost_answer:
-        unanswered = f"the answer was lost, and {unanswered}"
+        unanswered = f"the answer was lost later, and {unanswered}"
     if result is None:
         return unanswered
     command = sent.invoked.command
@@ -111,7 +111,14 @@ def _outcome(sent: SentCommand) -> str:
         text = "absent" if isinstance(command, Get) and result.value is None else "ok"
     else:
         text = "refused" if isinstance(command, Call) and not sent.has_raised else "failed"
-    if result.value is not None:
+    if isinstance(command, Cas) and not result.ok:
+        found = (
+            "the key was absent"
+            if result.value is None
+            else f"the value was {_short(result.value)}"
+        )
+        text += f": {found}"
+    elif result.value is not None:
         text += f": {_short(result.value)}"
     return text if result is sent.answer else f"{text} ({unanswered})"
 

@@ -20,6 +20,7 @@ from raftcore.cluster.cluster import begin_fork, shared_run_of, simulation_of
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.shared_run import SharedRun
 from raftcore.cluster.simulation import RequestedAction
+from raftcore.custom_rules.rule_code import ProgramSources
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
@@ -151,7 +152,12 @@ class RunAdapter:
 
     def as_code(self, at_ms: float) -> str:
         """Python for a notebook cell that repeats the run up to `at_ms`."""
-        return as_code(self.run.scenario.until(at_ms), at_ms, trusted=self._source is not None)
+        return as_code(
+            self.run.scenario.until(at_ms),
+            at_ms,
+            trusted=self._source is not None,
+            programs=self._program_sources(),
+        )
 
     def as_test(self, at_ms: float) -> str:
         """A pytest function that repeats the run up to `at_ms` and asserts its outcome."""
@@ -160,7 +166,11 @@ class RunAdapter:
             at_ms,
             self.run.trace.view_at(at_ms),
             trusted=self._source is not None,
+            programs=self._program_sources(),
         )
+
+    def _program_sources(self) -> ProgramSources:
+        return simulation_of(self._source).world.rules.program_sources() if self._source else None
 
     def shared_run(self, at_ms: float) -> SharedRun:
         """The run up to this moment, for a URL. Raises ControlError."""

@@ -219,6 +219,8 @@ def hunt(
     if found is None and on_progress is None:
         checked = [name for name in book.invariants if name not in exclusions.ignored]
         _warn_about_application(counts, [name for name in checked if wanted in (None, name)])
+        if programs and checks_termination and TERMINATION not in unchecked:
+            _warn_about_unfinished(counts)
     if found:
         _warn_about_changes(outside_state(book.programs.values()) - state_before)
     return found
@@ -230,6 +232,19 @@ def _warn_about_changes(changed: Iterable[tuple[str, str]]) -> None:
             f"the variable {name} has changed during the hunt and is not reset between runs, so "
             "this failure may come from an earlier run. Keep the state of client programs in "
             "local variables or in the store",
+            stacklevel=4,  # above this function, hunt, and its decorator
+        )
+
+
+def _warn_about_unfinished(counts: RunStatistics) -> None:
+    """Warn if programs that can finish did not, and most runs had no verdict about that."""
+    names = sorted(counts.commands.unfinished)
+    judged = counts.properties[TERMINATION]
+    if names and 2 * judged < counts.runs:
+        warnings.warn(
+            f"{', '.join(names)} did not always finish, and {TERMINATION} could be checked in only "
+            f"{judged:,} of {counts.runs:,} runs. Pass on_progress=print to see where programs "
+            f'wait, or ignore="{TERMINATION}" if they may rightly wait',
             stacklevel=4,  # above this function, hunt, and its decorator
         )
 

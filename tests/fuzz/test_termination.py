@@ -177,6 +177,17 @@ def test_a_program_may_back_off_for_longer_than_the_hunt_waits() -> None:
     assert search(LOCK | {"workload": hold_after_backoff}, seeds=LOST_ANSWERS) is None
 
 
+def test_a_hunt_warns_if_most_runs_have_no_verdict_on_unfinished_programs() -> None:
+    application = {"workload": [impatient_writer, reader], "ignore": "Client Programs"}
+    failing = search(application, ignore=()).seed
+    with pytest.warns(UserWarning, match=r"Termination|never succeeded") as caught:
+        assert search(application, seeds=[failing], on_progress=None) is None
+    assert any("reader" in str(one.message) and "0 of 1" in str(one.message) for one in caught)
+    # pytest turns a warning into an error
+    assert search({"workload": ticker}, seeds=[1], on_progress=None) is None
+    assert search({"workload": barrier}, seeds=[1], on_progress=None) is None
+
+
 def test_a_deadlock_is_found_if_the_setup_could_time_out_before_the_first_election() -> None:
     application = LOCK | {"workload": hold_after_setup, "setup": ["SET ready 1"]}
     found = search(application, seeds=LOST_ANSWERS[:1])

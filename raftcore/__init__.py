@@ -5,7 +5,7 @@ and the messages of Figure 2. Its packages form these groups:
 
 - Raft (core): vocabulary, consensus, storage, statemachine, server
 - Simulation and data (core): cluster, actions, trace, recording, recipes, staging
-- Checking (core): checks, fuzz, bugs, custom_rules
+- Checking (core): checks, fuzz, bugs, user_code
 - Your own Raft (optional): nodes, conformance
 - Course (optional): course
 - Extras (optional, fixes only): live, study, modelcheck
@@ -53,12 +53,12 @@ from raftcore.vocabulary.scenario import Scenario
 if TYPE_CHECKING:
     from raftcore.cluster.cluster import Cluster
     from raftcore.consensus.rule_table import Rules
-    from raftcore.custom_rules.rulebook import Rulebook
     from raftcore.recipes import RECIPES
     from raftcore.recording import Recording
     from raftcore.staging import by_hand
     from raftcore.statemachine.store import Store
     from raftcore.trace.diff import diff
+    from raftcore.user_code.rulebook import Rulebook
 
 __all__ = [
     "FIGURE_2",
@@ -99,7 +99,7 @@ public_module(
     lazy={
         "Cluster": "raftcore.cluster.cluster",
         "Rules": "raftcore.consensus.rule_table",
-        "Rulebook": "raftcore.custom_rules.rulebook",
+        "Rulebook": "raftcore.user_code.rulebook",
         "Recording": "raftcore.recording",
         "RECIPES": "raftcore.recipes",
         "Store": "raftcore.statemachine.store",

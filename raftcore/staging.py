@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import DEFAULTS, Cluster, run_until_view
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import ConfigError

@@ -14,9 +14,9 @@ from raftcore.checks.liveness.convergence import (
 )
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, hunt
 from raftcore.staging import MANUAL_ELECTIONS
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.public import public_class
 

@@ -14,9 +14,9 @@ from raftcore.consensus.extensions import reads, stickiness, transfer
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.staging import MANUAL_ELECTIONS, elect, settle
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
 from raftcore.vocabulary.messages import (

@@ -7,10 +7,10 @@ from msgspec.structs import replace
 
 from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.staging import MANUAL_ELECTIONS, elect, settle
 from raftcore.statemachine.state_machine import StateMachine
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Result
 from raftcore.vocabulary.messages import Entry

@@ -5,9 +5,9 @@ from typing import Any
 from raftcore.bugs.planted_bug import PlantedBug
 from raftcore.cluster.cluster import Cluster
 from raftcore.consensus.node_io import Ready, Stimulus
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.server import Server
 from raftcore.staging import elect, settle
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.events import TransferEnded, TransferStarted
 from raftcore.vocabulary.messages import ClientReply, ClientRequest

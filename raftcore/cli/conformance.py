@@ -14,8 +14,8 @@ from raftcore.cli.subcommands import Subcommands
 from raftcore.cluster.viewers import viewer
 from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, check_node
-from raftcore.custom_rules.node_plugin import NodeType, is_node_type
 from raftcore.nodes import MitRaft, Program
+from raftcore.user_code.node_plugin import NodeType, is_node_type
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 
 NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")

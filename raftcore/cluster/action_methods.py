@@ -14,8 +14,8 @@ from raftcore._support.arguments import without_none
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.apply_action import ProcessAction
 from raftcore.cluster.workload import clients_needed, why_too_few_clients
-from raftcore.custom_rules.client_programs import AnyPrograms
 from raftcore.statemachine.command_text import parse_commands
+from raftcore.user_code.client_programs import AnyPrograms
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Command

@@ -47,15 +47,15 @@ from raftcore.cluster.simulation import RequestedAction, Simulation
 from raftcore.cluster.workload import clients_needed
 from raftcore.cluster.world import SimWorld, Totals
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.application import AnyCommands, AnyInvariants
-from raftcore.custom_rules.client_programs import AnyPrograms, name_programs
-from raftcore.custom_rules.determinism import different_past_message, nondeterministic_node
-from raftcore.custom_rules.names import refuse_missing
-from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.statemachine.command_text import parse_action
 from raftcore.trace.handle import RunHandle, fixed_run, require_same_run
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.user_code.application import AnyCommands, AnyInvariants
+from raftcore.user_code.client_programs import AnyPrograms, name_programs
+from raftcore.user_code.determinism import different_past_message, nondeterministic_node
+from raftcore.user_code.names import refuse_missing
+from raftcore.user_code.rulebook import AnyNode, Rulebook
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import (

@@ -10,8 +10,8 @@ from raftcore.checks.violation import Violation
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.savepoints import MAX_MONITORS, MONITOR_EVERY, thinned
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.comparison import RuleComparison
 from raftcore.trace.trace import Trace
+from raftcore.user_code.comparison import RuleComparison
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError

@@ -16,7 +16,9 @@ from msgspec.structs import asdict, fields
 
 from raftcore.cluster.client_calls import result_of
 from raftcore.cluster.servers import ClusterState, ServerState
-from raftcore.custom_rules.rule_code import (
+from raftcore.statemachine.command_text import format_command
+from raftcore.trace.view import ClusterView
+from raftcore.user_code.rule_code import (
     ProgramSources,
     Reference,
     RuleNames,
@@ -26,8 +28,6 @@ from raftcore.custom_rules.rule_code import (
     rules_code,
     table_code,
 )
-from raftcore.statemachine.command_text import format_command
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action, method_name
 from raftcore.vocabulary.commands import OUTCOMES, Cas, Command, Delete, ReadMode, Set

@@ -22,11 +22,11 @@ from raftcore.cluster.program_client import OnAnswer, ProgramClient
 from raftcore.cluster.program_state import Line, ProgramState
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.world import SimWorld
-from raftcore.custom_rules.application import describe_error
-from raftcore.custom_rules.client_programs import program_title
-from raftcore.custom_rules.errors import error_at
-from raftcore.custom_rules.printing import PrintRecorder
-from raftcore.custom_rules.timeout import limited
+from raftcore.user_code.application import describe_error
+from raftcore.user_code.client_programs import program_title
+from raftcore.user_code.errors import error_at
+from raftcore.user_code.printing import PrintRecorder
+from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWorkload, Submit
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.errors import Refused, RuleError, UnknownOutcomeError

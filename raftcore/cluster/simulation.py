@@ -47,13 +47,13 @@ from raftcore.cluster.savepoints import (
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.workload import read_share
 from raftcore.cluster.world import SimWorld
-from raftcore.custom_rules.rulebook import Rulebook
-from raftcore.custom_rules.step_guard import StepGuard, is_refusal
-from raftcore.custom_rules.supervisor import RuleSupervisor
 from raftcore.server import Server
 from raftcore.statemachine.command_text import parse_action, parse_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.user_code.rulebook import Rulebook
+from raftcore.user_code.step_guard import StepGuard, is_refusal
+from raftcore.user_code.supervisor import RuleSupervisor
 from raftcore.vocabulary.actions import Action, MessageAction, StartWorkload, Submit
 from raftcore.vocabulary.basic_types import LEADER, ClientId, ServerId, Term
 from raftcore.vocabulary.commands import Command, Get, ReadMode

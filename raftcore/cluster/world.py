@@ -19,15 +19,15 @@ from raftcore.cluster.loopback_transport import LoopbackTransport
 from raftcore.cluster.program_state import ProgramState
 from raftcore.cluster.sim_client import SimClient
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.application import CommandSet, StoreInvariants
-from raftcore.custom_rules.comparison import RuleComparison
-from raftcore.custom_rules.names import refuse_missing
-from raftcore.custom_rules.node_plugin import Adapter
-from raftcore.custom_rules.printing import PrintRecorder, called_through
-from raftcore.custom_rules.rulebook import CORRECT, Rulebook
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
 from raftcore.trace.trace import Trace
+from raftcore.user_code.application import CommandSet, StoreInvariants
+from raftcore.user_code.comparison import RuleComparison
+from raftcore.user_code.names import refuse_missing
+from raftcore.user_code.node_plugin import Adapter
+from raftcore.user_code.printing import PrintRecorder, called_through
+from raftcore.user_code.rulebook import CORRECT, Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.basic_types import (
     LEADER,

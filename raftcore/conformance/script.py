@@ -26,11 +26,11 @@ from raftcore.checks.liveness.convergence import uncommitted_on_majority
 from raftcore.cluster.cluster import Cluster, repeat_run, simulation_of
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.conformance.premises import is_reply
-from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.mit import MitRaft
 from raftcore.trace.view import ClusterView
+from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterministic_node
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId
 from raftcore.vocabulary.commands import Append, Get, Set
 from raftcore.vocabulary.errors import ControlError

@@ -29,17 +29,17 @@ from raftcore.cluster.cluster import Cluster, repeat_run
 from raftcore.conformance.premises import premises_in
 from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
 from raftcore.conformance.script import EXPECTATIONS, Script
-from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterministic_node
-from raftcore.custom_rules.node_plugin import NodeType, is_node_type
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.counterexample import Counterexample
 from raftcore.fuzz.exclusions import Exclusions
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize
+from raftcore.fuzz.random_run import RandomRun
 from raftcore.fuzz.runner import run_and_check, run_seed, with_long_timeout
 from raftcore.fuzz.seeds import map_seeds
-from raftcore.fuzz.workload import RandomRun
 from raftcore.nodes.mit import MitRaft
+from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterministic_node
+from raftcore.user_code.node_plugin import NodeType, is_node_type
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import MessageAction
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError

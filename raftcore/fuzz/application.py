@@ -9,11 +9,11 @@ from contextlib import suppress
 
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
 from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
-from raftcore.custom_rules.application import CommandSet
-from raftcore.custom_rules.client_programs import AnyPrograms
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.statemachine.command_text import format_command, parse_commands
 from raftcore.trace.trace import Trace
+from raftcore.user_code.application import CommandSet
+from raftcore.user_code.client_programs import AnyPrograms
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import StartWorkload, Submit
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import Command

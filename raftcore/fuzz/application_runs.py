@@ -7,12 +7,12 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import simulation_of
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.guided_run import GuidedRun, run_type_of
 from raftcore.fuzz.liveness_after_heal import heal_all
 from raftcore.fuzz.lost_answers import LostAnswers
-from raftcore.fuzz.workload import RandomRun, never_stop
+from raftcore.fuzz.random_run import RandomRun, never_stop
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, StartWorkload
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.config import Config

@@ -15,14 +15,14 @@ from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
-from raftcore.custom_rules.determinism import NONDETERMINISTIC
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.application import TERMINATION, custom_properties
 from raftcore.fuzz.failure import is_endless
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import FINAL_PROPERTIES, LINEARIZABILITY, REFUSALS
 from raftcore.fuzz.story import Step, describe_store, numbered, planned_steps, steps_of
 from raftcore.fuzz.termination import expected_to_finish
+from raftcore.user_code.determinism import NONDETERMINISTIC
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import SetDisk, StartWorkload
 from raftcore.vocabulary.errors import RaftLabError, RuleError
 from raftcore.vocabulary.public import public_class

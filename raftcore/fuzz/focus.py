@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
-from raftcore.fuzz.workload import random_config
+from raftcore.fuzz.random_run import random_config
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
 

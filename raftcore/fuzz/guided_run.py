@@ -11,7 +11,6 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import simulation_of
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.aimed_faults import AimedFaults
 from raftcore.fuzz.application import has_application
@@ -19,7 +18,8 @@ from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.fuzz.focus import ENDINGS, LEADER_PROTECTIONS, draw_focused
 from raftcore.fuzz.liveness_after_heal import reconnect_all
 from raftcore.fuzz.quick_restarts import QuickRestarts
-from raftcore.fuzz.workload import RandomRun, never_stop
+from raftcore.fuzz.random_run import RandomRun, never_stop
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached
 

@@ -15,17 +15,6 @@ from raftcore.checks.invariants.commands import DeterministicCommands
 from raftcore.checks.liveness.convergence import ANSWERED
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules, repeat_run
-from raftcore.custom_rules.application import AnyCommands, AnyInvariants
-from raftcore.custom_rules.client_programs import AnyPrograms
-from raftcore.custom_rules.determinism import (
-    NONDETERMINISTIC,
-    Suspects,
-    nondeterminism_message,
-    nondeterministic_node,
-    nondeterministic_rule,
-)
-from raftcore.custom_rules.errors import hide_wrapper_frames
-from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.fuzz.application import (
     TERMINATION,
     checked_commands,
@@ -52,6 +41,17 @@ from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.fuzz.shrink import replay_without_actions, shrink
 from raftcore.fuzz.shrink_programs import shrink_programs
 from raftcore.fuzz.termination import may_finish
+from raftcore.user_code.application import AnyCommands, AnyInvariants
+from raftcore.user_code.client_programs import AnyPrograms
+from raftcore.user_code.determinism import (
+    NONDETERMINISTIC,
+    Suspects,
+    nondeterminism_message,
+    nondeterministic_node,
+    nondeterministic_rule,
+)
+from raftcore.user_code.errors import hide_wrapper_frames
+from raftcore.user_code.rulebook import AnyNode, Rulebook
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError

@@ -10,7 +10,7 @@ from collections.abc import Collection
 
 from raftcore.checks.explain.exchanges import repeated_exchange
 from raftcore.cluster.cluster import Cluster
-from raftcore.custom_rules.supervisor import runaway_sentence
+from raftcore.user_code.supervisor import runaway_sentence
 from raftcore.vocabulary.errors import RuleError
 
 USUAL_MESSAGES = 5_000

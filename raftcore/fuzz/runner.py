@@ -31,8 +31,6 @@ from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.cluster.cluster_checks import CheckLevel
-from raftcore.custom_rules.errors import rule_frames
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.application import (
     TERMINATION,
@@ -53,10 +51,12 @@ from raftcore.fuzz.guided_run import RestartingRun
 from raftcore.fuzz.liveness_after_heal import check_after_heal
 from raftcore.fuzz.lost_writes import LostWrites
 from raftcore.fuzz.message_storm import check_message_storm
+from raftcore.fuzz.random_run import RandomRun
 from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.fuzz.termination import Unfinished, check_termination, programs_of
-from raftcore.fuzz.workload import RandomRun
 from raftcore.trace.run import known_in, observed_rules_in
+from raftcore.user_code.errors import rule_frames
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import StartWorkload
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config

@@ -17,7 +17,6 @@ from msgspec.structs import replace
 
 from raftcore.checks.format import counted
 from raftcore.cluster.cluster import AnyRules
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import ALL_LIVENESS, FINAL_PROPERTIES, counted_replay, replay
 from raftcore.fuzz.simplifications import (
@@ -29,6 +28,7 @@ from raftcore.fuzz.simplifications import (
     with_simpler_actions,
     with_usual_settings,
 )
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.scenario import Scenario
 

@@ -13,12 +13,12 @@ from raftcore._support.console import unattended
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.cluster.program_state import ProgramState, describe_waits
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.application import SETUP_CLIENT, TERMINATION, programs_in
 from raftcore.fuzz.application_runs import STALLS_MS
 from raftcore.fuzz.liveness_after_heal import has_faults, heal_all
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import StartWorkload, Submit
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Command

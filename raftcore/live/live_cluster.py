@@ -22,7 +22,6 @@ from raftcore._support.arguments import without_none
 from raftcore._support.reprs import short_repr, summary
 from raftcore.cluster.cluster import AnyRules
 from raftcore.cluster.world import client_not_found
-from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.live.background_clients import BackgroundClients
 from raftcore.live.cluster_file import open_or_create
 from raftcore.live.json_log import last_error
@@ -32,6 +31,7 @@ from raftcore.live.server_process import READY
 from raftcore.live.temporary_folder import TemporaryFolder
 from raftcore.live.wire import VERSION, FrameReader, Hello, LinkRequest, encode_frame
 from raftcore.server import Server
+from raftcore.user_code.rulebook import AnyNode, Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
 from raftcore.vocabulary.config import SIMULATED_ONLY, Config, takes_settings, with_settings

@@ -16,8 +16,6 @@ from raftcore._support.reprs import short_repr, summary
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.format import counted
 from raftcore.checks.violation import RuleFailure, Violation
-from raftcore.custom_rules.determinism import NONDETERMINISTIC, nondeterminism_message
-from raftcore.custom_rules.errors import hide_wrapper_frames
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.model import Model, Successor
 from raftcore.modelcheck.model_invariants import SOMETIMES
@@ -25,6 +23,8 @@ from raftcore.modelcheck.path import ModelPath
 from raftcore.modelcheck.state import ModelState
 from raftcore.modelcheck.symmetry import SymmetricTransitions, Symmetry, SymmetryBroken
 from raftcore.modelcheck.transitions import NondeterministicRule, TransitionTable
+from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterminism_message
+from raftcore.user_code.errors import hide_wrapper_frames
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import as_int

@@ -7,7 +7,7 @@ from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.rulebook import RAFT, Rulebook
+from raftcore.user_code.rulebook import RAFT, Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError

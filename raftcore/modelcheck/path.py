@@ -7,7 +7,6 @@ from msgspec.structs import replace
 from raftcore._support.reprs import short_repr, summary
 from raftcore.checks.violation import Violation
 from raftcore.cluster.codegen import cluster_arguments, import_lines
-from raftcore.custom_rules.rule_code import RuleNames
 from raftcore.modelcheck.bounds import BOUND_NAMES, Bounds
 from raftcore.modelcheck.model import Model
 from raftcore.modelcheck.path_trace import PathTrace
@@ -23,6 +22,7 @@ from raftcore.modelcheck.state import (
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.user_code.rule_code import RuleNames
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError

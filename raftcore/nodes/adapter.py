@@ -24,7 +24,6 @@ from raftcore.consensus.node_io import (
     Stimulus,
 )
 from raftcore.consensus.rule_table import Rules
-from raftcore.custom_rules.node_plugin import MAX_QUOTED, Emit, NodeStep
 from raftcore.nodes import protocol
 from raftcore.nodes.budget import CLOCK, StepBudget
 from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
@@ -39,6 +38,7 @@ from raftcore.nodes.translation import (
     message_of_node,
     sender_of,
 )
+from raftcore.user_code.node_plugin import MAX_QUOTED, Emit, NodeStep
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import extension_messages as ext
 from raftcore.vocabulary import messages as lab

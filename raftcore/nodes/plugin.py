@@ -1,16 +1,16 @@
-"""Plugs Python nodes and programs into a cluster, as custom_rules/node_plugin.py specifies."""
+"""Plugs Python nodes and programs into a cluster, as user_code/node_plugin.py specifies."""
 
 from collections.abc import Callable
 from functools import partial
 
-from raftcore.custom_rules.names import name_rule
-from raftcore.custom_rules.node_plugin import Adapter, Emit, NodeOptions, NodePlugin
 from raftcore.nodes.adapter import Attachment, NodeAdapter
 from raftcore.nodes.go_program import GoLibrary
 from raftcore.nodes.node import Node
 from raftcore.nodes.opaque import OpaqueAdapter
 from raftcore.nodes.program import Program
 from raftcore.nodes.python_node import PythonNode
+from raftcore.user_code.names import name_rule
+from raftcore.user_code.node_plugin import Adapter, Emit, NodeOptions, NodePlugin
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import COLON, NODE, CustomRule
 

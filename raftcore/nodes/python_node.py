@@ -3,12 +3,12 @@
 from collections.abc import Callable
 
 from raftcore._support.console import Capture
-from raftcore.custom_rules.errors import raised_error, rule_wrapper, safe_repr
-from raftcore.custom_rules.timeout import limited
 from raftcore.nodes import protocol
 from raftcore.nodes.errors import checked_output
 from raftcore.nodes.node import Node, new_node, step_node
 from raftcore.nodes.protocol import AnyOutput, Input
+from raftcore.user_code.errors import raised_error, rule_wrapper, safe_repr
+from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import RuleError
 
 

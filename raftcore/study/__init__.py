@@ -9,6 +9,7 @@ each paper: `raft_paper`, `thesis`, `refloated`, `lease_guard` and `partial_conn
 """
 
 from raftcore.study.campaign import campaign
+from raftcore.study.load_trial import under_load
 from raftcore.study.measures import (
     availability,
     client_latency,
@@ -27,7 +28,6 @@ from raftcore.study.networks import (
 )
 from raftcore.study.parameters import draws, grid
 from raftcore.study.published import compare
-from raftcore.study.workload import under_load
 from raftcore.vocabulary.public import public_module
 from raftcore.workers import LocalProcesses
 

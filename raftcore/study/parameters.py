@@ -8,7 +8,7 @@ from random import Random
 from typing import Any, TypeAlias
 
 from raftcore._support.reprs import short_repr
-from raftcore.custom_rules.node_plugin import is_node_type, plugin_of
+from raftcore.user_code.node_plugin import is_node_type, plugin_of
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count

@@ -16,11 +16,11 @@ from raftcore.cluster.loopback_transport import quantile_at
 from raftcore.consensus.replication import handle_append_entries_reply
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.study.measures import recording_of
 from raftcore.study.parameters import Value
 from raftcore.study.published import lines_from
 from raftcore.trace.run import Run, require_run
+from raftcore.user_code.rulebook import AnyNode
 from raftcore.vocabulary.actions import Crash, StartNemesis
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config

@@ -10,12 +10,12 @@ from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.consensus import election
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import AnyNode
 from raftcore.study.networks import normal
 from raftcore.study.parameters import Value
 from raftcore.study.published import lines_from
 from raftcore.study.raft_paper import SHORTEST_TIMEOUT_MS
 from raftcore.trace.run import Run, require_run
+from raftcore.user_code.rulebook import AnyNode
 from raftcore.vocabulary.basic_types import CANDIDATE
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.extension_messages import PreVote

@@ -17,8 +17,8 @@ from msgspec.structs import asdict
 from raftcore._support.persistent_map import Map
 from raftcore._support.reprs import BriefTuple, short_repr
 from raftcore._support.source_lines import code_of, is_user_code
-from raftcore.custom_rules.node_plugin import is_node_type
 from raftcore.study.parameters import Named, Point, arguments, labels
+from raftcore.user_code.node_plugin import is_node_type
 
 
 def hash_sources(run: object, measure: object, parameters: Sequence[Point]) -> dict[str, str]:

@@ -14,8 +14,8 @@ from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.source_lines import is_user_code, line_of, user_frame
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.cluster.cluster import Cluster
-from raftcore.custom_rules.timeout import limited
 from raftcore.study.parameters import Point, Value, arguments, check_value
+from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ConfigError, ControlError, RaftLabError, RuleError
 from raftcore.workers import unpack
 

@@ -10,10 +10,10 @@ from solutions.plain_raft import PlainRaft
 from raftcore import Cluster, Config, RuleError
 from raftcore.checks.explain.exchanges import opaque_tally
 from raftcore.conformance import check_node, script
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.runner import run_and_check
 from raftcore.nodes import AppendEntries, RequestVote, RequestVoteReply, Role
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.errors import RUNAWAY
 from raftcore.vocabulary.events import Departed, SnapshotInstalled
 from raftcore.vocabulary.step_rules import ProgressRule

@@ -16,10 +16,10 @@ from raftcore.checks.leases import LeasePolicy
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules, run_until_view
-from raftcore.custom_rules.rulebook import CORRECT
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.runner import replay
 from raftcore.recording import Recording
+from raftcore.user_code.rulebook import CORRECT
 from raftcore.vocabulary.actions import SetTimers, TimeOut
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.events import (

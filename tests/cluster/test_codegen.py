@@ -233,7 +233,7 @@ def test_generated_code_renames_rules_whose_names_it_uses_itself(
     [
         "raftcore._support.atomic_files:os.system",
         "raftcore._support.atomic_files:Path",
-        "raftcore.custom_rules.errors:safe_repr",
+        "raftcore.user_code.errors:safe_repr",
     ],
 )
 def test_a_name_that_leads_out_of_the_package_is_neither_pasted_nor_imported(function: str) -> None:

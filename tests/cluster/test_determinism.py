@@ -13,7 +13,7 @@ from helpers.recorded_runs import run_of
 from helpers.seeds import seeds
 
 from raftcore import Cluster, Config, Scenario
-from raftcore.fuzz.workload import RandomRun
+from raftcore.fuzz.random_run import RandomRun
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ControlError, RaftLabError
@@ -21,7 +21,7 @@ from raftcore.vocabulary.events import MessageSent
 
 PROGRAM = """
 from hashlib import sha256
-from raftcore.fuzz.workload import RandomRun
+from raftcore.fuzz.random_run import RandomRun
 for seed in range(8):
     run = RandomRun(seed)
     run.run_faults(rounds=60)

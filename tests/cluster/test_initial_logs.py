@@ -12,7 +12,6 @@ from helpers.raft_network import terms_of
 from raftcore import Cluster, Role, Rules, Scenario
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import history
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix
 from raftcore.fuzz.initial_logs import random_logs
 from raftcore.fuzz.runner import replay, run_seed
@@ -22,6 +21,7 @@ from raftcore.server import Server
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import Recovered
 from raftcore.trace.diff import diff
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.errors import ConfigError, CorruptLogError, FileError
 from raftcore.vocabulary.events import VoteDenied
 

@@ -16,8 +16,8 @@ from raftcore.cluster.cluster import begin_fork
 from raftcore.consensus import election
 from raftcore.consensus.extensions import stickiness, transfer
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.recording import Recording
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.errors import ConfigError, RuleError, ServerNotFound, UnknownRulesError

@@ -8,9 +8,9 @@ import pytest
 from raftcore import Cluster, Scenario
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.violation import Violation
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, hunt, silent
 from raftcore.fuzz.story import planned_steps, steps_of
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.custom_rule import CustomRule

@@ -8,12 +8,12 @@ from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.checks.explain.eligible_leaders import guarantees_leader, has_reliable_network
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.focus import ENDINGS, FOCUSES, LEADER_PROTECTIONS, draw_focused
 from raftcore.fuzz.guided_run import GuidedRun, run_type_of
 from raftcore.fuzz.runner import run_seed
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.custom_rule import SERVER_CLASS
 
 

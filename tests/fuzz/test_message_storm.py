@@ -9,8 +9,8 @@ from helpers.random_runs import random_runs
 from raftcore import FIGURE_2, Cluster, Config, Rules
 from raftcore.consensus import replication
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules import supervisor
 from raftcore.fuzz import hunt, message_storm, silent
+from raftcore.user_code import supervisor
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import AppendEntriesReply
 

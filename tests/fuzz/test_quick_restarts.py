@@ -7,11 +7,11 @@ from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Rules
 from raftcore.consensus.extensions import stickiness
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.fuzz.guided_run import RestartingRun, run_type_of
 from raftcore.fuzz.quick_restarts import QuickRestarts
 from raftcore.fuzz.runner import run_seed
+from raftcore.user_code.rulebook import Rulebook
 
 
 def forget_leader_in_restart(me, request):

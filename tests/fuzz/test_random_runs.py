@@ -13,9 +13,9 @@ from raftcore.checks.liveness.convergence import why_not_converged
 from raftcore.fuzz import FaultMix, hunt, liveness_after_heal, runner
 from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.liveness_after_heal import why_not_live_after_heal
+from raftcore.fuzz.random_run import RandomRun
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
-from raftcore.fuzz.workload import RandomRun
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import MessageDropped
 from raftcore.vocabulary.reasons import Reason

@@ -14,13 +14,13 @@ from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import Reason, election
 from raftcore.consensus.extensions import membership
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import Counterexample, why_not_live_after_heal
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.fuzz.random_run import RandomRun
 from raftcore.fuzz.recovery_faults import RecoveryFaults
 from raftcore.fuzz.runner import replay, run_and_check, run_seed
-from raftcore.fuzz.workload import RandomRun
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.messages import RequestVote, RequestVoteReply

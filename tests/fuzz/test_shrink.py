@@ -14,7 +14,6 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus import election
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import silent
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.hunt import minimize
@@ -23,6 +22,7 @@ from raftcore.fuzz.shrink import Shrinker, shrink
 from raftcore.server import Server
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import Recovered
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.actions import (
     Crash,
     Partition,

@@ -1,9 +1,9 @@
 """Long random runs with all kinds of faults. Those of a hunt are short and focused."""
 
 from raftcore.cluster.cluster import AnyRules
-from raftcore.custom_rules.rulebook import AnyNode, Rulebook
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed, with_long_timeout
+from raftcore.user_code.rulebook import AnyNode, Rulebook
 
 
 def random_runs(seeds: range, rules: AnyRules = None, node: AnyNode = None) -> RunStatistics:

@@ -6,7 +6,7 @@ import pandas as pd
 import pytest
 
 from raftcore import Cluster
-from raftcore.fuzz.workload import RandomRun
+from raftcore.fuzz.random_run import RandomRun
 
 SEEDS = range(16)
 

@@ -7,13 +7,13 @@ from raftcore.bugs.storage import VotesBeforeSync
 from raftcore.consensus import election
 from raftcore.consensus.node_io import DeadlineReached, Stimulus
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import Bounds
 from raftcore.modelcheck.canonical import canonicalize
 from raftcore.modelcheck.server_harness import HarnessDisk, ServerHarness
 from raftcore.modelcheck.state import SYNC, Packet
 from raftcore.storage.disk import Disk
 from raftcore.storage.wal import WriteAheadLog
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import CANDIDATE
 from raftcore.vocabulary.events import RoleChanged, Synced, TimerSet
 from raftcore.vocabulary.messages import RequestVote

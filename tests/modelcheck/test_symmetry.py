@@ -9,11 +9,11 @@ from raftcore import Rules
 from raftcore.consensus import election, replication
 from raftcore.consensus.node_io import DeadlineReached
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import Bounds, explore
 from raftcore.modelcheck.canonical import Interner
 from raftcore.modelcheck.symmetry import SymmetricTransitions, SymmetryBroken
 from raftcore.server import Server
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.events import Committed
 from raftcore.vocabulary.messages import (
     AppendEntries,

@@ -4,10 +4,10 @@ import pytest
 from helpers.needs import needs
 
 from raftcore import Cluster
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz.runner import run_seed
 from raftcore.nodes import AppendEntries, Entry, Hashicorp, Saved
 from raftcore.nodes.protocol import NodeConfig, OnMessage, OnStart, SaveEntries, SaveTermAndVote
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
 
 pytestmark = needs(Hashicorp)

@@ -12,8 +12,8 @@ from raftcore import Cluster, ConfigError, RuleError
 from raftcore.cli.main import main
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.conformance.script import Script
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.nodes import MitRaft
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.messages import Opaque
 from raftcore.vocabulary.step_rules import SafetyRule
 

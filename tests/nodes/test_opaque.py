@@ -12,12 +12,12 @@ from raftcore.checks import why_no_leader, why_not_committed
 from raftcore.checks.causes import NO_LEADER, likely_cause
 from raftcore.checks.vacuity import unchecked_invariants
 from raftcore.checks.violation import Violation
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
 from raftcore.modelcheck import Bounds
 from raftcore.nodes import Opaque, Program, Snapshot
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.facts import Facts

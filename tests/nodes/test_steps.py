@@ -12,7 +12,6 @@ from solutions.plain_raft import PlainRaft
 from raftcore import Cluster, Config, Rules
 from raftcore.checks.monitor import check_trace
 from raftcore.consensus.node_io import DeadlineReached
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.fuzz import hunt, silent
 from raftcore.nodes import (
     AppendEntries,
@@ -23,6 +22,7 @@ from raftcore.nodes import (
     RequestVoteReply,
     Role,
 )
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.events import Departed, UnsafeStep
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.persistent_state import HardState, SnapshotData

@@ -10,9 +10,9 @@ import pytest
 
 from raftcore import Cluster, Rules, diff
 from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.modelcheck import Bounds, explore
 from raftcore.statemachine.command_text import format_command
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import RaftLabError
 from widgets import ModelExplorer, Replay, figures, to_html

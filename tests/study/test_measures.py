@@ -10,9 +10,9 @@ from msgspec.structs import asdict
 from raftcore import Cluster, Config, ReadMode, Rules
 from raftcore.actions import Submit
 from raftcore.study import campaign, grid, measures
+from raftcore.study.load_trial import under_load
 from raftcore.study.raft_paper import downtime
 from raftcore.study.thesis import earliest_timeout, expected_downtime
-from raftcore.study.workload import under_load
 from raftcore.vocabulary.errors import ConfigError
 
 constant = partial(

@@ -20,9 +20,9 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore.cluster.codegen import as_code
 from raftcore.consensus.extensions import transfer
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.recording import Recording
 from raftcore.server import Server
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Cas, Set
 from raftcore.vocabulary.custom_rule import CustomRule
@@ -184,7 +184,7 @@ def test_run_with_unnamed_rules_needs_them_to_be_repeated() -> None:
         ("raftcore.consensus.nowhere:nobody", "can't be imported here"),
         ("raftcore.consensus.election:nobody", "can't be imported here"),
         ("raftcore._support.atomic_files:os.getpid", "not a function defined there"),
-        ("raftcore.custom_rules.rule_code:import_module", "not a function defined there"),
+        ("raftcore.user_code.rule_code:import_module", "not a function defined there"),
         ("raftcore.vocabulary.scenario:MAX_SERVERS", "not a function defined there"),
     ],
 )

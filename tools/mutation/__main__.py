@@ -32,7 +32,7 @@ ROOT = Path(__file__).parents[2]
 WORK = ROOT / "build" / "mutation"  # mutmut writes next to its sources
 PACKAGES = (
     "raftcore/consensus",
-    "raftcore/custom_rules",
+    "raftcore/user_code",
     "raftcore/storage",
     "raftcore/statemachine",
     "raftcore/checks",

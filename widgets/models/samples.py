@@ -13,9 +13,9 @@ from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.servers import ClusterState
-from raftcore.custom_rules.timeout import RULE_TIMEOUT_S, limited
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.user_code.timeout import RULE_TIMEOUT_S, limited
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from widgets.text.format import clip
 

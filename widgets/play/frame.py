@@ -2,10 +2,10 @@
 
 from msgspec import Struct
 
-from raftcore.custom_rules.application import CommandSet
 from raftcore.trace.diff import Difference
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
+from raftcore.user_code.application import CommandSet
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.events import (

@@ -20,10 +20,10 @@ from raftcore.cluster.cluster import begin_fork, shared_run_of, simulation_of
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.shared_run import SharedRun
 from raftcore.cluster.simulation import RequestedAction
-from raftcore.custom_rules.rule_code import ProgramSources
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
+from raftcore.user_code.rule_code import ProgramSources
 from raftcore.vocabulary.actions import Action, StartWorkload, Submit
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE

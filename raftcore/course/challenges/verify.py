@@ -7,8 +7,8 @@ from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, why_other_start
 from raftcore.course.challenges.catalogue import find_challenge
 from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
-from raftcore.custom_rules.application import EVERY_SERVER
 from raftcore.trace.run import Run, require_run
+from raftcore.user_code.application import EVERY_SERVER
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.public import public_function
 

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.solution import Solution
-from raftcore.custom_rules.rulebook import CORRECT, Rulebook
 from raftcore.trace.view import ServerView
+from raftcore.user_code.rulebook import CORRECT, Rulebook
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ControlError, RuleError

@@ -38,12 +38,12 @@ from raftcore.course.grading.recorded_calls import (
 from raftcore.course.grading.report import WITH_STAND_INS, Grade, Report, Result
 from raftcore.course.grading.sentences import explain
 from raftcore.course.grading.solution import Endless, Solution, Ungradable
-from raftcore.custom_rules.comparison import REFERENCE_RULE, differences, is_same
-from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH, Effects
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
+from raftcore.user_code.comparison import REFERENCE_RULE, differences, is_same
+from raftcore.user_code.difference_text import DECREASED, NEXT_ABOVE_MATCH, Effects
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
 FIGURES = "Play the paper's Figures 7 and 8 on all servers"

@@ -15,12 +15,12 @@ from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.sentences import reason_of
 from raftcore.course.grading.suitable_rules import SUITABLE
-from raftcore.custom_rules.comparison import RuleCall, differences
-from raftcore.custom_rules.guard import guarded
-from raftcore.custom_rules.rulebook import RAFT
-from raftcore.custom_rules.state_copy import copy_state
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.user_code.comparison import RuleCall, differences
+from raftcore.user_code.guard import guarded
+from raftcore.user_code.rulebook import RAFT
+from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.messages import Entry

@@ -7,7 +7,7 @@ from typing import Any
 from raftcore.checks.format import join_with_and
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, RecordedCall
-from raftcore.custom_rules.difference_text import Effects, difference_text
+from raftcore.user_code.difference_text import Effects, difference_text
 
 
 def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: str) -> str:

@@ -15,12 +15,12 @@ from raftcore._support.stopwatch import processor_seconds
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise, RecordedCall
 from raftcore.course.grading.solution_line import deciding_line, runs_code
-from raftcore.custom_rules.comparison import RuleCall
-from raftcore.custom_rules.difference_text import Effects
-from raftcore.custom_rules.errors import rule_title
-from raftcore.custom_rules.guard import guarded
-from raftcore.custom_rules.rulebook import RAFT, Rulebook
-from raftcore.custom_rules.timeout import with_timeout
+from raftcore.user_code.comparison import RuleCall
+from raftcore.user_code.difference_text import Effects
+from raftcore.user_code.errors import rule_title
+from raftcore.user_code.guard import guarded
+from raftcore.user_code.rulebook import RAFT, Rulebook
+from raftcore.user_code.timeout import with_timeout
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
 
 TIMEOUT_S = 4.0

@@ -7,8 +7,8 @@ from operator import attrgetter
 from types import CodeType, FrameType
 from typing import Any
 
-from raftcore.custom_rules.comparison import monotonic_indexes
-from raftcore.custom_rules.difference_text import DECREASED, NEXT_ABOVE_MATCH
+from raftcore.user_code.comparison import monotonic_indexes
+from raftcore.user_code.difference_text import DECREASED, NEXT_ABOVE_MATCH
 
 NOTHING = object()
 

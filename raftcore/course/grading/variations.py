@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from raftcore.consensus import SnapshotTransfer
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.state_copy import copy_state
+from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration

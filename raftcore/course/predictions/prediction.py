@@ -6,7 +6,7 @@ from raftcore.course.predictions.answers import Answer, GivenAnswer, correction
 from raftcore.course.predictions.question import find_question
 from raftcore.course.predictions.situations import UnsuitableRun
 from raftcore.course.student_seed import student_seed
-from raftcore.custom_rules.timeout import limited
+from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario

@@ -15,7 +15,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import GivenAnswer
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
-from raftcore.custom_rules.timeout import limited
+from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import UNREADABLE, ControlError, FileError, RaftLabError
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scenario import Scenario, check_scenario

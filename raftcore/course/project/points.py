@@ -20,12 +20,12 @@ from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.project.output_filters import add_missing_saves, hide_progress
 from raftcore.course.project.parts import PARTS, SAFETY, weights_of
 from raftcore.course.project.tested_rules import TESTED_RULES
-from raftcore.custom_rules.node_plugin import NodeType
 from raftcore.fuzz import Counterexample, silent
 from raftcore.fuzz.failure import is_endless
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import LIVENESS
 from raftcore.nodes.mirror import WRONG_APPLY, WRONG_SAVE
+from raftcore.user_code.node_plugin import NodeType
 from raftcore.vocabulary.errors import NEVER_RETURNS, RUNAWAY, RuleError
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.step_rules import SafetyRule

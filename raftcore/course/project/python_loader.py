@@ -11,14 +11,14 @@ from importlib.util import resolve_name
 from types import CodeType, ModuleType
 from typing import Any, NoReturn
 
-from raftcore.custom_rules.errors import raised_error, rule_wrapper
 from raftcore.nodes import protocol
 from raftcore.nodes.node import Node
+from raftcore.user_code.errors import raised_error, rule_wrapper
 from raftcore.vocabulary import commands, node_format
 from raftcore.vocabulary.errors import RuleError
 
 NODE_MODULES = (
-    *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "custom_rules/errors"),
+    *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "user_code/errors"),
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
     *("vocabulary/keywords", "vocabulary/public", "vocabulary/read_only"),
     *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),

@@ -14,9 +14,9 @@ from pathlib import Path
 from raftcore._support.reprs import short_repr
 from raftcore.course.project.project_files import NO_RAFT, is_raft, read_sources
 from raftcore.course.project.python_loader import STEP_S, load_node
-from raftcore.custom_rules.node_plugin import NodeType
-from raftcore.custom_rules.timeout import limited
 from raftcore.nodes import Node, Program
+from raftcore.user_code.node_plugin import NodeType
+from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.public import public_function
 

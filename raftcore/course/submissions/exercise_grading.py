@@ -17,7 +17,7 @@ from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup
 from raftcore.course.submissions.source_text import SourceCell, read_submission
-from raftcore.custom_rules.timeout import limited
+from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ControlError, RuleError
 
 MAX_BYTES = 20_000_000

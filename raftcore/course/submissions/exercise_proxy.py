@@ -23,8 +23,8 @@ from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup, SandboxProcess
 from raftcore.course.submissions.source_text import SourceCell
-from raftcore.custom_rules.errors import ForwardedError
-from raftcore.custom_rules.state_copy import copy_state
+from raftcore.user_code.errors import ForwardedError
+from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary.errors import UNREADABLE, RuleError
 
 MAX_ANSWER_BYTES = 1 << 20

@@ -6,7 +6,7 @@ import inspect
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.submissions.definitions import Definition, Statement
 from raftcore.course.submissions.resemblance import function_fingerprint, published
-from raftcore.custom_rules.rulebook import RAFT
+from raftcore.user_code.rulebook import RAFT
 
 MAX_OTHERS = 5
 

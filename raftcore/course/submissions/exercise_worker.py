@@ -28,7 +28,7 @@ from raftcore.course.submissions.exercise_protocol import (
     encode,
 )
 from raftcore.course.submissions.source_text import SourceCell
-from raftcore.custom_rules import timeout
+from raftcore.user_code import timeout
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
 LOAD_S = 20.0

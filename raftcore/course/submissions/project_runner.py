@@ -17,10 +17,10 @@ import msgspec
 
 from raftcore._support.console import ignore_breakpoint
 from raftcore.course.project.python_loader import STEP_S, load_node
-from raftcore.custom_rules.errors import error_at, raised_error, rule_wrapper, running_place
 from raftcore.nodes.errors import checked_output
 from raftcore.nodes.node import new_node, step_node
 from raftcore.nodes.wire import input_from_json, to_json
+from raftcore.user_code.errors import error_at, raised_error, rule_wrapper, running_place
 from raftcore.vocabulary.errors import RuleError
 
 MAX_SENTENCE = 2_000

@@ -9,7 +9,7 @@ from helpers.frame_list import FrameList
 from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, Rules
-from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.user_code.rulebook import Rulebook
 from widgets import Lab
 from widgets.play.frame import Frame
 from widgets.play.player import Player

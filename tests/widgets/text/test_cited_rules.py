@@ -11,8 +11,8 @@ from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
 from raftcore.checks import why_no_leader, why_not_committed, why_pending, why_refused
 from raftcore.consensus.state import NodeState
-from raftcore.custom_rules.rulebook import Rulebook
 from raftcore.trace.view import ClusterView
+from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from widgets.play.commands import AskAboutEvent

@@ -9,8 +9,8 @@ from raftcore.course.grading.exercise import (
     RecordedCall,
 )
 from raftcore.course.grading.variations import after_crash, in_one_chunk, with_new_member
-from raftcore.custom_rules.difference_text import TIMER
-from raftcore.custom_rules.rulebook import RAFT
+from raftcore.user_code.difference_text import TIMER
+from raftcore.user_code.rulebook import RAFT
 
 
 def is_stale(call: RecordedCall) -> bool:

@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import PLAIN, Criterion, Exercise, RecordedCall, always
 from raftcore.course.grading.variations import after_failed_command, after_next_command
-from raftcore.custom_rules.rulebook import RAFT
+from raftcore.user_code.rulebook import RAFT
 
 
 def has_expired(call: RecordedCall) -> bool:

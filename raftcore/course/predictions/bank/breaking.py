@@ -9,7 +9,7 @@ from raftcore.course.predictions.answers import Answer, Choice, yes_or_no
 from raftcore.course.predictions.bank.partitions import two_sides
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import UnsuitableRun
-from raftcore.custom_rules.rulebook import Rulebook
+from raftcore.user_code.rulebook import Rulebook
 
 ELECTIONS = "a vote is forgotten or miscounted, or a term has two leaders"
 DATA = "an entry that counted as stored is missing or replaced"

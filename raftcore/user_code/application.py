@@ -1,0 +1,374 @@
+"""Runs a user's application: custom commands, and invariants of the store.
+
+An exception becomes a result, which is the same on every server. A timeout depends on the machine,
+so it ends the run instead.
+"""
+
+import inspect
+from array import array
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, TypeAlias, TypeVar
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore._support.arguments import takes_one_argument
+from raftcore._support.reprs import short_repr
+from raftcore._support.source_lines import is_user_code, user_frame
+from raftcore.statemachine.command_text import RESERVED_VERBS
+from raftcore.statemachine.store import MissingKeyError, Store
+from raftcore.user_code.errors import safe_repr
+from raftcore.user_code.names import name_rule
+from raftcore.user_code.parameters import Parameters
+from raftcore.user_code.timeout import limited
+from raftcore.vocabulary.basic_types import Index, ServerId, is_server_name
+from raftcore.vocabulary.commands import Call, CallOutcome, Command, InvariantVerdict
+from raftcore.vocabulary.custom_rule import CustomCommand
+from raftcore.vocabulary.errors import CommandError, ConfigError, Refused, RuleError
+from raftcore.vocabulary.keywords import suggestion
+from raftcore.vocabulary.scalars import as_bool
+from raftcore.vocabulary.values import encode_value
+
+T = TypeVar("T")
+
+Function: TypeAlias = Callable[..., Any]
+
+Functions: TypeAlias = Sequence[Function] | Mapping[str, Function]
+"""Functions under their own names, or under the keys of a dict."""
+
+AnyCommands: TypeAlias = Functions | Mapping[ServerId, Functions] | None
+AnyInvariants: TypeAlias = Functions | None
+
+CommandsByServer: TypeAlias = Mapping[ServerId | None, Mapping[str, Function]]
+"""The function of each verb on each server. None stands for every server."""
+
+EVERY_SERVER = "*"
+
+MAX_KEYS_SHOWN = 6
+"""How many keys the sentence about a violated invariant quotes."""
+
+_WRONG_TYPE = "must return True, False or None"
+
+
+# ---- the arguments of Cluster
+
+
+def commands_by_server(commands: AnyCommands) -> CommandsByServer:
+    """Normalize the `commands` argument of a cluster. Raises ConfigError."""
+    is_by_server = isinstance(commands, Mapping) and any(map(_names_servers, commands))
+    given: Any = commands if is_by_server else {EVERY_SERVER: commands}
+    by_server = {}
+    for server in sorted(given, key=str):
+        if not _names_servers(server):
+            raise ConfigError(
+                f"{short_repr(server)} is not a server; give commands by server like this: "
+                '{"*": [transfer], "S3": {"transfer": new_transfer}}'
+            )
+        if verbs := _by_verb(given[server]):
+            by_server[None if server == EVERY_SERVER else server] = verbs
+    return by_server
+
+
+def invariants_by_name(invariants: AnyInvariants) -> dict[str, Function]:
+    """Normalize the `invariants` argument of a cluster. Raises ConfigError."""
+    by_name = _by_name("invariants", invariants)
+    for name, function in by_name.items():
+        if not takes_one_argument(function):
+            raise ConfigError(f"the invariant {name} must take only the store: def {name}(store)")
+    return by_name
+
+
+def _names_servers(key: object) -> bool:
+    return key == EVERY_SERVER or is_server_name(key)
+
+
+def _by_verb(functions: object) -> dict[str, Function]:
+    by_verb = {name.upper(): one for name, one in _by_name("commands", functions).items()}
+    for verb in by_verb:
+        if verb in RESERVED_VERBS:
+            raise ConfigError(f"{verb} is a built-in command; give your function another name")
+    return by_verb
+
+
+def _by_name(argument: str, functions: object) -> dict[str, Function]:
+    if isinstance(functions, Mapping):
+        pairs = list(functions.items())
+    elif isinstance(functions, list | tuple):
+        pairs = [(getattr(function, "__name__", None), function) for function in functions]
+    else:
+        raise ConfigError(f"{argument}={short_repr(functions)} must be a list of functions")
+    by_name: dict[str, Function] = {}
+    for name, function in pairs:
+        runs_later = inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function)
+        if runs_later or not callable(function):
+            raise ConfigError(
+                f"{argument} must be functions without async or yield, not {short_repr(function)}"
+            )
+        if not isinstance(name, str) or not name.isidentifier():
+            raise ConfigError(
+                f"{short_repr(function)} needs a name of letters, digits and underscores; define "
+                f'it with def, or pass {argument}={{"my_name": function}}'
+            )
+        if name.upper() in map(str.upper, by_name):
+            raise ConfigError(f"two {argument} are named {name}; rename one of them")
+        by_name[name] = function
+    return by_name
+
+
+def name_command(server: ServerId | None, verb: str, function: Function) -> CustomCommand:
+    """Describe a command for a scenario. Raises ConfigError if its parameters are unsuitable."""
+    docstring = inspect.getdoc(function) if inspect.isroutine(function) else None
+    summary = (docstring or "").partition("\n")[0]
+    return CustomCommand(
+        name_rule(server, verb, function), Parameters(verb, function).hints, summary
+    )
+
+
+# ---- commands
+
+
+class _CommandCode(Struct, frozen=True):
+    """The function of a command. It is frozen, so savepoints share it."""
+
+    title: str
+    parameters: Parameters
+    function: Function
+
+    def run(self, store: Store, call: Call) -> CallOutcome:
+        try:
+            answer = self.function(store, *self.parameters.convert(call.arguments))
+            result = None if answer is None else encode_value(answer)
+            return CallOutcome(True, result, store.changes())
+        except Refused as refusal:
+            return CallOutcome(False, _message(refusal) or None)
+        except RuleError:
+            raise
+        except Exception as error:  # noqa: BLE001  the client gets it as the answer
+            return CallOutcome(False, f"{call.name} {describe_error(error)}", raised=True)
+
+
+class CommandFunction:
+    """One version of a custom command, and its calls in one run."""
+
+    __slots__ = ("_texts", "calls", "code", "outcome_hashes")
+
+    def __init__(
+        self, verb: str, function: Function, timeout_s: float, texts: dict[str, str] | None
+    ) -> None:
+        title = f"the command {verb}"
+        parameters = Parameters(verb, function)
+        self.code = _CommandCode(title, parameters, limited(function, timeout_s, title))
+        self._texts = texts
+        self.calls = 0
+        self.outcome_hashes = array("q")
+        """One for each call since the start or the savepoint, to compare forks without a trace."""
+
+    def __call__(self, store: Store, call: Call) -> CallOutcome:
+        """Run the function. Raises RuleError if it does not return."""
+        outcome = self.code.run(store, call)
+        self.calls += 1
+        self.outcome_hashes.append(hash(outcome))
+        changes = tuple((key, self._shared(text)) for key, text in outcome.changes)
+        return replace(outcome, value=self._shared(outcome.value), changes=changes)
+
+    def _shared(self, text: str | None) -> str | None:
+        # sys.intern would never free the text on Python 3.12
+        if text is None or self._texts is None:
+            return text
+        return self._texts.setdefault(text, text)
+
+    def differs_from(self, other: "CommandFunction") -> bool:
+        """Whether a call that both have made had different outcomes."""
+        first = max(self.first_call, other.first_call)
+        mine = self.outcome_hashes[first - self.first_call :]
+        theirs = other.outcome_hashes[first - other.first_call :]
+        return mine[: len(theirs)] != theirs[: len(mine)]
+
+    @property
+    def first_call(self) -> int:
+        """The number of the call with which `outcome_hashes` begins."""
+        return self.calls - len(self.outcome_hashes)
+
+
+class CommandSet:
+    """The custom commands of all servers."""
+
+    __slots__ = ("_texts", "by_server")
+
+    def __init__(
+        self, commands: CommandsByServer, timeout_s: float, *, has_trace: bool = False
+    ) -> None:
+        self._texts: dict[str, str] = {}
+        """The values in the trace, so that it keeps equal ones once."""
+        texts = self._texts if has_trace else None
+        self.by_server = {
+            server: {
+                verb: CommandFunction(verb, one, timeout_s, texts) for verb, one in verbs.items()
+            }
+            for server, verbs in commands.items()
+        }
+
+    def empty_histories(self) -> list[tuple[object, object]]:
+        """Each part that grows with the run, and the empty one that a savepoint gets instead."""
+        versions = [one for verbs in self.by_server.values() for one in verbs.values()]
+        return [(self._texts, {}), *((one.outcome_hashes, array("q")) for one in versions)]
+
+    def of_server(self, server: ServerId) -> dict[str, CommandFunction]:
+        """This server's version of each command."""
+        return self.by_server.get(None, {}) | self.by_server.get(server, {})
+
+    def differing_from(self, origin: "CommandSet") -> dict[str, Function]:
+        """The commands whose calls in this replay had other outcomes than in `origin`, by title."""
+        differing = {}
+        for server, verbs in self.by_server.items():
+            for verb, replayed in verbs.items():
+                if replayed.differs_from(origin.by_server[server][verb]):
+                    differing[replayed.code.title] = replayed.code.function
+        return differing
+
+    def check_all(self, commands: Iterable[Command]) -> None:
+        """Check each of these commands that is custom."""
+        for command in commands:
+            if isinstance(command, Call):
+                self.check(command)
+
+    def check(self, call: Call) -> None:
+        """Raise CommandError unless some version of the command accepts these arguments."""
+        self._try_versions(call.name, lambda parameters: parameters.convert(call.arguments))
+
+    def bind(
+        self, name: object, arguments: Sequence[object], keywords: Mapping[str, object]
+    ) -> Call:
+        """The command that calls a function with these Python arguments. Raises CommandError."""
+        if not isinstance(name, str):
+            example = getattr(name, "__name__", "transfer")
+            raise CommandError(f"call needs the function's name; write call({example!r}, …)")
+        verb = name.upper()
+        texts = self._try_versions(verb, lambda parameters: parameters.bind(arguments, keywords))
+        return Call(verb, texts)
+
+    def _try_versions(self, verb: str, attempt: Callable[[Parameters], T]) -> T:
+        """The result for the first version of a command that raises no CommandError."""
+        versions = [verbs[verb] for verbs in self.by_server.values() if verb in verbs]
+        if not versions:
+            known = sorted({name for verbs in self.by_server.values() for name in verbs})
+            hint = f" ({suggestion(verb, known)})" if known else ""
+            raise CommandError(
+                f"this cluster has no command {verb}{hint}; pass its function when you create the "
+                f"cluster: Cluster(commands=[{verb.lower()}])"
+            )
+        errors = []
+        for version in versions:
+            try:
+                return attempt(version.code.parameters)
+            except CommandError as error:
+                errors.append(error)
+        raise errors[0]
+
+
+# ---- invariants
+
+
+class _InvariantCode(Struct, frozen=True):
+    """The functions of the invariants. It is frozen, so savepoints share it."""
+
+    by_name: Mapping[str, Function]
+
+
+class StoreInvariants:
+    """Checks the user's invariants once for each index, on the first server that applies it."""
+
+    __slots__ = ("_checked_index", "_code", "_holds")
+
+    def __init__(self, invariants: Mapping[str, Function], timeout_s: float) -> None:
+        functions = {
+            name: limited(function, timeout_s, f"the invariant {name}")
+            for name, function in invariants.items()
+        }
+        self._code = _InvariantCode(functions)
+        self._checked_index: Index = 0
+        self._holds: dict[str, bool] = {}
+        """The latest verdict of each invariant that has had one."""
+
+    def __call__(
+        self, kv_store: Mapping[str, str], index: Index, at_ms: float, changed: set[str]
+    ) -> list[InvariantVerdict]:
+        """The verdicts that the entry at this index has changed."""
+        if index <= self._checked_index:
+            return []
+        self._checked_index = index
+        verdicts = []
+        for name, function in self._code.by_name.items():
+            store = Store(kv_store, index, at_ms)
+            try:
+                problem = _problem(function, store)
+            except MissingKeyError as error:
+                if name not in self._holds:  # the store is not set up
+                    continue
+                problem = describe_error(error)
+            holds = not problem
+            if holds != self._holds.get(name):
+                sentence = "" if holds else self._sentence(name, problem, store, kv_store, changed)
+                verdicts.append(InvariantVerdict(name, holds, sentence))
+                self._holds[name] = holds
+        return verdicts
+
+    def _sentence(
+        self, name: str, problem: str, store: Store, kv_store: Mapping[str, str], changed: set[str]
+    ) -> str:
+        sentence = f"{name} {problem}"
+        keys = [key for key in store.used_keys() if key in kv_store]
+        if len(keys) > MAX_KEYS_SHOWN:  # the changed keys are the likely cause
+            keys.sort(key=lambda key: key not in changed)
+        values = [f"{key} = {short_repr(kv_store[key], show=str)}" for key in keys[:MAX_KEYS_SHOWN]]
+        if len(keys) > MAX_KEYS_SHOWN:
+            values.append("…")
+        if values:
+            sentence += f", with {', '.join(values)}"
+        if name not in self._holds and not problem.startswith(_WRONG_TYPE):
+            sentence += (
+                ". This was its first check; if the store is not set up yet, make it return True "
+                "until then"
+            )
+        return sentence
+
+
+def _problem(invariant: Function, store: Store) -> str:
+    """How an invariant fails, or "" if it holds. One that only asserts returns None."""
+    try:
+        answer = invariant(store)
+    except (MissingKeyError, RuleError):
+        raise
+    except Exception as error:  # noqa: BLE001  it is reported as a violation
+        return describe_error(error)
+    holds = True if answer is None else as_bool(answer)
+    if holds is None:
+        return f"{_WRONG_TYPE}, but returned {_message(answer)} ({type(answer).__name__})"
+    return "" if holds else "returned False"
+
+
+# ---- errors
+
+
+def _message(value: object) -> str:
+    """A value as valid text on one line, without memory addresses, which differ between calls."""
+    text = safe_repr(value, show=str)
+    return " ".join(text.encode(errors="replace").decode().split())
+
+
+def describe_error(error: Exception) -> str:
+    """What a function raised, and at which line.
+
+    This becomes part of the trace, so it names no file or cell: running a cell again renames it.
+    """
+    if isinstance(error, RecursionError):  # its text and line depend on the caller's stack
+        return "raised RecursionError"
+    kind = "KeyError" if isinstance(error, MissingKeyError) else type(error).__name__
+    message = _message(error)
+    raised = f"raised {kind}: {message}" if message else f"raised {kind}"
+    assert error.__traceback__
+    frame = user_frame(error.__traceback__)
+    code = frame.tb_frame.f_code
+    if not is_user_code(code.co_filename):
+        return raised
+    return f"{raised} (line {frame.tb_lineno}, in {code.co_name})"

@@ -1,0 +1,365 @@
+"""Compares each call of a custom rule with a reference rule, up to the first difference.
+
+The reference is executed first, on a copy of the state (state_copy.py), so the run is the same as
+without it. The comparison covers what the rule returns, the state of Figure 2, the log, and the
+messages and events that it adds. Two correct rules may differ in the reason for a refusal, in the
+hints about where to try next (end of §5.3), in how far they lower `next_index`, in the time that a
+leader gives a new entry, and in the order of messages to different servers: these do not count as
+differences.
+
+A comparison takes about as long as two calls of a custom rule (0.07 ms), however long the log is.
+"""
+
+from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Set as AbstractSet
+from functools import wraps
+from typing import Any, NamedTuple
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from raftcore.checks.violation import ComparedValue, RuleDifference, Violation
+from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import NodeState
+from raftcore.trace.trace import Trace
+from raftcore.user_code.difference_table import compared_values, given_values
+from raftcore.user_code.difference_text import (
+    DECREASED,
+    LOWERED,
+    TIMER,
+    Effects,
+    difference_text,
+    value_text,
+)
+from raftcore.user_code.errors import rule_title, rule_wrapper, safe_repr
+from raftcore.user_code.state_copy import copy_state
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, SNAPSHOT, Index, ServerId
+from raftcore.vocabulary.clock import Clock
+from raftcore.vocabulary.commands import ReadMode
+from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, RequestVoteReply
+from raftcore.vocabulary.reasons import STALE_TERM
+
+REFERENCE_RULE = "Raft's Own Rule"
+"""The property that a custom rule breaks when it does not do what its reference does."""
+
+
+class RuleComparison:
+    """Compares custom rules with a reference, and calls `on_difference` for the first mismatch."""
+
+    def __init__(
+        self, reference: Rules, trace: Trace | None, on_difference: Callable[[Violation], object]
+    ) -> None:
+        self._reference = reference
+        self._trace = trace
+        self._on_difference = on_difference
+        self.difference: Violation | None = None
+
+    def watch(self, rules: Rules, server: ServerId, clock: Clock) -> Rules:
+        """Wrap this server's custom rules, to compare each call until one differs."""
+        compared = {
+            name: self._compared(name, getattr(rules, name), server, clock) for name in rules.custom
+        }
+        return replace(rules, **compared)
+
+    def _compared(
+        self, name: str, rule: Callable[..., Any], server: ServerId, clock: Clock
+    ) -> Callable[..., Any]:
+        reference = getattr(self._reference, name)
+        title = rule_title(name, rule)
+
+        def report(call: RuleCall, expected: Effects, actual: Effects) -> None:
+            error = actual.get("raised", expected.get("raised", ""))
+            self.difference = RuleDifference(
+                REFERENCE_RULE,
+                clock.now_ms,
+                f"on {server}, {call.describe(title, expected, actual)}",
+                (server,),
+                (len(self._trace) - 1,) if self._trace else (),
+                rule=name,
+                values=difference_table(expected, actual),
+                given=call.given,
+                error=safe_repr(error, show=str) if "raised" in expected else str(error),
+            )
+            self._on_difference(self.difference)
+
+        @rule_wrapper
+        @wraps(rule)
+        def compare(*arguments: Any) -> Any:
+            if self.difference is not None:
+                return rule(*arguments)
+            call = RuleCall(arguments)
+            expected = call.try_on_copy(reference)
+            try:
+                answer = rule(*arguments)
+            except RuleError as error:
+                if "raised" not in expected:
+                    report(call, expected, {"raised": error})
+                raise
+            actual = call.effects(answer)
+            if any(differences(expected, actual)):
+                report(call, expected, actual)
+            return answer
+
+        return compare
+
+
+def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue, ...]:
+    """A row for each difference, except for those that two correct rules may have."""
+    if "raised" in expected or "raised" in actual:
+        return (ComparedValue("has an error", str("raised" in actual), str("raised" in expected)),)
+    # Some effects exist only in one role, and a wrong role has its own row.
+    differing = [effect for effect in differences(expected, actual) if effect in actual]
+    right = expected.get("returned")
+    wrong = actual.get("returned")
+    if type(wrong) is type(right) and isinstance(right, _REPLIES):
+        compared = {name: getattr(wrong, name) for name in _compared_fields(right)}
+        actual = {**actual, "returned": replace(right, **compared)}
+    return tuple(compared_values(expected, actual, differing))
+
+
+def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
+    """The effects, by description, that the reference had and the other rule did not."""
+    return (
+        what for what in expected if what not in actual or not is_same(expected[what], actual[what])
+    )
+
+
+class RuleCall:
+    """One call of a rule: its arguments before the call, and its effects."""
+
+    def __init__(self, arguments: tuple[Any, ...]) -> None:
+        self._arguments = arguments
+        self._me = arguments[0] if isinstance(arguments[0], NodeState) else None
+        """The server's state, or None for a rule that only computes a result."""
+        self._start = _Start.of(self._me, arguments[-1]) if self._me else None
+
+    @property
+    def given(self) -> tuple[tuple[str, str], ...]:
+        """The fields of the rule's last argument, unless it has only one."""
+        return tuple(given_values(self._arguments[-1])) if len(self._arguments) > 1 else ()
+
+    def describe(self, title: str, expected: Effects, actual: Effects) -> str:
+        """The first difference in a sentence about the rule with this title."""
+        if "raised" in actual:
+            return f"{actual['raised']}; the reference rule raises no error"
+        effect = next(differences(expected, actual))
+        if effect in actual:
+            what = difference_text(self._arguments[-1], expected, actual, effect)
+        else:
+            error = safe_repr(expected[effect], show=str)
+            what = f"raises no error, but the reference rule does: {error}"
+        return f"{title} {what}{self._request_clause()}"
+
+    def _request_clause(self) -> str:
+        """A clause that quotes the rule's last argument, or "" if it has only one."""
+        if len(self._arguments) == 1:
+            return ""
+        request = self._arguments[-1]
+        if isinstance(request, AbstractSet):
+            request = sorted(request)  # the order of a set differs between processes
+        return f"; it was given {value_text(request)}"
+
+    def try_on_copy(self, rule: Callable[..., Any]) -> dict[str, Any]:
+        """The effects that this rule would have. The state stays as it is."""
+        me = copy_state(self._me) if self._me else None
+        arguments = (me, *self._arguments[1:]) if me else self._arguments
+        try:
+            answer = rule(*arguments)
+        except Exception as error:  # noqa: BLE001
+            # a custom rule may have left a state that the reference can't work with
+            return {"raised": error}
+        start = self._start._replace(sent=0, emitted=0, written_from=0) if self._start else None
+        return dict(_effects(answer, me, start))
+
+    def effects(self, answer: Any) -> dict[str, Any]:
+        """The effects of the rule that was called, by description."""
+        return dict(_effects(answer, self._me, self._start))
+
+
+class _Start(NamedTuple):
+    """What must be known of the state before a call, to find the call's effects."""
+
+    sent: int
+    """The length of the outbox."""
+    emitted: int
+    """The number of events."""
+    deadline_ms: float
+    written_from: Index
+    """The first index that this step had already written, or 0."""
+    new_index: Index
+    """The first index that the rule may write."""
+    entry_count: int
+    """How many entries from `new_index` on are compared."""
+    refused: tuple[ServerId, Index] | None
+    """A follower whose nextIndex the rule must lower, and that nextIndex."""
+    indexes: dict[str, Index]
+    """The indexes that must not decrease."""
+    is_stale: bool
+    """Whether the rule is given an AppendEntriesReply of an earlier term."""
+
+    @classmethod
+    def of(cls, me: NodeState, request: Any) -> "_Start":
+        if isinstance(request, AppendEntries):
+            new_index = request.prev_log_index + 1
+            entry_count = len(request.entries)
+        else:
+            new_index = me.log.last_index + 1
+            entry_count = 1
+        is_reply = isinstance(request, AppendEntriesReply)
+        return cls(
+            sent=len(me.outbox),
+            emitted=len(me.events),
+            deadline_ms=me.deadline_ms,
+            written_from=me.log.changed_from,
+            new_index=new_index,
+            entry_count=entry_count,
+            refused=_refused_next_index(me, request) if is_reply else None,
+            indexes=monotonic_indexes(me),
+            is_stale=is_reply and request.term < me.current_term,
+        )
+
+
+def monotonic_indexes(me: NodeState) -> dict[str, Index]:
+    """The indexes that "increase monotonically" (Figure 2), by their expression in Python."""
+    matched = {
+        f"me.progress[{to!r}].match_index": progress.match_index
+        for to, progress in me.progress.items()
+    }
+    return {"me.commit_index": me.commit_index, **matched}
+
+
+def _first_decrease(before: dict[str, Index], now: dict[str, Index]) -> str:
+    """The first index that has decreased, such as "me.commit_index from 3 to 2"; otherwise ""."""
+    for name, index in now.items():
+        if index < before.get(name, 0):
+            return f"{name} from {before[name]} to {index}"
+    return ""
+
+
+def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[ServerId, Index] | None:
+    """A follower that does not have the entry before its nextIndex, and this nextIndex.
+
+    Raft always lowers it then (§5.3).
+    """
+    progress = me.progress.get(reply.follower_id)
+    is_current = reply.term == me.current_term and reply.reason is not STALE_TERM
+    if progress is None or progress.state is SNAPSHOT or reply.success or not is_current:
+        return None
+    is_latest = progress.match_index < reply.prev_log_index == progress.next_index - 1
+    return (reply.follower_id, progress.next_index) if is_latest else None
+
+
+def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterator[tuple[str, Any]]:
+    """Each effect of a call: a description, which difference_text.py words, and a value."""
+    if isinstance(answer, str):  # a reason to object, which two correct rules may word differently
+        yield "objected:", bool(answer)
+    else:
+        yield "returned", answer
+    if me is None or start is None:
+        return
+    yield DECREASED, _first_decrease(start.indexes, monotonic_indexes(me))
+    for name, value in _state(me):
+        yield f"left me.{name} =", value
+    if me.role is not LEADER:
+        yield TIMER, me.deadline_ms != start.deadline_ms
+    log = me.log
+    rewritten = (
+        log.changed_from
+        and log.changed_from < start.new_index
+        and log.changed_from != start.written_from
+    )
+    yield "wrote the log from index", log.changed_from if rewritten else start.new_index
+    written = log.after(max(start.new_index - 1, log.base_index), start.entry_count)
+    if me.role is LEADER:
+        written = tuple(replace(entry, at_ms=0.0) for entry in written)
+    yield f"left me.log.after({start.new_index - 1}, {start.entry_count}) =", written
+    if start.refused:
+        follower, next_index = start.refused
+        yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
+    if start.is_stale:
+        yield (
+            "left me.next_index =",
+            {peer: progress.next_index for peer, progress in me.progress.items()},
+        )
+    yield "sent", sorted(me.outbox[start.sent :], key=lambda envelope: envelope[0])
+    events = (event for event in me.events[start.emitted :] if not isinstance(event, _STATE_EVENTS))
+    yield "emitted", sorted({type(event).__name__ for event in events})
+
+
+def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
+    """The state of Figure 2 that matters in this role, and that of the enabled extensions."""
+    log = me.log
+    config = me.config
+    leader_state = me.leader_state
+    for name in ("role", "current_term", "voted_for", "commit_index", "snapshot"):
+        yield name, getattr(me, name)
+    yield "log.base_index", log.base_index
+    yield "log.last_index", log.last_index
+    yield "log.last_term", log.last_term
+    yield "log.configuration", log.configuration
+    if me.role is CANDIDATE:
+        yield "votes", sorted(me.votes)
+    if me.role is FOLLOWER:
+        yield "leader_id", me.leader_id
+    if config.pre_vote:
+        yield "pre_votes", sorted(me.pre_votes)
+    if config.leader_guard or config.pre_vote:
+        yield "leader_heard_ms", me.leader_heard_ms
+    yield "reads", list(me.reads)
+    if leader_state:
+        yield "match_index", {peer: progress.match_index for peer, progress in me.progress.items()}
+        yield (
+            "followers with next_index > match_index",
+            [
+                peer
+                for peer, progress in me.progress.items()
+                if progress.next_index > progress.match_index
+            ],
+        )
+        for name in ("reads", "early_reads", "lease_until_ms", "transfer", "transferred", "change"):
+            yield f"leader_state.{name}", getattr(leader_state, name)
+        # both count who has answered which round
+        if config.check_quorum or config.reads is not ReadMode.LOG:
+            yield "leader_state.answered", leader_state.answered
+
+
+_STATE_EVENTS = (
+    ev.Committed,
+    ev.LeaderRecognized,
+    ev.ProgressChanged,
+    ev.QuorumHeard,
+    ev.RoleChanged,
+    ev.VoteCounted,
+    ev.VoteGranted,
+)
+"""Events that follow from the state, which is compared itself."""
+
+_REPLIES = (AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply)
+_HINTS = ("reason", "conflict_term", "conflict_index")
+_VERDICT = ("term", "success", "vote_granted", "installed")
+
+
+def is_same(expected: Any, actual: Any) -> bool:
+    """Whether the values are equal, or replies that differ only as those of two correct rules may.
+
+    >>> is_same(RequestVoteReply(2, "S1", False, STALE_TERM), RequestVoteReply(2, "S1", False))
+    True
+    >>> is_same("S1", "S2")
+    False
+    """
+    if type(expected) is not type(actual) or not isinstance(expected, _REPLIES):
+        return bool(expected == actual)
+    return all(
+        getattr(expected, name) == getattr(actual, name) for name in _compared_fields(expected)
+    )
+
+
+def _compared_fields(reply: Struct) -> list[str]:
+    if getattr(reply, "reason", None) is STALE_TERM:
+        return [name for name in reply.__struct_fields__ if name in _VERDICT]
+    # once a snapshot is installed, the leader sends no more chunks and ignores the offset
+    ignored = (*_HINTS, "offset") if getattr(reply, "installed", False) else _HINTS
+    return [name for name in reply.__struct_fields__ if name not in ignored]

@@ -1,0 +1,154 @@
+"""Fills in the fields that Figure 2 does not have, for the rules that can be exercises.
+
+- Replies also say which request and heartbeat round they answer, and why they refuse.
+- A follower notes when it has heard its leader, and a candidate forgets that leader.
+- A leader pipelines, so it counts which entries and heartbeats are answered.
+
+No field of Figure 2 is ever changed here. Every other rule must do everything that Raft's own does.
+"""
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore.consensus.extensions.pre_vote import why_no_pre_vote
+from raftcore.consensus.state import NodeState
+from raftcore.user_code.inferred_events import ReportedState
+from raftcore.vocabulary.basic_types import CANDIDATE, PROBE, SNAPSHOT, ServerId
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+)
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.reasons import STALE_TERM, Reason
+
+
+def complete(
+    me: NodeState,
+    name: str,
+    arguments: tuple[Any, ...],
+    answer: Any,
+    before: ReportedState,
+) -> Any:
+    """Fill in the state and the answer after the call `name(me, *arguments)`."""
+    match name:
+        case "start_election" if me.role is CANDIDATE:
+            me.leader_id = None
+            me.pre_votes = set()  # otherwise a late pre-vote would start the next election
+        case "answer_request_vote":
+            return _complete_vote(me, arguments[0], answer, before.voted_for)
+        case "answer_append_entries":
+            _hear_leader(me, arguments[0], before.leader_id)
+            return _complete_append_reply(me, arguments[0], answer)
+        case "handle_append_entries_reply":
+            _count_answer(me, arguments[0], before)
+        case "answer_pre_vote" if answer:
+            return _complete_pre_vote(me, arguments[0], answer)
+        case "answer_read" | "answer_client_request":
+            return _complete_refusal(me, answer)
+        case "answer_install_snapshot":
+            return _complete_snapshot_reply(me, arguments[0], answer)
+    return answer
+
+
+def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedState) -> None:
+    """Count what is no longer in flight, and the heartbeat round that the follower has answered."""
+    progress = me.progress.get(reply.follower_id)
+    leader_state = me.leader_state
+    if progress is None or leader_state is None or reply.term != me.current_term:
+        return
+    if reply.reason is not STALE_TERM:  # otherwise it answers a request of an earlier term
+        leader_state.note_answer(reply.follower_id, reply.round)
+    next_before = {follower: next_index for follower, next_index, *_ in before.progress}
+    is_lowered = progress.next_index < next_before.get(reply.follower_id, 1)
+    if is_lowered and progress.state is not SNAPSHOT:
+        progress.probe_from(progress.next_index)
+    progress.forget_arrived()
+    if reply.success and progress.state is PROBE and progress.match_index == reply.match_index:
+        progress.start_pipelining()
+
+
+def _hear_leader(me: NodeState, request: AppendEntries, known_leader: ServerId | None) -> None:
+    """Note when the leader was heard, and in which of its heartbeat rounds.
+
+    known_leader: the one that was followed before.
+    """
+    is_current = request.term == me.current_term and request.leader_id == me.leader_id
+    if is_current and me.leader_heard_ms != me.now_ms:
+        me.on_leader_heard(request.round, is_new=request.leader_id != known_leader)
+
+
+def _complete_append_reply(
+    me: NodeState, request: AppendEntries, reply: AppendEntriesReply
+) -> AppendEntriesReply:
+    """Fill in the fields other than Figure 2's "term" and "success"."""
+    if request.term < me.current_term:
+        return reply if reply.success or reply.reason else replace(reply, reason=STALE_TERM)
+    heartbeat_round = reply.round or request.round
+    tried = request.prev_log_index
+    if reply.success:
+        return replace(
+            reply,
+            match_index=reply.match_index or tried + len(request.entries),
+            round=heartbeat_round,
+        )
+    reason = reply.reason or (Reason.LOG_GAP if tried > me.log.last_index else Reason.LOG_CONFLICT)
+    return replace(
+        reply,
+        prev_log_index=reply.prev_log_index or tried,
+        conflict_index=reply.conflict_index or tried,
+        reason=reason,
+        round=heartbeat_round,
+    )
+
+
+def _complete_snapshot_reply(
+    me: NodeState, request: InstallSnapshot, reply: InstallSnapshotReply
+) -> InstallSnapshotReply:
+    """Fill in the fields other than Figure 13's "term"."""
+    if request.term < me.current_term:
+        return reply if reply.installed or reply.reason else replace(reply, reason=STALE_TERM)
+    return replace(reply, round=reply.round or request.round)
+
+
+def _complete_refusal(me: NodeState, reply: ClientReply | None) -> ClientReply | None:
+    """Add why a request is refused: the server does not lead (§8), or hands over (thesis 3.10).
+
+    Any other refusal keeps no reason. It then counts as the result, which the checks report.
+    """
+    if reply is None or reply.ok or reply.reason:
+        return reply
+    if me.leader_state is None:
+        return replace(reply, reason=Reason.NOT_LEADER)
+    return replace(reply, reason=Reason.TRANSFERRING) if me.leader_state.transfer else reply
+
+
+def _complete_vote(
+    me: NodeState, request: RequestVote, reply: RequestVoteReply, voted_for: ServerId | None
+) -> RequestVoteReply:
+    """Fill in the fields other than Figure 2's "term" and "voteGranted"."""
+    if reply.vote_granted or reply.reason:
+        return reply
+    if request.term < me.current_term:
+        return replace(reply, reason=STALE_TERM)
+    if voted_for not in (None, request.candidate_id):
+        return replace(reply, reason=Reason.ALREADY_VOTED)
+    if me.log.is_ahead_of(request.last_log_index, request.last_log_term):
+        return replace(reply, reason=Reason.LOG_BEHIND)
+    return reply
+
+
+def _complete_pre_vote(me: NodeState, request: PreVote, reply: PreVoteReply) -> PreVoteReply:
+    """Say which attempt the reply answers, and why it refuses."""
+    reply = replace(reply, asked_ms=reply.asked_ms or request.asked_ms)
+    if reply.vote_granted or reply.reason:
+        return reply
+    return replace(reply, reason=why_no_pre_vote(me, request))

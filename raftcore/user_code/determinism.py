@@ -1,0 +1,150 @@
+"""Finds custom rules that are not deterministic: a run with such a rule can't be repeated.
+
+Two repetitions of one run first differ at a call of such a rule.
+"""
+
+from collections.abc import Callable, Mapping
+from functools import wraps
+from itertools import zip_longest
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore._support.reprs import short_repr
+from raftcore._support.source_lines import definition_place
+from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import NodeState
+from raftcore.user_code.errors import rule_title
+from raftcore.user_code.inferred_events import reported_state
+from raftcore.user_code.node_plugin import MAX_QUOTED, NodeStep
+from raftcore.user_code.rulebook import Rulebook
+
+NONDETERMINISTIC = "Nondeterministic rule"
+"""The name of this problem in hunts and in the model checker."""
+
+REPETITIONS = 10
+"""Some rules differ only in a few of many calls."""
+
+RuleCall = tuple[str, int]
+"""The rule, and a hash of its result."""
+
+Suspects = Mapping[str, Callable[..., Any]]
+"""Custom rules by title, one of which is not deterministic."""
+
+
+def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> Suspects:
+    """The first rule whose result changes when the run is repeated, if any."""
+    if not any(table.custom for table in (rules.everywhere, *rules.by_server.values())):
+        return {}
+    first = _recorded_calls(rules, repeat)
+    for _ in range(REPETITIONS):
+        for one, other in zip_longest(first, _recorded_calls(rules, repeat)):
+            if one != other:
+                title = (one or other)[0]
+                return {title: rules.custom_code()[title]}
+    return {}
+
+
+def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> str:
+    """An error message for the first node whose output changes in a replay, or ""."""
+
+    def recorded_steps() -> list[NodeStep]:
+        steps: list[NodeStep] = []
+        repeat(replace(rules, node_steps=steps))
+        return steps
+
+    first = recorded_steps() if rules.nodes else []
+    if not first:
+        return ""
+    for _ in range(REPETITIONS):
+        for one, other in zip(first, recorded_steps(), strict=False):
+            if one.given != other.given:  # a custom rule has caused that
+                break
+            if one.output != other.output:
+                return _different_output_message(one, other)
+    return ""
+
+
+def _different_output_message(original: NodeStep, replayed: NodeStep) -> str:
+    pairs = enumerate(zip_longest(original.output, replayed.output))
+    first_difference = next(position for position, (one, other) in pairs if one != other)
+    excerpt = slice(max(first_difference - 80, 0), first_difference + 40)
+    return (
+        f"{original.server}: {original.title} answered `…{replayed.output[excerpt]}…` in a replay, "
+        f"where `…{original.output[excerpt]}…` was expected; a node must be deterministic: it may "
+        "use only the lab's time and random numbers, and must not use threads or unordered sets "
+        f"and maps. Its input was {short_repr(original.given, MAX_QUOTED, str)}"
+    )
+
+
+def nondeterminism_message(suspects: Suspects) -> str:
+    """An error message that names the nondeterministic rule and where it is defined."""
+    sentence = (
+        f"{' or '.join(suspects)} is not deterministic, so this run can't be repeated; "
+        "it may depend only on its arguments"
+    )
+    return _with_places(sentence, suspects)
+
+
+def different_past_message(suspects: Suspects) -> str:
+    """An error message for a fork whose past differs from that of its origin.
+
+    Unlike a hunt, a fork may come long after its run began, when the code is no longer the same.
+    """
+    sentence = (
+        f"{' or '.join(suspects)} gives different results than before, so this run can't be "
+        "repeated. If you have changed its code since the run began, as with %autoreload, create a "
+        "new cluster. Otherwise it is not deterministic; it may depend only on its arguments"
+    )
+    return _with_places(sentence, suspects)
+
+
+def _with_places(sentence: str, suspects: Suspects) -> str:
+    places = " and ".join(filter(None, map(definition_place, suspects.values())))
+    return f"{sentence} (defined in {places})" if places else sentence
+
+
+def _recorded_calls(rules: Rulebook, repeat: Callable[[Rulebook], object]) -> list[RuleCall]:
+    calls: list[RuleCall] = []
+    by_server = {
+        server: _recording_rules(table, calls) for server, table in rules.by_server.items()
+    }
+    repeat(
+        replace(rules, by_server=by_server, everywhere=_recording_rules(rules.everywhere, calls))
+    )
+    return calls
+
+
+def _recording_rules(rules: Rules, calls: list[RuleCall]) -> Rules:
+    return replace(
+        rules,
+        **{name: _recording_rule(name, getattr(rules, name), calls) for name in rules.custom},
+    )
+
+
+def _recording_rule(
+    name: str, rule: Callable[..., Any], calls: list[RuleCall]
+) -> Callable[..., Any]:
+    title = rule_title(name, rule)
+
+    @wraps(rule)
+    def call_rule(*arguments: Any) -> Any:
+        answer = rule(*arguments)
+        me = arguments[0]
+        effects = _effects(me) if isinstance(me, NodeState) else ()
+        result_hash = hash(repr((answer, effects)))
+        calls.append((title, result_hash))
+        return answer
+
+    return call_rule
+
+
+def _effects(me: NodeState) -> tuple[object, ...]:
+    return (
+        reported_state(me),
+        me.commit_index,
+        me.log.last_index,
+        me.log.last_term,
+        me.deadline_ms,
+        me.outbox,
+    )

@@ -1,0 +1,151 @@
+"""Lists what a custom rule did beside what Raft does, with a row for each value that differs."""
+
+from collections import deque
+from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Set as AbstractSet
+from enum import Enum
+from typing import Any
+
+from msgspec import Struct
+from msgspec.structs import asdict
+
+from raftcore.checks.format import counted, describe_configuration, describe_entry
+from raftcore.checks.violation import ComparedValue
+from raftcore.consensus.leader_state import PendingRead
+from raftcore.statemachine.command_text import format_command
+from raftcore.user_code.difference_text import (
+    DECREASED,
+    LOWERED,
+    MAX_VALUES,
+    NEXT_ABOVE_MATCH,
+    TIMER,
+    Effects,
+)
+from raftcore.user_code.errors import safe_repr
+from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import ClientRequest, Entry, Envelope
+from raftcore.vocabulary.persistent_state import Snapshot
+
+_ROW_NAMES = {
+    "returned": "answer",
+    "objected:": "objects",
+    "wrote the log from index": "writes the log from index",
+    "emitted": "events",
+    TIMER: "restarts the election timer",
+    LOWERED: "lowers next_index",
+    DECREASED: "lowers",
+    NEXT_ABOVE_MATCH: "next_index is above match_index for",
+    "left me.reads =": "answers at once",
+    "left me.leader_state.reads =": "waits for a heartbeat",
+    "left me.leader_state.early_reads =": "waits for a commit",
+}
+
+_CONSEQUENCES = (DECREASED, "emitted")
+"""Effects that usually follow from others. They get a row only if nothing else differs."""
+
+
+def compared_values(
+    expected: Effects, actual: Effects, differing: Sequence[str]
+) -> Iterator[ComparedValue]:
+    """The rows for these effects, which both rules have."""
+    causes = [effect for effect in differing if effect not in _CONSEQUENCES]
+    for effect in causes or differing:
+        if effect == "sent":
+            yield from _sent_rows(actual[effect], expected[effect])
+        else:
+            yield from _rows(_row_name(effect), actual[effect], expected[effect])
+
+
+def given_values(request: Any) -> Iterator[tuple[str, str]]:
+    """The name and value of each field of a rule's request."""
+    fields = asdict(request) if isinstance(request, Struct) else {"argument": request}
+    for name, value in fields.items():
+        if value is not None:
+            yield name, _cell_text(value)
+
+
+def _row_name(effect: str) -> str:
+    if effect.startswith("left me.log.after"):
+        return "entries"
+    return _ROW_NAMES.get(effect) or effect.removeprefix("left me.").removesuffix(" =")
+
+
+def _rows(name: str, wrong: Any, right: Any) -> Iterator[ComparedValue]:
+    """One row if the two values read differently, or else the rows of their parts."""
+    if wrong == right:
+        return
+    if isinstance(wrong, dict) and isinstance(right, dict):
+        for key in right | wrong:
+            yield from _rows(f"{name} of {key}", wrong.get(key), right.get(key))
+    elif _cell_text(wrong) != _cell_text(right):
+        yield ComparedValue(name, _cell_text(wrong), _cell_text(right))
+    elif type(wrong) is not type(right):
+        yield ComparedValue(f"type of {name}", type(wrong).__name__, type(right).__name__)
+    elif isinstance(right, Struct):
+        for field, value in asdict(right).items():
+            yield from _rows(f"{name}.{field}", getattr(wrong, field), value)
+    elif isinstance(right, list | tuple | deque) and len(wrong) == len(right):
+        place = next(place for place, item in enumerate(right) if wrong[place] != item)
+        yield from _rows(f"{name}[{place}]", wrong[place], right[place])
+    else:
+        yield ComparedValue(name, "another value", _cell_text(right))
+
+
+def _sent_rows(wrong: Sequence[Envelope], right: Sequence[Envelope]) -> Iterator[ComparedValue]:
+    """The messages that differ. Receivers with the same difference share its row."""
+    receivers: dict[ComparedValue, list[str]] = {}
+    for target in sorted({target for target, _ in (*wrong, *right)}):
+        for row in _rows("message", _sent_to(target, wrong), _sent_to(target, right)):
+            receivers.setdefault(row, []).append(target)
+    for row, targets in receivers.items():
+        yield row._replace(name=f"{row.name} to {', '.join(targets)}")
+
+
+def _sent_to(target: str, sent: Iterable[Envelope]) -> object:
+    """The only message to this target, or else a list of them."""
+    messages = [message for receiver, message in sent if receiver == target]
+    return messages[0] if len(messages) == 1 else messages
+
+
+def _cell_text(value: Any) -> str:
+    """A value in a few words.
+
+    >>> _cell_text({"S2", "S1"}), _cell_text(()), _cell_text(b"abc")
+    ('S1, S2', 'none', '3 bytes')
+    """
+    match value:
+        case Enum():
+            return value.name.lower().replace("_", " ")
+        case float():
+            return f"{value:,.1f}"
+        case bytes():
+            return counted(len(value), "byte")
+        case Struct():
+            return safe_repr(_struct_text(value), show=str)
+        case AbstractSet():
+            return _cell_text(sorted(value))
+        case deque():
+            return _cell_text(list(value))
+        case list() | tuple():
+            items = ", ".join(map(_cell_text, value[:MAX_VALUES])) or "none"
+            rest = len(value) - MAX_VALUES
+            return f"{items} and {rest:,} more" if rest > 0 else items
+        case _:
+            return safe_repr(value, show=str) or "empty"
+
+
+def _struct_text(value: Struct) -> str:
+    match value:
+        case Entry():
+            return describe_entry(value)
+        case Configuration():
+            return describe_configuration(value)
+        case Snapshot():
+            return f"up to entry {value.last_included_index}"
+        case PendingRead():
+            return _struct_text(value.request)
+        case ClientRequest():
+            return f"{value.client_id}'s {format_command(value.command)}"
+        case _:
+            return format_command(value) if isinstance(value, Command) else type(value).__name__

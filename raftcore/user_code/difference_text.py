@@ -1,0 +1,185 @@
+"""Says in words what a custom rule did, and what Raft does instead."""
+
+from collections.abc import Mapping, Sequence
+from enum import Enum
+from typing import Any, NamedTuple, TypeAlias
+
+from msgspec import Struct
+from msgspec.structs import asdict, fields
+
+from raftcore.consensus.leader_state import PendingRead
+from raftcore.user_code.errors import safe_repr
+from raftcore.vocabulary.extension_messages import PreVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntriesReply,
+    ClientRequest,
+    Entry,
+    Envelope,
+    RequestVoteReply,
+)
+
+Effects: TypeAlias = Mapping[str, Any]
+"""The effects of a call, by descriptions such as "returned". comparison.py lists them."""
+
+MAX_VALUES = 10
+"""How many entries of a message are shown. More would not fit in a sentence."""
+
+TIMER = "reset the election timer:"
+LOWERED = "lowered nextIndex:"
+DECREASED = "lowered commitIndex or matchIndex:"
+NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
+
+
+def difference_text(request: Any, expected: Effects, actual: Effects, effect: str) -> str:
+    """Describe a difference, such as "left me.commit_index = 5; Raft leaves 3"."""
+    right = expected[effect]
+    wrong = actual[effect]
+    if effect == "returned":
+        return _answers(request, right, wrong)
+    if effect == TIMER:
+        if wrong:
+            return "restarted the election timer; Raft does not"
+        return "did not restart the election timer; Raft does"
+    if effect == LOWERED:
+        return "did not lower nextIndex; Raft does"
+    if effect == DECREASED:
+        return f"lowered {wrong}; Raft does not" if wrong else f"did not lower {right}; Raft does"
+    if effect == "sent":
+        return _sent(right, wrong)
+    if effect in _READ_QUEUES:
+        return (
+            f"{_read_handling(request, actual).did}; Raft {_read_handling(request, expected).does}"
+        )
+    if effect == "wrote the log from index":
+        return f"wrote the log from index {wrong} on; Raft writes it from index {right} on"
+    if effect.startswith("left me.log.after"):
+        place = effect.removeprefix("left me.log.after(").partition(",")[0]
+        show = value_text if _terms(wrong) == _terms(right) else _terms
+        return f"left {show(wrong)} after index {place} of the log; Raft leaves {show(right)}"
+    if isinstance(right, dict) and isinstance(wrong, dict):
+        differing = [name for name in right if wrong.get(name) != right[name]]
+        right = {name: right[name] for name in differing}
+        wrong = {name: wrong[name] for name in differing if name in wrong}
+    if effect == NEXT_ABOVE_MATCH:
+        names = ", ".join(sorted(set(right) ^ set(wrong)))
+        return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
+    verb = "leaves " if effect.startswith("left") else ""
+    return f"{effect} {value_text(wrong)}; Raft {verb}{value_text(right)}"
+
+
+class _ReadHandling(NamedTuple):
+    """One way to handle a read, worded as what the custom rule did and as what Raft does."""
+
+    did: str
+    does: str
+
+
+_READ_QUEUES = {
+    "left me.reads =": _ReadHandling("answered the read immediately", "answers it immediately"),
+    "left me.leader_state.reads =": _ReadHandling(
+        "made the read wait for a heartbeat", "makes it wait for a new heartbeat"
+    ),
+    "left me.leader_state.early_reads =": _ReadHandling(
+        "made the read wait for a commit", "makes it wait for a commit"
+    ),
+}
+
+
+def _read_handling(request: ClientRequest, effects: Effects) -> _ReadHandling:
+    """How a rule handled this read, judging by the queue in which it left it."""
+    for queue, handling in _READ_QUEUES.items():
+        if request in map(_request_of, effects.get(queue, ())):
+            return handling
+    return _ReadHandling("forgot the read", "refuses it")
+
+
+def _request_of(read: ClientRequest | PendingRead) -> ClientRequest:
+    return read.request if isinstance(read, PendingRead) else read
+
+
+def value_text(value: Any) -> str:
+    """A value as a student would write it, without default fields and the times of entries.
+
+    >>> value_text((RequestVoteReply(2, "S1", True), Entry(3, at_ms=12.5)))
+    "(RequestVoteReply(term=2, voter_id='S1', vote_granted=True), Entry(term=3))"
+    """
+    if isinstance(value, Enum):
+        return value.name
+    if isinstance(value, bytes):
+        return f"{len(value)} bytes"
+    if isinstance(value, Struct):
+        usual = {field.name: field.default for field in fields(value)}
+        shown = (
+            f"{name}={value_text(part)}"
+            for name, part in asdict(value).items()
+            if name != "at_ms" and part != usual[name]
+        )
+        return safe_repr(f"{type(value).__name__}({', '.join(shown)})", show=str)
+    if isinstance(value, tuple) and value and isinstance(value[0], Struct):
+        items = ", ".join(map(value_text, value[:MAX_VALUES]))
+        comma = "," if len(value) == 1 else ""
+        return safe_repr(f"({items}{comma})", show=str)
+    return safe_repr(value)
+
+
+def _answers(request: Any, right: Any, wrong: Any) -> str:
+    if isinstance(right, RequestVoteReply) and right.vote_granted != wrong.vote_granted:
+        did, does = ("granted", "refuses") if wrong.vote_granted else ("refused", "grants")
+        return f"{did} {request.candidate_id} a vote in term {request.term}; Raft {does} it"
+    are_pre_votes = isinstance(right, PreVoteReply) and isinstance(wrong, PreVoteReply)
+    if are_pre_votes and right.vote_granted != wrong.vote_granted:
+        did, does = ("granted", "refuses") if wrong.vote_granted else ("refused", "grants")
+        pre_vote = f"a pre-vote for term {request.next_term}"
+        return f"{did} {request.candidate_id} {pre_vote}; Raft {does} it"
+    if isinstance(right, AppendEntriesReply) and right.success != wrong.success:
+        did, does = ("accepted", "refuses") if wrong.success else ("refused", "accepts")
+        if request.entries:
+            entries = f"the entries after index {request.prev_log_index}"
+            return f"{did} {entries} from {request.leader_id}; Raft {does} them"
+        return f"{did} a heartbeat from {request.leader_id}; Raft {does} it"
+    return f"answered {_fields(wrong, right)}; Raft answers {_fields(right, wrong)}"
+
+
+def _fields(one: Any, other: Any) -> str:
+    """The fields in which `one` differs from `other`, or all of it if their types differ.
+
+    >>> _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True))
+    'term=2'
+    >>> _fields(RequestVoteReply(2, "S1", True), None)
+    "RequestVoteReply(term=2, voter_id='S1', vote_granted=True)"
+    """
+    if not isinstance(one, Struct) or type(one) is not type(other):
+        return value_text(one)
+    usual = asdict(other)
+    return ", ".join(
+        f"{name}={value_text(value)}" for name, value in asdict(one).items() if value != usual[name]
+    )
+
+
+def _terms(entries: Sequence[Entry]) -> str:
+    """Entries as the paper's figures draw them.
+
+    >>> _terms((Entry(1), Entry(3))), _terms(())
+    ('entries with terms 1 3', 'nothing')
+    """
+    if not entries:
+        return "nothing"
+    return f"entries with terms {' '.join(str(entry.term) for entry in entries)}"
+
+
+def _sent(right: Sequence[Envelope], wrong: Sequence[Envelope]) -> str:
+    """Describe the first message that only one of the two rules sent."""
+    expected = dict(right)
+    actual = dict(wrong)
+    for target, message in right:
+        if target not in actual:
+            return f"sent nothing to {target}; Raft sends {type(message).__name__}"
+        if actual[target] != message:
+            return (
+                f"sent {target} {_fields(actual[target], message)}; "
+                f"Raft sends {_fields(message, actual[target])}"
+            )
+    extra = next((target for target, _ in wrong if target not in expected), None)
+    if extra:
+        return f"sent a message to {extra}; Raft sends none"
+    return "sent a message twice; Raft sends it once"

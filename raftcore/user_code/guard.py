@@ -1,0 +1,207 @@
+"""Wraps custom rules to validate what they return, send and write.
+
+A violation raises a RuleError that names the rule and the line (errors.py). Fields that the rule
+assigned directly produce the same events as the state's methods (inferred_events.py).
+
+In this package, a flaw is a clause that says what is wrong, or "" if nothing is.
+"""
+
+from collections.abc import Callable, Iterator
+from functools import wraps
+from types import NoneType
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore._support.reprs import member_name
+from raftcore.consensus.rule_table import Rules, rule_types
+from raftcore.consensus.state import NodeState
+from raftcore.user_code.completion import complete
+from raftcore.user_code.errors import (
+    raised_error,
+    rule_error,
+    rule_title,
+    rule_wrapper,
+    safe_repr,
+)
+from raftcore.user_code.inferred_events import (
+    emit_inferred_events,
+    emit_lost_votes,
+    reported_state,
+)
+from raftcore.user_code.state_writes import StateWrites
+from raftcore.user_code.type_checks import type_check
+from raftcore.vocabulary.basic_types import LEADER, Address, Index
+from raftcore.vocabulary.events import AnyEvent
+from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.messages import AppendEntries, Message
+
+
+def guarded(rules: Rules) -> Rules:
+    """Wrap each custom rule, so that an invalid result raises RuleError."""
+    wrapped = {name: _guarded(name, getattr(rules, name)) for name in rules.custom}
+    return replace(rules, **wrapped) if wrapped else rules
+
+
+def _guarded(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
+    argument_types, _ = rule_types(name)
+    guard = _guard_state_rule if argument_types[0] is NodeState else _guard_pure_rule
+    return guard(name, rule)
+
+
+def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap a rule that only computes a result. It gets frozen copies of the state's sets."""
+    check_result = _return_type_check(name, rule)
+
+    @rule_wrapper
+    @wraps(rule)
+    def checked_rule(*arguments: Any) -> Any:
+        failure = None
+        answer = None
+        try:
+            copies = [frozenset(it) if isinstance(it, set) else it for it in arguments]
+            answer = rule(*copies)
+        except KeyboardInterrupt:
+            raise
+        except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit
+            failure = raised_error(rule_title(name, rule), error)
+        if failure:  # raised out here, so that it does not keep the original as its context
+            raise failure
+        check_result(answer)
+        return answer
+
+    return checked_rule
+
+
+def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap a rule that changes state, to validate its result, writes, events and messages."""
+    check_result = _return_type_check(name, rule)
+
+    @rule_wrapper
+    @wraps(rule)
+    def checked_rule(me: NodeState, *arguments: Any) -> Any:
+        failure = None
+        answer = None
+        before = reported_state(me)
+        applied = me.last_applied
+        emitted = len(me.events)
+        sent = len(me.outbox)
+        outbox = me.outbox
+        events = me.events
+        votes = me.votes
+        writes = StateWrites(me)
+        try:
+            answer = rule(me, *arguments)
+        except KeyboardInterrupt:
+            raise
+        except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit
+            failure = raised_error(rule_title(name, rule), error)
+        finally:
+            writes.stop()
+        if failure:  # raised out here, so that it does not keep the original as its context
+            raise failure
+        check_result(answer)
+        known = arguments[0].entries if name == "answer_append_entries" else ()
+        flaw = writes.flaw(me, known) or _flaw_of_reserved_fields(me, applied)
+        if me.events is not events or len(events) < emitted:
+            flaw = flaw or "removed events from me.events; add events with me.emit(event)"
+        if flaw:
+            raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
+        answer = complete(me, name, arguments, answer, before)
+        emit_lost_votes(me, before, emitted, votes)
+        emit_inferred_events(me, before, emitted)
+        if me.outbox is not outbox:  # the rule replaced the list, so check all of it
+            sent = 0
+        for flaw in _flaws_emitted(me, emitted, sent):
+            raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
+        return answer
+
+    return checked_rule
+
+
+def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], None]:
+    kind = rule_types(name)[1] or NoneType
+    check = type_check(kind)
+
+    def check_result(answer: Any) -> None:
+        flaw = check(answer)
+        if not flaw:
+            return
+        if kind is NoneType:
+            wanted = "it must return nothing and write its decision to the state"
+        else:
+            wanted = flaw.replace("it must be", "it must return", 1)
+        raise rule_error(f"{rule_title(name, rule)} returned {safe_repr(answer)}; {wanted}", rule)
+
+    return check_result
+
+
+def _flaw_of_reserved_fields(me: NodeState, applied: Index) -> str:
+    """The flaw if the rule assigned what only the state's methods or the server may change."""
+    is_leader = me.role is LEADER
+    has_leader_state = me.leader_state is not None
+    if is_leader != has_leader_state:
+        advice = (
+            "leadership begins with me.become_leader(), and ends with me.step_down() or "
+            "me.become_follower(term)"
+        )
+        return f"wrote me.role = {member_name(me.role)}; {advice}"
+    if me.last_applied != applied and me.installed_snapshot is None:
+        return (
+            "wrote me.last_applied; set me.commit_index instead, and the server will apply the "
+            "entries"
+        )
+    return ""
+
+
+def _flaws_emitted(me: NodeState, emitted: int, sent: int) -> Iterator[str]:
+    """What is wrong with the events and messages of this rule."""
+    for event in me.events[emitted:]:
+        flaw = _check_event(event)
+        if not flaw and event.at_ms != me.now_ms:
+            flaw = "its at_ms must be me.now_ms"
+        if flaw:
+            yield f"produced {safe_repr(event)}; {flaw}"
+    for envelope in me.outbox[sent:]:
+        if type(envelope) is not tuple or len(envelope) != 2:
+            yield f"put {safe_repr(envelope)} into me.outbox; use me.send(target, message)"
+            return
+        target, message = envelope
+        if flaw := _check_address(target) or _flaw_of_message(me, target, message):
+            yield f"produced {safe_repr(message)} to {safe_repr(target)}; {flaw}"
+
+
+def _flaw_of_message(me: NodeState, target: Address, message: Any) -> str:
+    is_from_own_log = (
+        type(message) is AppendEntries
+        and type(message.entries) is tuple
+        and type(message.prev_log_index) is int
+        and me.log.after(message.prev_log_index, len(message.entries)) == message.entries
+    )
+    if is_from_own_log:  # these entries were checked when they were written
+        message = replace(message, entries=())
+    flaw = _check_message(message)
+    if not flaw and type(message) is InstallSnapshot:
+        return _flaw_of_chunk(me, target, message)
+    return flaw
+
+
+def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> str:
+    """What is wrong with a chunk that does not come from a snapshot of this server.
+
+    A follower must not install a state that never existed.
+    """
+    end = chunk.offset + len(chunk.data)
+    being_sent = me.progress[target].snapshot if target in me.progress else None
+    for snapshot in (me.snapshot, being_sent):
+        if snapshot is None:
+            continue
+        is_done_too_early = chunk.done and end != len(snapshot.data)
+        if snapshot.data[chunk.offset : end] == chunk.data and not is_done_too_early:
+            return ""
+    return "it must be a chunk of me.snapshot, with done set only in the last chunk"
+
+
+_check_event = type_check(AnyEvent)
+_check_address = type_check(Address)
+_check_message = type_check(Message)

@@ -1,0 +1,168 @@
+"""Checks what a custom rule wrote into the state."""
+
+from collections.abc import Mapping
+from operator import attrgetter
+from typing import Any
+
+from raftcore.consensus.leader_state import LeaderState
+from raftcore.consensus.progress import Progress
+from raftcore.consensus.state import STATE_FIELDS, NodeState
+from raftcore.user_code.errors import safe_repr
+from raftcore.user_code.type_checks import type_check
+from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.persistent_state import Snapshot, is_snapshot_data
+
+READ_ONLY_FIELDS = (
+    "clock_rate",
+    "config",
+    "draw",
+    "heartbeat_ms",
+    "id",
+    "lease_ms",
+    "max_timeout_ms",
+    "now_ms",
+    "min_timeout_ms",
+    "quorum_rule",
+    "timeout_range_ms",
+)
+"""Fields that rules must not write: the server's name, settings and clock."""
+
+_WRITABLE_FIELDS = tuple(name for name in STATE_FIELDS if name not in READ_ONLY_FIELDS)
+
+FIELD_TYPES: Mapping[str, Any] = {
+    name: STATE_FIELDS[name] for name in _WRITABLE_FIELDS if name not in ("log", "outbox", "events")
+}
+"""The types of the writable fields, except those whose contents are checked separately."""
+
+_MUTABLE_FIELDS = {"votes", "pre_votes", "progress", "leader_state", "reads"}
+_read_only_values = attrgetter(*READ_ONLY_FIELDS)
+_writable_values = attrgetter(*_WRITABLE_FIELDS)
+
+LOG_ADVICE = "wrote into me.log.entries; use me.log.append, me.log.merge or me.log.replace_from"
+
+
+class StateWrites:
+    """Remembers the state before a rule runs, to find and check what the rule writes.
+
+    Until `stop`, the log records separately the first index that this rule writes.
+    """
+
+    def __init__(self, me: NodeState) -> None:
+        self._read_only = _read_only_values(me)
+        self._writable = _writable_values(me)
+        self._deadline_ms = me.deadline_ms
+        self._log = me.log
+        self._entries = me.log.entries
+        self._changed_from = me.log.changed_from
+        self._written_from: Index = 0
+        me.log.changed_from = 0
+
+    def stop(self) -> None:
+        """Combine the recorded changes of the log with those from earlier in the step.
+
+        Must be called even if the rule raised.
+        """
+        log = self._log
+        self._written_from = log.changed_from
+        if self._changed_from and log.entries is self._entries:  # otherwise the log was reset
+            log.changed_from = min(self._written_from or self._changed_from, self._changed_from)
+
+    def flaw(self, me: NodeState, known: tuple[Entry, ...]) -> str:
+        """The first invalid write, such as "wrote me.votes = None; it must be …", or "".
+
+        known: entries received from another server, which are valid already.
+        """
+        for name, was, now in zip(
+            READ_ONLY_FIELDS, self._read_only, _read_only_values(me), strict=True
+        ):
+            if was is not now:
+                return f"wrote me.{name} = {safe_repr(now)}; rules must not write it"
+        for name, was, now in zip(
+            _WRITABLE_FIELDS, self._writable, _writable_values(me), strict=True
+        ):
+            may_have_changed = was is not now or name in _MUTABLE_FIELDS
+            if not may_have_changed:
+                continue
+            if flaw := _flaw_of_field(me, name, was, now):
+                return flaw
+        if me.deadline_ms != self._deadline_ms and me.deadline_ms < me.now_ms:
+            return (
+                f"wrote me.deadline_ms = {me.deadline_ms:,g}; it must not be earlier than now, "
+                f"{me.now_ms:,g} ms"
+            )
+        if type(me.log.entries) not in (list, type(self._entries)):
+            return LOG_ADVICE
+        return _flaw_of_log(me, self._written_from, known)
+
+
+def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:
+    kind = FIELD_TYPES.get(name) or type(was)
+    if isinstance(now, LeaderState):  # a custom rule may use a subclass
+        kind = type(now)
+    flaw = type_check(kind)(now)
+    if name == "progress" and type(now) is dict:
+        for follower, progress in now.items():
+            if problem := _flaw_of_follower(progress, me.log.last_index):
+                return f"wrote into me.progress[{safe_repr(follower)}]: {problem}"
+        return flaw
+    if not flaw and isinstance(now, Snapshot):
+        return _flaw_of_snapshot(name, now, me.log.last_index)
+    if not flaw:
+        return ""
+    if flaw.startswith("its "):  # one of the value's fields is wrong
+        return f"wrote into me.{name}: {flaw}"
+    return f"wrote me.{name} = {safe_repr(now)}; {flaw}"
+
+
+def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
+    """Describe what is wrong with a snapshot that a rule constructed itself."""
+    if snapshot.last_included_index > last_index:
+        return (
+            f"wrote me.{name}, a snapshot up to {snapshot.last_included_index}; "
+            f"me.log ends at {last_index} and must reach it"
+        )
+    if not snapshot.configuration.voters:
+        return (
+            f"wrote me.{name}, a snapshot whose configuration has no voters; "
+            "give it that of the log: me.log.configuration_at(index)"
+        )
+    if not is_snapshot_data(snapshot.data):
+        return (
+            f"wrote me.{name}, a snapshot whose data is not from the state machine; use the data "
+            "from the server or from a leader"
+        )
+    return ""
+
+
+def _flaw_of_follower(progress: Any, last_index: Index) -> str:
+    flaw = _check_progress(progress)
+    if flaw:
+        return flaw
+    if progress.next_index > last_index + 1:
+        return (
+            f"its next_index is {progress.next_index}, but me.log ends at {last_index}; a reply "
+            "might not acknowledge any new entry: use reply.match_index + 1"
+        )
+    if progress.next_index >= 1 and progress.match_index >= 0:
+        return ""
+    found = f"its next_index is {progress.next_index} and its match_index {progress.match_index}"
+    return f"{found}; next_index must stay above match_index, even after a late refusal: use max"
+
+
+_check_progress = type_check(Progress)
+
+
+def _flaw_of_log(me: NodeState, written_from: Index, known: tuple[Entry, ...]) -> str:
+    """What is wrong with the entries that were written, or with the log's own count of them."""
+    log = me.log
+    if log.base_index + len(log.entries) != log.last_index:
+        return LOG_ADVICE
+    written = log.after(written_from - 1, log.last_index) if written_from else ()
+    if written and written == known[-len(written) :]:
+        return ""
+    check_entry = type_check(Entry)
+    for entry in written:
+        if flaw := check_entry(entry):
+            return f"wrote {safe_repr(entry)} into me.log; {flaw}"
+    return ""

@@ -7,13 +7,13 @@ assume Raft's own rules and honest disks; otherwise there are none.
 from enum import StrEnum
 
 from raftcore._support.reprs import short_repr
-from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.wording import join_with_and
 
 MOST_NAMED = 3
 """A sentence names at most this many servers that hold an entry, and counts them otherwise."""

@@ -1,16 +1,14 @@
-"""How sentences name servers, entries, values and configurations.
+"""How sentences name entries, keys, values and times.
 
 A sentence that compares two things gets both from a `contrast` function, so that they never look
 the same.
 """
 
-from collections.abc import Collection, Iterable
-
 from raftcore.statemachine.command_text import format_command
-from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Command, KeyCommand
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.wording import describe_configuration
 
 MAX_LENGTH = 40
 
@@ -21,26 +19,6 @@ LONGEST_KEY = 80
 # this many before their first difference.
 _HEAD_LENGTH = 12
 _CONTEXT_LENGTH = 8
-
-
-def join_with_and(names: Iterable[str]) -> str:
-    """Names as a list in a sentence.
-
-    >>> join_with_and(["S1"]), join_with_and(["S1", "S2", "S3"]), join_with_and([])
-    ('S1', 'S1, S2 and S3', 'nobody')
-    """
-    *most, last = list(names) or ["nobody"]
-    return f"{', '.join(most)} and {last}" if most else last
-
-
-def counted(count: int, thing: str, plural: str = "") -> str:
-    """A number of things. plural: needed if it is not the singular with an "s".
-
-    >>> counted(1, "key"), counted(2_000, "key"), counted(0, "entry", "entries")
-    ('1 key', '2,000 keys', '0 entries')
-    """
-    plural = plural or f"{thing}s"
-    return f"{count:,} {thing if count == 1 else plural}"
 
 
 def shorten(text: str | None, limit: int = MAX_LENGTH) -> str:
@@ -113,61 +91,3 @@ def contrast_times(*times_ms: float) -> list[str]:
     if len(set(texts)) == len(set(times_ms)):
         return texts
     return [f"{time_ms!r} ms" for time_ms in times_ms]
-
-
-def describe_configuration(configuration: Configuration) -> str:
-    """The voters and learners; for a joint configuration, also those that come next.
-
-    >>> describe_configuration(Configuration(("S1", "S2"), ("S2", "S3"), ("S4",), ("S1",)))
-    'voters S1 S2 and next S2 S3; learners S4; learners next S1'
-    """
-    groups = (
-        ("voters ", configuration.voters),
-        (" and next ", configuration.next_voters),
-        ("; learners ", configuration.learners),
-        ("; learners next ", configuration.learners_next),
-    )
-    return "".join(name + " ".join(servers) for name, servers in groups if servers) or "no members"
-
-
-def describe_partition(
-    groups: Collection[Collection[Address]],
-    servers: Collection[ServerId],
-    cut: Collection[tuple[Address, Address]],
-) -> str:
-    """What a partition does, given the source and target of each link that was cut before it.
-
-    >>> describe_partition([["S1"]], ["S1", "S2", "S3"], [])
-    'the network is split into 2 groups: S1 | S2 S3'
-    >>> describe_partition([["C2"]], ["S1"], [("C1", "S1"), ("C2", "S1")])
-    'C1 can reach the servers again; C2 is still cut off from the servers'
-    """
-    named = {name for group in groups for name in group}
-    sides = [[name for name in group if name in servers] for group in groups]
-    sides.append([name for name in servers if name not in named])
-    listed = [" ".join(side) for side in sides if side]
-    clauses = []
-    if len(listed) > 1:
-        clauses.append(f"the network is split into {len(listed)} groups: {' | '.join(listed)}")
-    elif any(source in servers and target in servers for source, target in cut):
-        clauses.append("the cut links between servers are restored")
-
-    reach = {name: side for group, side in zip(groups, sides, strict=False) for name in group}
-    were_cut = {name for link in cut for name in link}
-    clients_by_state: dict[str, list[Address]] = {}
-    for client in sorted((named | were_cut) - set(servers)):
-        reached = reach.get(client, servers)
-        if not reached:
-            still = "still " if all((client, server) in cut for server in servers) else ""
-            state = f"is {still}cut off from the servers"
-        elif len(reached) < len(servers):
-            state = f"can reach only {join_with_and(reached)}"
-        elif client in were_cut:
-            state = "can reach the servers again"
-        else:
-            continue
-        clients_by_state.setdefault(state, []).append(client)
-    for state, clients in clients_by_state.items():
-        predicate = state if len(clients) == 1 else state.replace("is ", "are ")
-        clauses.append(f"{join_with_and(clients)} {predicate}")
-    return "; ".join(clauses) or "no link is cut"

@@ -17,13 +17,14 @@ from raftcore.cluster.workload import clients_needed, why_too_few_clients
 from raftcore.statemachine.command_text import parse_commands
 from raftcore.user_code.client_programs import AnyPrograms
 from raftcore.vocabulary import actions
+from raftcore.vocabulary.actions import TIMING, check_action
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config, takes_settings
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import TIMING, check_action, check_server_arguments
+from raftcore.vocabulary.validation import check_server_arguments
 
 # These hold the default settings.
 WORKLOAD = actions.StartWorkload(0.0)

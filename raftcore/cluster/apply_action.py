@@ -2,7 +2,7 @@
 
 An action that is not possible now raises an error and changes nothing.
 
-Values that are never possible were refused before (validation.py): names are valid here, and
+Values that are never possible were refused before (`check_action`): names are valid here, and
 numbers are floats.
 """
 
@@ -24,6 +24,7 @@ from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
 from raftcore.server import Server
 from raftcore.vocabulary import actions as act
+from raftcore.vocabulary.actions import changed_config, given_fields
 from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, ServerId, is_client_name
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ConfigError, ControlError
@@ -40,7 +41,6 @@ from raftcore.vocabulary.events import (
 )
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scenario import MAX_SERVERS
-from raftcore.vocabulary.validation import changed_config, given_fields
 
 Handler = Callable[[SimWorld, Any], SubmittedCommand | None]
 

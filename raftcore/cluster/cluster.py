@@ -57,7 +57,7 @@ from raftcore.user_code.determinism import different_past_message, nondeterminis
 from raftcore.user_code.names import refuse_missing
 from raftcore.user_code.rulebook import AnyNode, Rulebook
 from raftcore.vocabulary import actions
-from raftcore.vocabulary.actions import Action
+from raftcore.vocabulary.actions import Action, check_action
 from raftcore.vocabulary.basic_types import (
     FOLLOWER,
     Address,
@@ -75,12 +75,12 @@ from raftcore.vocabulary.errors import (
     FileError,
     RuleError,
 )
-from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.events import Event, check_kinds
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable
-from raftcore.vocabulary.validation import check_action, check_kinds, check_time, sorted_names
+from raftcore.vocabulary.validation import check_time, sorted_names
 
 if TYPE_CHECKING:
     from raftcore.recording import Recording

@@ -10,12 +10,12 @@ from raftcore._support.reprs import summary
 from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
 from raftcore.cluster.world import SimWorld
 from raftcore.statemachine.command_text import parse_command
-from raftcore.vocabulary.actions import Action, Submit
+from raftcore.vocabulary.actions import Action, Submit, check_action
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Command, Delete, ReadMode, Set
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.validation import check_action, check_time
+from raftcore.vocabulary.validation import check_time
 from raftcore.vocabulary.values import encode_value
 
 OnAnswer: TypeAlias = Callable[[Completed], object]

@@ -54,7 +54,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.user_code.step_guard import StepGuard, is_refusal
 from raftcore.user_code.supervisor import RuleSupervisor
-from raftcore.vocabulary.actions import Action, MessageAction, StartWorkload, Submit
+from raftcore.vocabulary.actions import Action, MessageAction, StartWorkload, Submit, check_action
 from raftcore.vocabulary.basic_types import LEADER, ClientId, ServerId, Term
 from raftcore.vocabulary.commands import Command, Get, ReadMode
 from raftcore.vocabulary.errors import (
@@ -67,7 +67,7 @@ from raftcore.vocabulary.errors import (
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import check_action, check_time
+from raftcore.vocabulary.validation import check_time
 
 T = TypeVar("T")
 

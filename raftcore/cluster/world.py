@@ -66,7 +66,7 @@ from raftcore.vocabulary.persistent_state import Checkpoint, HardState
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.server_names import plain_name
-from raftcore.vocabulary.validation import is_valid_name, names_in_action
+from raftcore.vocabulary.validation import is_valid_name
 
 INSTANT = DiskState(sync_ms=0.0)
 """A disk that syncs instantly."""
@@ -381,7 +381,7 @@ class SimWorld:
             return  # a shortcut for the most frequent action
         if isinstance(action, act.SwapRules):
             self.rules.table(action.rules)  # raises an error for an unknown rule
-        for kind, name in names_in_action(action):
+        for kind, name in action.names():
             if not is_valid_name(kind, name):
                 is_client = kind == "client" or (
                     kind == "address" and isinstance(name, str) and name.startswith("C")

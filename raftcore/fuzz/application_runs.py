@@ -13,8 +13,7 @@ from raftcore.fuzz.liveness_after_heal import heal_all
 from raftcore.fuzz.lost_answers import LostAnswers
 from raftcore.fuzz.random_run import RandomRun, never_stop
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, StartWorkload
-from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.actions import client_names
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached
 
@@ -47,10 +46,6 @@ def application_run_type(seed: int, has_programs: bool, faults: FaultMix | None)
     if faults is None or faults.links:
         run_types.append(LostAnswerRun)
     return run_types[seed % len(run_types)]
-
-
-def client_names(workload: StartWorkload) -> list[ClientId]:
-    return [f"C{FIRST_WORKLOAD_CLIENT + number}" for number in range(workload.clients)]
 
 
 class ProgramRun(GuidedRun):

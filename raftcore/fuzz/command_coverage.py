@@ -6,7 +6,6 @@ from typing import Self
 
 from msgspec import Struct, field
 
-from raftcore.checks.format import counted
 from raftcore.cluster.program_state import ProgramState
 from raftcore.fuzz.application import SETUP_CLIENT
 from raftcore.fuzz.sent_commands import SentCommand, sent_commands
@@ -14,6 +13,7 @@ from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import StopWorkload
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.wording import counted
 
 SUCCEEDED = "succeeded"
 REFUSED = "refused"

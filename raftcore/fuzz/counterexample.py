@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from raftcore._support.console import unattended
 from raftcore.checks.causes import Cause, Diagnosis
-from raftcore.checks.format import counted
 from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
@@ -27,6 +26,7 @@ from raftcore.vocabulary.actions import SetDisk, StartWorkload
 from raftcore.vocabulary.errors import RaftLabError, RuleError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.wording import counted
 
 # how much of a long story the end of a cell shows
 FIRST_LINES = 8

@@ -13,8 +13,8 @@ from typing import Any
 
 from raftcore._support.progress_line import progress_callback
 from raftcore._support.stopwatch import Stopwatch
-from raftcore.checks.format import counted
 from raftcore.fuzz.run_statistics import RunStatistics
+from raftcore.vocabulary.wording import counted
 
 INTERVAL_S = 0.25
 """The minimum time between two updates of the display."""

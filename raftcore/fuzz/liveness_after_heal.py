@@ -23,13 +23,12 @@ from raftcore.fuzz.availability import (
 from raftcore.fuzz.operator_requests import check_requests_carried_out
 from raftcore.fuzz.repeated_snapshot import find_repeated_snapshot
 from raftcore.trace.view import LEADERSHIP, ClusterView
-from raftcore.vocabulary.actions import FlipBit
+from raftcore.vocabulary.actions import TIMING, FlipBit
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import ConditionNotReached
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority
-from raftcore.vocabulary.validation import TIMING
 
 STABLE_LEADER_TIMEOUTS = 4
 """Election timeouts for which a leader must stay.

@@ -8,7 +8,6 @@ that say that this server keeps its entries are excused.
 
 from msgspec import Struct
 
-from raftcore.checks.format import join_with_and
 from raftcore.checks.invariants.commitment import CommittedIsDurable
 from raftcore.checks.invariants.indexes import MonotonicMatch
 from raftcore.checks.violation import Violation
@@ -17,6 +16,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.events import Committed, Crashed, DiskChanged, Halted, Restarted
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.wording import join_with_and
 
 
 def may_lose_after(view: ClusterView, name: ServerId, kept_index: Index) -> bool:

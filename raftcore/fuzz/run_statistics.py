@@ -3,7 +3,6 @@
 from collections.abc import Iterable
 
 from raftcore.checks.coverage import SITUATIONS
-from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.vacuity import checks_all_step_rules, possibly_hidden, unchecked_invariants
@@ -13,6 +12,7 @@ from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import FINAL_PROPERTIES, RunResult
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
+from raftcore.vocabulary.wording import counted
 
 ALL_PROPERTIES = (
     *(one.name for one in INVARIANTS),

@@ -42,7 +42,6 @@ from raftcore.fuzz.application import (
     programs_in,
     run_setup,
 )
-from raftcore.fuzz.application_runs import client_names
 from raftcore.fuzz.availability import LivenessResult, check_while_connected
 from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.failure import Failure, expired_timers, is_endless, violation_of_exception
@@ -57,7 +56,7 @@ from raftcore.fuzz.termination import Unfinished, check_termination, programs_of
 from raftcore.trace.run import known_in, observed_rules_in
 from raftcore.user_code.errors import rule_frames
 from raftcore.user_code.rulebook import Rulebook
-from raftcore.vocabulary.actions import StartWorkload
+from raftcore.vocabulary.actions import StartWorkload, client_names
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, ServerNotFound

@@ -15,7 +15,6 @@ from math import inf
 from msgspec import msgpack
 from msgspec.structs import replace
 
-from raftcore.checks.format import counted
 from raftcore.cluster.cluster import AnyRules
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import ALL_LIVENESS, FINAL_PROPERTIES, counted_replay, replay
@@ -31,6 +30,7 @@ from raftcore.fuzz.simplifications import (
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.wording import counted
 
 DEFAULTS = Config()
 

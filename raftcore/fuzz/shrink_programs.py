@@ -12,10 +12,9 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.checks.format import counted
 from raftcore.cluster.cluster import AnyRules
 from raftcore.fuzz.application import TERMINATION, programs_in
-from raftcore.fuzz.application_runs import AFTER_FAULTS_MS, STALLS_MS, client_names
+from raftcore.fuzz.application_runs import AFTER_FAULTS_MS, STALLS_MS
 from raftcore.fuzz.failure import Failure
 from raftcore.fuzz.runner import counted_replay
 from raftcore.fuzz.shrink import DEFAULTS, ROUND_TIMES_MS, Shrinker, fails_in_raft
@@ -25,8 +24,9 @@ from raftcore.fuzz.simplifications import (
     with_simpler_actions,
     with_usual_settings,
 )
-from raftcore.vocabulary.actions import Action, Partition, SetLink, StartWorkload
+from raftcore.vocabulary.actions import Action, Partition, SetLink, StartWorkload, client_names
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.wording import counted
 
 ATTEMPTS_PER_STEP = 5
 """The search ends when this many candidates for each remaining step have saved none."""

@@ -12,12 +12,11 @@ from typing import Any, TypeAlias
 from msgspec import UNSET
 from msgspec.structs import asdict, replace
 
-from raftcore.vocabulary.actions import Action, SetConfig, SetLink
+from raftcore.vocabulary.actions import TIMING, Action, SetConfig, SetLink
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import TIMING, names_in_action
 
 Simplification: TypeAlias = Callable[[Scenario], Scenario]
 """Returns a simpler scenario, or the same one if it does not apply."""
@@ -31,7 +30,7 @@ OPTIONAL_FIELDS = {
 
 def named_in(action: Action) -> set[object]:
     """The servers and clients that an action names."""
-    return {name for _, name in names_in_action(action)}
+    return {name for _, name in action.names()}
 
 
 def with_fewer_servers(scenario: Scenario) -> Iterator[Simplification]:

@@ -4,18 +4,24 @@ A command is listed at the time when it took effect, so the steps explain the st
 server has executed is listed at the time when it was sent.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, short_repr
 from raftcore.cluster.client_calls import short_command
-from raftcore.fuzz.action_sentences import describe_action
 from raftcore.fuzz.changed_parts import Part, changed_parts
 from raftcore.fuzz.sent_commands import Execution, SentCommand, sent_commands
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
-from raftcore.vocabulary.actions import CreateServer, MessageAction, Submit
-from raftcore.vocabulary.basic_types import Address
+from raftcore.vocabulary.actions import (
+    Action,
+    CreateServer,
+    MessageAction,
+    Partition,
+    Submit,
+    describe_partition,
+)
+from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Call, Cas, Changes, Get
 from raftcore.vocabulary.events import Acted, LinkChanged, MessageSent
 from raftcore.vocabulary.messages import Opaque
@@ -47,7 +53,7 @@ def planned_steps(scenario: Scenario) -> list[Step]:
     for action in scenario.actions:
         if isinstance(action, CreateServer) and action.server not in servers:
             servers.append(action.server)
-        steps.append(Step(action.at_ms, describe_action(action, servers)))
+        steps.append(Step(action.at_ms, _describe(action, servers, cut=())))
     return steps
 
 
@@ -79,9 +85,9 @@ def _action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
             servers = trace.view_after(position).servers
             if isinstance(event.action, MessageAction):
                 message = _message_text(messages[event.action.message])
-                yield position, describe_action(event.action, servers, message=message)
+                yield position, event.action.describe(message)
             else:
-                yield position, describe_action(event.action, servers, cut)
+                yield position, _describe(event.action, servers, cut)
 
 
 def _message_text(sent: MessageSent) -> str:
@@ -147,3 +153,16 @@ def _values(changes: Changes) -> str:
 
 def _short(text: str) -> str:
     return short_repr(text.replace("\n", r"\n"), LONGEST_VALUE, show=str)
+
+
+def _describe(
+    action: Action, servers: Collection[ServerId], cut: Collection[tuple[Address, Address]]
+) -> str:
+    """The action's sentence, given the servers that exist and the links that are cut before it."""
+    match action:
+        case Partition():
+            return describe_partition(action, servers, cut)
+        case Submit():
+            return action.describe(short_command(action.command))
+        case _:
+            return action.describe()

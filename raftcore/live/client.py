@@ -44,7 +44,7 @@ from raftcore.live.wire import (
     decode,
 )
 from raftcore.statemachine.command_text import parse_command
-from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot
+from raftcore.vocabulary.actions import ChangeMembership, TakeSnapshot, check_action
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, is_client_name
 from raftcore.vocabulary.commands import Append, Call, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.errors import (
@@ -60,13 +60,7 @@ from raftcore.vocabulary.messages import ClientReply, Envelope
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
-from raftcore.vocabulary.validation import (
-    check_action,
-    check_command,
-    check_time,
-    names_in_action,
-    sorted_names,
-)
+from raftcore.vocabulary.validation import check_command, check_time, sorted_names
 from raftcore.vocabulary.values import encode_value
 
 LOG = logging.getLogger("raftcore.live")
@@ -456,7 +450,7 @@ class Client:
             ServerNotFound: A name is not in this cluster.
             ConfigError: The action is not valid.
         """
-        for _, name in names_in_action(check_action(action)):
+        for _, name in check_action(action).names():
             self._address_of(cast("ServerId", name))
         if isinstance(action, TakeSnapshot):
             server = action.server

@@ -38,7 +38,7 @@ from raftcore.vocabulary.commands import LARGE_BYTES, MAX_KEY_BYTES, Call, Get, 
 from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, CommandError
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import ClientRequest, Rpc
-from raftcore.vocabulary.validation import check_command, names_in_action
+from raftcore.vocabulary.validation import check_command
 
 LOG = logging.getLogger("raftcore.live")
 
@@ -254,7 +254,7 @@ class Incoming(asyncio.Protocol):
             case StatusRequest():
                 self.send(self._host.status())
             case _:
-                _check_server_names(*(name for _, name in names_in_action(message)))
+                _check_server_names(*(name for _, name in message.names()))
                 self.send(self._host.status(self._host.act(message)))
 
     def _receive_command(self, parcel: Parcel[ClientRequest], size_bytes: int) -> None:

@@ -33,19 +33,14 @@ from raftcore.live.wire import VERSION, FrameReader, Hello, LinkRequest, encode_
 from raftcore.server import Server
 from raftcore.user_code.rulebook import AnyNode, Rulebook
 from raftcore.vocabulary import actions as act
+from raftcore.vocabulary.actions import check_action
 from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
 from raftcore.vocabulary.config import SIMULATED_ONLY, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.validation import (
-    check_action,
-    check_path,
-    check_server_arguments,
-    names_in_action,
-    sorted_names,
-)
+from raftcore.vocabulary.validation import check_path, check_server_arguments, sorted_names
 from raftcore.workers import pack
 
 START_LIMIT_S = 30.0
@@ -368,7 +363,7 @@ class LiveCluster(LiveRun):
     def _clients_for(self, action: act.Action) -> BackgroundClients:
         """Validate the action's values and names, and return the background clients."""
         self._refuse_if_closed()
-        for kind, name in names_in_action(check_action(action)):
+        for kind, name in check_action(action).names():
             if kind == "server":
                 self._check_servers(cast("ServerId", name))
             elif not is_client_name(name):

@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore._support.stopwatch import Stopwatch
-from raftcore.checks.format import counted
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.modelcheck.bounds import Bounds
 from raftcore.modelcheck.model import Model, Successor
@@ -28,6 +27,7 @@ from raftcore.user_code.errors import hide_wrapper_frames
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.wording import counted
 
 STATES_PER_REPORT = 10_000
 """States between two calls of `on_progress`."""

@@ -9,7 +9,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import asdict
 
-from raftcore.checks.format import counted, describe_configuration, describe_entry
+from raftcore.checks.format import describe_entry
 from raftcore.checks.violation import ComparedValue
 from raftcore.consensus.leader_state import PendingRead
 from raftcore.statemachine.command_text import format_command
@@ -26,6 +26,7 @@ from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientRequest, Entry, Envelope
 from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.wording import counted, describe_configuration
 
 _ROW_NAMES = {
     "returned": "answer",

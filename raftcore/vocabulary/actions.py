@@ -2,29 +2,59 @@
 
 An action takes effect after all events at the same simulated time.
 
-How to add an action:
+Each struct validates its own fields (`checked_fields`) and has its own wording:
 
-1. Define its struct here and name it in `Action`. Files, recordings, copied code and the browser's
-   commands then know it.
-2. Write its handler in `raftcore/cluster/apply_action.py`, with `@applies(YourAction)`. Refuse what
-   does not fit before anything changes.
-3. Write its sentence in `widgets/text/commands.py`, unless "<name of the class> <server>" says it,
-   and its step of a counterexample in `raftcore/fuzz/action_sentences.py`.
-4. Write its method in `raftcore/cluster/action_methods.py`.
+- `describe` gives the sentence for a counterexample and the narration: "S1 crashes". Where the
+  cluster may ignore or refuse the action, it says only that the action was requested. The
+  sentence of a Partition depends on the state of the network, so `describe_partition` gives it.
+- `label` gives the imperative for lists of actions and events: "crash S1". Submit and SetConfig get
+  theirs in `widgets/text/commands.py`, which formats commands and timing for the whole lab.
 
-A field that can hold impossible values of the right type needs a check in `validation.py`.
+docs/develop/how_to_add.md lists the steps to add an action.
 """
 
 import re
-from typing import Literal, TypeAlias, get_args
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from itertools import chain, cycle
+from typing import Any, Literal, TypeAlias, get_args
 
 from msgspec import UNSET, Struct, UnsetType
+from msgspec.structs import fields, replace
 
-from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
+from raftcore._support.reprs import short_repr
+from raftcore.vocabulary.basic_types import (
+    Address,
+    ClientId,
+    ServerId,
+    is_client_name,
+    is_server_name,
+)
 from raftcore.vocabulary.commands import Command
-from raftcore.vocabulary.custom_rule import CustomRule
+from raftcore.vocabulary.config import MAX_COUNT, Config
+from raftcore.vocabulary.custom_rule import SERVER_CLASS, CustomRule
+from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.server_names import store_plain_names
+from raftcore.vocabulary.scalars import (
+    LONGEST_MS,
+    as_bool,
+    as_float,
+    as_int,
+    check_count,
+    check_probability,
+)
+from raftcore.vocabulary.server_names import plain_name, store_plain_names
+from raftcore.vocabulary.validation import (
+    NameKind,
+    as_group,
+    as_list,
+    check_command,
+    check_time,
+    is_valid_name,
+)
+from raftcore.vocabulary.wording import counted, describe_configuration, join_with_and
 
 
 class TimedAction(Struct, frozen=True, tag=True, forbid_unknown_fields=True):
@@ -38,39 +68,111 @@ class TimedAction(Struct, frozen=True, tag=True, forbid_unknown_fields=True):
     def __post_init__(self) -> None:
         store_plain_names(self)
 
+    def checked_fields(self) -> dict[str, Any]:
+        """The fields that need a check, with values of Python's own types.
 
-class Crash(TimedAction, frozen=True, tag=True):
+        Raises:
+            ConfigError: A value is never valid, whatever the state of the cluster.
+        """
+        return {}
+
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        """The names of servers and clients in the action, each with its kind."""
+        yield from ()
+
+    def past_label(self) -> str | None:
+        """A label in the past tense, such as "S1 crashed", or None if the action has none."""
+        return None
+
+
+class ServerAction(TimedAction, frozen=True, tag=True):
+    """An action on one server."""
+
+    server: ServerId
+
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        yield "server", self.server
+
+
+class Crash(ServerAction, frozen=True, tag=True):
     """Crash a server. Only with `power_loss` may it lose data that was written but not synced."""
 
-    server: ServerId
     power_loss: bool = True
 
+    def checked_fields(self) -> dict[str, Any]:
+        power_loss = as_bool(self.power_loss)
+        if power_loss is None:
+            raise ConfigError(
+                f"power_loss={short_repr(self.power_loss)} must be True (the machine loses power) "
+                "or False (only the process crashes)"
+            )
+        return {"power_loss": power_loss}
 
-class Restart(TimedAction, frozen=True, tag=True):
+    def describe(self) -> str:
+        if self.power_loss:
+            return f"{self.server} crashes"
+        return f"the process of {self.server} is killed"
+
+    def label(self) -> str:
+        return f"crash {self.server}" if self.power_loss else f"kill the process of {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} crashed" if self.power_loss else f"{self.server} killed"
+
+
+class Restart(ServerAction, frozen=True, tag=True):
     """Start a crashed server from its disk."""
 
-    server: ServerId
+    def describe(self) -> str:
+        return f"{self.server} is restarted"
+
+    def label(self) -> str:
+        return f"restart {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} restarted"
 
 
-class Pause(TimedAction, frozen=True, tag=True):
+class Pause(ServerAction, frozen=True, tag=True):
     """Pause the server. Messages to it are queued."""
 
-    server: ServerId
+    def describe(self) -> str:
+        return f"{self.server} is paused"
+
+    def label(self) -> str:
+        return f"pause {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} paused"
 
 
-class Resume(TimedAction, frozen=True, tag=True):
+class Resume(ServerAction, frozen=True, tag=True):
     """Resume a paused server. It processes the queued messages immediately."""
 
-    server: ServerId
+    def describe(self) -> str:
+        return f"{self.server} resumes"
+
+    def label(self) -> str:
+        return f"resume {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} resumed"
 
 
-class TimeOut(TimedAction, frozen=True, tag=True):
+class TimeOut(ServerAction, frozen=True, tag=True):
     """Make the server's election timer expire now, as if its clock had jumped.
 
     This may break a lease.
     """
 
-    server: ServerId
+    def describe(self) -> str:
+        return f"{self.server}'s election timer is forced to run out"
+
+    def label(self) -> str:
+        return f"time out {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} timed out"
 
 
 class SetTimers(TimedAction, frozen=True, tag=True):
@@ -81,6 +183,31 @@ class SetTimers(TimedAction, frozen=True, tag=True):
     """
 
     remaining_ms: dict[ServerId, float]
+
+    def checked_fields(self) -> dict[str, Any]:
+        given: object = self.remaining_ms
+        if not isinstance(given, Mapping) or not given:
+            raise ConfigError(
+                f"remaining_ms={short_repr(given)} must map servers to times, for example "
+                '{"S1": 20, "S2": 20}'
+            )
+        times = {
+            plain_name(name): check_time(f"let the timer of {short_repr(name)} run for", ms)
+            for name, ms in given.items()
+        }
+        return {"remaining_ms": dict(sorted(times.items(), key=lambda one: str(one[0])))}
+
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        for name in self.remaining_ms:
+            yield "server", name
+
+    def describe(self) -> str:
+        times = (f"{name} in {_number(ms)} ms" for name, ms in self.remaining_ms.items())
+        return f"election timers are set to run out: {join_with_and(times)}"
+
+    def label(self) -> str:
+        times = (f"{name} {ms:,.0f} ms" for name, ms in self.remaining_ms.items())
+        return f"set election timers: {', '.join(times)}"
 
 
 class SetLink(TimedAction, frozen=True, tag=True):
@@ -94,19 +221,74 @@ class SetLink(TimedAction, frozen=True, tag=True):
     duplication: float | UnsetType = UNSET
     reordering: float | UnsetType = UNSET
 
+    def checked_fields(self) -> dict[str, Any]:
+        changes = given_fields(self, Link.__struct_fields__)
+        link = Link(**({"delay_ms": (0.0, 0.0)} | changes))
+        return {name: getattr(link, name) for name in changes}
+
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        yield "address", self.source
+        yield "address", self.target
+
+    def describe(self) -> str:
+        return _changed(f"the link from {self.source} to {self.target}", self._changes())
+
+    def _changes(self) -> Iterator[str]:
+        if self.up is not UNSET:
+            yield "is restored" if self.up else "is cut"
+        yield from _delay_and_loss(self)
+        if self.duplication is not UNSET:
+            yield f"duplicates {_share_of_messages(self.duplication)}"
+        if self.reordering is not UNSET:
+            yield f"reorders {_share_of_messages(self.reordering)}"
+
+    def label(self) -> str:
+        verb = "change"
+        if isinstance(self.up, bool):
+            verb = "restore" if self.up else "cut"
+        return f"{verb} link {self.source} → {self.target}"
+
+    def past_label(self) -> str:
+        return f"link {self.source} → {self.target} changed"
+
 
 class MessageAction(TimedAction, frozen=True, tag=True):
     """An action on a message that has not arrived yet, given its id in `view.messages`."""
 
     message: int
 
+    def checked_fields(self) -> dict[str, Any]:
+        message = as_int(self.message)
+        if message is None or not 1 <= message <= MAX_COUNT:
+            raise ConfigError(
+                f"message={short_repr(self.message)} must be the id of a message, such as 17; "
+                "view.messages lists them"
+            )
+        return {"message": message}
+
+    def describe(self, message: str = "a message") -> str:
+        """What happens to the message, which the sentence calls `message`."""
+        raise NotImplementedError
+
 
 class DropMessage(MessageAction, frozen=True, tag=True):
     """Drop a message, given its id in `view.messages`."""
 
+    def describe(self, message: str = "a message") -> str:
+        return f"{message} is lost"
+
+    def label(self) -> str:
+        return "drop a message"
+
 
 class DuplicateMessage(MessageAction, frozen=True, tag=True):
     """Send a copy of a message now, with the same delay, given its id in `view.messages`."""
+
+    def describe(self, message: str = "a message") -> str:
+        return f"{message} is sent a second time"
+
+    def label(self) -> str:
+        return "duplicate a message"
 
 
 class HoldMessage(MessageAction, frozen=True, tag=True):
@@ -116,15 +298,36 @@ class HoldMessage(MessageAction, frozen=True, tag=True):
     the link and the receiver when it is released.
     """
 
+    def describe(self, message: str = "a message") -> str:
+        return f"{message} is held"
+
+    def label(self) -> str:
+        return "hold a message"
+
 
 class ReleaseMessage(MessageAction, frozen=True, tag=True):
     """Deliver a message now, held or not, given its id in `view.messages`."""
+
+    def describe(self, message: str = "a message") -> str:
+        return f"{message} is released"
+
+    def label(self) -> str:
+        return "release a message"
 
 
 class DelayMessage(MessageAction, frozen=True, tag=True):
     """Delay a message by `by_ms` simulated milliseconds, given its id in `view.messages`."""
 
     by_ms: float
+
+    def checked_fields(self) -> dict[str, Any]:
+        return super().checked_fields() | {"by_ms": check_time("delay a message by", self.by_ms)}
+
+    def describe(self, message: str = "a message") -> str:
+        return f"{message} is delayed by {_number(self.by_ms)} ms"
+
+    def label(self) -> str:
+        return f"delay a message by {self.by_ms:g} ms"
 
 
 class Partition(TimedAction, frozen=True, tag=True):
@@ -135,15 +338,115 @@ class Partition(TimedAction, frozen=True, tag=True):
 
     groups: tuple[tuple[Address, ...], ...]
 
+    def checked_fields(self) -> dict[str, Any]:
+        given_groups = as_list(self.groups)
+        if given_groups is None:
+            raise ConfigError(
+                f'groups={short_repr(self.groups)} must be groups of servers, for example (("S1", '
+                '"S2"), ("S3",))'
+            )
+        groups = tuple(map(as_group, given_groups))
+        names = Counter(name for name in chain(*groups) if is_valid_name("address", name))
+        for name, count in names.items():
+            if count > 1:
+                raise ConfigError(f"{name} is in two groups of the partition; name it once")
+        if not any(groups):
+            raise ConfigError(
+                'a partition needs at least one non-empty group, for example {"S1", "S2"}; the '
+                "remaining servers form another group"
+            )
+        return {"groups": groups}
 
-class Isolate(TimedAction, frozen=True, tag=True):
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        for name in chain(*self.groups):
+            yield "address", name
+
+    def label(self) -> str:
+        if self._is_one_group_of_clients():
+            return f"cut off only {join_with_and(self.groups[0])}"
+        return f"partition {self._listed_groups()}"
+
+    def past_label(self) -> str:
+        if self._is_one_group_of_clients():
+            return f"only {join_with_and(self.groups[0])} cut off"
+        return f"{self._listed_groups()} partitioned"
+
+    def _is_one_group_of_clients(self) -> bool:
+        if len(self.groups) != 1 or not self.groups[0]:
+            return False
+        return all(map(is_client_name, self.groups[0]))
+
+    def _listed_groups(self) -> str:
+        return " | ".join(" ".join(group) for group in self.groups)
+
+
+def describe_partition(
+    partition: Partition, servers: Collection[ServerId], cut: Collection[tuple[Address, Address]]
+) -> str:
+    """What the partition does, given the source and target of each link that was cut before.
+
+    >>> describe_partition(Partition(0.0, (("S1",),)), ["S1", "S2", "S3"], [])
+    'the network is split into 2 groups: S1 | S2 S3'
+    >>> describe_partition(Partition(0.0, (("C2",),)), ["S1"], [("C1", "S1"), ("C2", "S1")])
+    'C1 can reach the servers again; C2 is still cut off from the servers'
+    """
+    named = {name for group in partition.groups for name in group}
+    sides = [[name for name in group if name in servers] for group in partition.groups]
+    sides.append([name for name in servers if name not in named])
+    listed = [" ".join(side) for side in sides if side]
+    clauses = []
+    if len(listed) > 1:
+        clauses.append(f"the network is split into {len(listed)} groups: {' | '.join(listed)}")
+    elif any(source in servers and target in servers for source, target in cut):
+        clauses.append("the cut links between servers are restored")
+
+    reach = {
+        name: side for group, side in zip(partition.groups, sides, strict=False) for name in group
+    }
+    were_cut = {name for link in cut for name in link}
+    clients_by_state: dict[str, list[Address]] = {}
+    for client in sorted((named | were_cut) - set(servers)):
+        reached = reach.get(client, servers)
+        if not reached:
+            still = "still " if all((client, server) in cut for server in servers) else ""
+            state = f"is {still}cut off from the servers"
+        elif len(reached) < len(servers):
+            state = f"can reach only {join_with_and(reached)}"
+        elif client in were_cut:
+            state = "can reach the servers again"
+        else:
+            continue
+        clients_by_state.setdefault(state, []).append(client)
+    for state, clients in clients_by_state.items():
+        predicate = state if len(clients) == 1 else state.replace("is ", "are ")
+        clauses.append(f"{join_with_and(clients)} {predicate}")
+    return "; ".join(clauses) or "no link is cut"
+
+
+class Isolate(ServerAction, frozen=True, tag=True):
     """Cut all links between the server and the other servers, in both directions."""
 
-    server: ServerId
+    def describe(self) -> str:
+        return f"{self.server} is cut off from all other servers"
+
+    def label(self) -> str:
+        return f"isolate {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} isolated"
 
 
 class Heal(TimedAction, frozen=True, tag=True):
     """Restore all links: up, with the configured delay and loss, and without other faults."""
+
+    def describe(self) -> str:
+        return "all links work again"
+
+    def label(self) -> str:
+        return "heal all links"
+
+    def past_label(self) -> str:
+        return "links healed"
 
 
 class SetConfig(TimedAction, frozen=True, tag=True):
@@ -157,6 +460,35 @@ class SetConfig(TimedAction, frozen=True, tag=True):
     heartbeat_ms: float | UnsetType = UNSET
     delay_ms: tuple[float, float] | UnsetType = UNSET
     loss: float | UnsetType = UNSET
+
+    def checked_fields(self) -> dict[str, Any]:
+        changes = given_fields(self, TIMING)
+        # These stand in for the settings that the action leaves out, and fit any valid change.
+        others: dict[str, Any] = {
+            "election_timeout_ms": (LONGEST_MS, LONGEST_MS),
+            "heartbeat_ms": 1.0,
+        }
+        config = Config(**(others | changes))
+        return {name: getattr(config, name) for name in changes}
+
+    def describe(self) -> str:
+        return _changed("the cluster", self._changes())
+
+    def _changes(self) -> Iterator[str]:
+        if self.election_timeout_ms is not UNSET:
+            yield f"gets an election timeout of {_span(self.election_timeout_ms)}"
+        if self.heartbeat_ms is not UNSET:
+            yield f"gets a heartbeat interval of {_number(self.heartbeat_ms)} ms"
+        yield from _delay_and_loss(self)
+
+
+TIMING = SetConfig.__struct_fields__[1:]
+"""The fields of Config that can change during a run."""
+
+
+def changed_config(config: Config, action: SetConfig) -> Config:
+    """The Config after this action. Raises ConfigError if it is inconsistent."""
+    return replace(config, **given_fields(action, TIMING))
 
 
 class Submit(TimedAction, frozen=True, tag=True):
@@ -173,15 +505,40 @@ class Submit(TimedAction, frozen=True, tag=True):
         if self.through is not None:  # a shortcut for the most frequent action
             store_plain_names(self)
 
+    def checked_fields(self) -> dict[str, Any]:
+        return {"command": check_command(self.command)}
 
-class CreateServer(TimedAction, frozen=True, tag=True):
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        yield "client", self.client
+        if self.through is not None:
+            yield "server", self.through
+
+    def describe(self, command: str) -> str:
+        return f"{self.client} is asked to send {command}"
+
+
+class CreateServer(ServerAction, frozen=True, tag=True):
     """Create a server with an empty disk. It joins the cluster through a ChangeMembership.
 
     It may replace a crashed server with the same name, once all other servers know that it was
     removed.
     """
 
-    server: ServerId
+    def checked_fields(self) -> dict[str, Any]:
+        if not is_server_name(self.server):
+            raise ConfigError(
+                f"{short_repr(self.server)} can't be a server's name; servers are named S1, S2 …"
+            )
+        return {}
+
+    def describe(self) -> str:
+        return f"{self.server} is created with an empty disk"
+
+    def label(self) -> str:
+        return f"create {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} created"
 
 
 class ChangeMembership(TimedAction, frozen=True, tag=True):
@@ -197,6 +554,23 @@ class ChangeMembership(TimedAction, frozen=True, tag=True):
             tuple(sorted(set(self.voters))), learners=tuple(sorted(set(self.learners)))
         )
 
+    def checked_fields(self) -> dict[str, Any]:
+        return {"voters": as_group(self.voters), "learners": as_group(self.learners)}
+
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        for name in (*self.voters, *self.learners):
+            yield "server", name
+
+    def describe(self) -> str:
+        text = f"the leader is asked to change the voters to {join_with_and(self.voters)}"
+        if self.learners:
+            text += f", and the learners to {join_with_and(self.learners)}"
+        return text
+
+    def label(self) -> str:
+        configuration = Configuration(self.voters, learners=self.learners)
+        return f"change the membership: {describe_configuration(configuration)}"
+
 
 class TransferLeadership(TimedAction, frozen=True, tag=True):
     """Ask the leader to transfer its leadership to `target` (thesis 3.10).
@@ -209,35 +583,102 @@ class TransferLeadership(TimedAction, frozen=True, tag=True):
 
     target: ServerId
 
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        yield "server", self.target
 
-class TakeSnapshot(TimedAction, frozen=True, tag=True):
+    def describe(self) -> str:
+        return f"the leader is asked to transfer leadership to {self.target}"
+
+    def label(self) -> str:
+        return f"transfer leadership to {self.target}"
+
+    def past_label(self) -> str:
+        return f"leadership transferred to {self.target}"
+
+
+class TakeSnapshot(ServerAction, frozen=True, tag=True):
     """Make the server take a snapshot of what it has applied, and compact its log (§7)."""
 
-    server: ServerId
+    def describe(self) -> str:
+        return f"{self.server} is asked to take a snapshot"
+
+    def label(self) -> str:
+        return f"take a snapshot of {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} took a snapshot"
 
 
-class SetClockRate(TimedAction, frozen=True, tag=True):
+class SetClockRate(ServerAction, frozen=True, tag=True):
     """Make the server's clock advance `rate` milliseconds for each simulated one."""
 
-    server: ServerId
     rate: float
 
+    def checked_fields(self) -> dict[str, Any]:
+        rate = as_float(self.rate)
+        if rate is None or not 0.01 <= rate <= 100:
+            raise ConfigError(
+                f"rate={short_repr(self.rate)} must be a number from 0.01 to 100; 1 is an accurate "
+                "clock"
+            )
+        return {"rate": rate}
 
-class SetDisk(TimedAction, frozen=True, tag=True):
+    def describe(self) -> str:
+        return f"the clock of {self.server} now runs at {_number(self.rate * 100)} % speed"
+
+    def label(self) -> str:
+        return f"set the clock of {self.server} to {self.rate:g}×"
+
+
+class SetDisk(ServerAction, frozen=True, tag=True):
     """Change the behaviour of the server's disk. Unset fields stay as they are."""
 
-    server: ServerId
     sync_ms: float | UnsetType = UNSET
     sync_fails: bool | UnsetType = UNSET
     capacity_bytes: int | UnsetType | None = UNSET
     loses_writes: bool | UnsetType = UNSET
     reads_fail: bool | UnsetType = UNSET
 
+    def checked_fields(self) -> dict[str, Any]:
+        changes = given_fields(self, DiskState.__struct_fields__)
+        state = DiskState(**changes)
+        return {name: getattr(state, name) for name in changes}
 
-class FlipBit(TimedAction, frozen=True, tag=True):
+    def describe(self) -> str:
+        return _changed(f"the disk of {self.server}", self._changes())
+
+    def _changes(self) -> Iterator[str]:
+        if self.sync_ms is not UNSET:
+            yield f"takes {_number(self.sync_ms)} ms to sync"
+        if self.sync_fails is not UNSET:
+            yield "can't sync" if self.sync_fails else "can sync"
+        if self.capacity_bytes is None:
+            yield "has no size limit"
+        elif self.capacity_bytes is not UNSET:
+            yield f"is limited to {counted(self.capacity_bytes, 'byte')}"
+        if self.loses_writes is not UNSET:
+            yield f"{'may lose' if self.loses_writes else 'keeps'} synced writes in a crash"
+        if self.reads_fail is not UNSET:
+            yield "can't be read" if self.reads_fail else "can be read"
+
+    def label(self) -> str:
+        return f"change the disk of {self.server}"
+
+    def past_label(self) -> str:
+        return f"disk of {self.server} changed"
+
+
+class FlipBit(ServerAction, frozen=True, tag=True):
     """Flip one bit of the data on the server's disk. The scenario's seed decides which one."""
 
-    server: ServerId
+    def describe(self) -> str:
+        return f"a bit on {self.server}'s disk is damaged"
+
+    def label(self) -> str:
+        return f"flip a bit on the disk of {self.server}"
+
+    def past_label(self) -> str:
+        return f"bit flipped on the disk of {self.server}"
 
 
 class SwapRules(TimedAction, frozen=True, tag=True):
@@ -250,6 +691,47 @@ class SwapRules(TimedAction, frozen=True, tag=True):
 
     rules: tuple[CustomRule, ...]
     server: ServerId | None = None
+
+    def checked_fields(self) -> dict[str, Any]:
+        given: object = self.rules
+        if not isinstance(given, tuple) or not all(isinstance(rule, CustomRule) for rule in given):
+            raise ConfigError(
+                f"rules={short_repr(given)} must be a tuple of CustomRule; "
+                "cluster.swap_rules(Rules(…)) creates them"
+            )
+        for rule in self.rules:
+            if rule.server is not None or rule.rule == SERVER_CLASS:
+                raise ConfigError(
+                    f"{short_repr(rule)} can't be swapped; it needs server=None and a rule such as "
+                    "'answer_request_vote'"
+                )
+        return {}
+
+    def names(self) -> Iterator[tuple[NameKind, object]]:
+        if self.server is not None:
+            yield "server", self.server
+
+    def describe(self) -> str:
+        who = f"{self.server} switches" if self.server else "all servers switch"
+        if not self.rules:
+            return f"{who} to Raft's own rules"
+        return f"{who} to custom code for {join_with_and(rule.rule for rule in self.rules)}"
+
+    def label(self) -> str:
+        rules = ", ".join(map(_rule_text, self.rules)) or "Raft's own rules"
+        return f"use {rules} on {self.server or 'all servers'}"
+
+
+def _rule_text(rule: CustomRule) -> str:
+    """A custom rule, by the name of its function.
+
+    >>> _rule_text(CustomRule(None, "answer_read", "__main__:answer_read", True))  # of a notebook
+    'your answer_read'
+    >>> _rule_text(CustomRule(None, "answer_read", "tools:read_now", True))
+    'answer_read = tools:read_now'
+    """
+    name = rule.display_name.removeprefix("__main__:")
+    return f"your {name}" if name == rule.rule else f"{rule.rule} = {name}"
 
 
 FIRST_WORKLOAD_CLIENT = 101
@@ -272,9 +754,84 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
     requests: tuple[Command, ...] | UnsetType = UNSET
     programs: tuple[str, ...] | UnsetType = UNSET
 
+    def checked_fields(self) -> dict[str, Any]:
+        _check_within("clients", self.clients, 1, MAX_WORKLOAD_CLIENTS, "clients")
+        _check_within("keys", self.keys, 1, 1e9, "keys")
+        return {
+            "clients": check_count("clients", self.clients),
+            "rate": _check_within("rate", self.rate, 0.001, 100_000, "commands a second"),
+            "read_share": check_probability("read_share", self.read_share),
+            "keys": check_count("keys", self.keys),
+            "requests": UNSET if self.requests is UNSET else _check_requests(self.requests),
+            "programs": UNSET if self.programs is UNSET else self._checked_programs(),
+        }
+
+    def _checked_programs(self) -> tuple[str, ...]:
+        names = as_list(self.programs)
+        if not names or not all(isinstance(name, str) and name.isidentifier() for name in names):
+            raise ConfigError(
+                f"programs={short_repr(self.programs)} must be a list of names of client programs"
+            )
+        if self != StartWorkload(self.at_ms, self.clients, programs=self.programs):
+            raise ConfigError(
+                "client programs choose their own commands and pace; leave out requests, rate, "
+                "read_share and keys"
+            )
+        if self.clients < len(names):
+            raise ConfigError(
+                f"clients={self.clients} must be at least {len(names)}, so that every program runs"
+            )
+        return tuple(map(str, names))
+
+    def describe(self) -> str:
+        clients = client_names(self)
+        if not self.programs:
+            return (
+                f"{_clients_start(clients)} sending commands, {_number(self.rate)} a second in all"
+            )
+        clients_of: dict[str, list[str]] = {}
+        for client, program in zip(clients, cycle(self.programs)):
+            clients_of.setdefault(program, []).append(client)
+        return "; ".join(
+            f"{_clients_start(names)} the program {program}"
+            for program, names in clients_of.items()
+        )
+
+    def label(self) -> str:
+        if not self.programs:
+            return f"start a load of {self.rate:g} commands a second"
+        clients = "1 client" if self.clients == 1 else f"{self.clients} clients"
+        return f"run {', '.join(dict.fromkeys(self.programs))} on {clients}"
+
+
+def client_names(workload: StartWorkload) -> list[ClientId]:
+    return [f"C{FIRST_WORKLOAD_CLIENT + number}" for number in range(workload.clients)]
+
+
+def _check_requests(given: object) -> tuple[Command, ...]:
+    requests = as_list(given)
+    if not requests:
+        raise ConfigError(f"requests={short_repr(given)} must be a list of at least one command")
+    return tuple(map(check_command, requests))
+
+
+_MAX_NAMED_CLIENTS = 5
+
+
+def _clients_start(clients: Collection[str]) -> str:
+    if len(clients) > _MAX_NAMED_CLIENTS:
+        return f"{len(clients):,} clients start"
+    return f"{join_with_and(clients)} {'starts' if len(clients) == 1 else 'start'}"
+
 
 class StopWorkload(TimedAction, frozen=True, tag=True):
     """Stop the workload. Its clients still finish the commands that were submitted."""
+
+    def describe(self) -> str:
+        return "the workload stops"
+
+    def label(self) -> str:
+        return "stop the load"
 
 
 FaultKind: TypeAlias = Literal["crash", "pause", "partition", "loss", "delay"]
@@ -289,9 +846,43 @@ class StartNemesis(TimedAction, frozen=True, tag=True):
     duration_ms: float | None = None
     leader_share: float = 0.5
 
+    def checked_fields(self) -> dict[str, Any]:
+        kinds: list[object] = as_list(self.kinds) or [self.kinds]
+        for kind in kinds:
+            if not isinstance(kind, str) or kind not in FAULT_KINDS:
+                raise ConfigError(
+                    f"{short_repr(kind)} is not a kind of fault; kinds must be one or more of "
+                    f"{', '.join(map(repr, FAULT_KINDS))}"
+                )
+        every_ms = _check_within("every_ms", self.every_ms, 1, LONGEST_MS, "ms")
+        duration_ms = self.duration_ms
+        if duration_ms is not None:
+            duration_ms = _check_within(
+                "duration_ms", duration_ms, 1, every_ms, "ms, which is every_ms"
+            )
+        return {
+            "kinds": tuple(kind for kind in FAULT_KINDS if kind in kinds),
+            "every_ms": every_ms,
+            "duration_ms": duration_ms,
+            "leader_share": check_probability("leader_share", self.leader_share),
+        }
+
+    def describe(self) -> str:
+        kinds = ", ".join(self.kinds)
+        return f"random faults begin, one every {_number(self.every_ms)} ms ({kinds})"
+
+    def label(self) -> str:
+        return f"start faults every {self.every_ms:,.0f} ms ({', '.join(self.kinds)})"
+
 
 class StopNemesis(TimedAction, frozen=True, tag=True):
     """Stop the nemesis, and repair its current fault."""
+
+    def describe(self) -> str:
+        return "the random faults end"
+
+    def label(self) -> str:
+        return "stop the faults"
 
 
 Action: TypeAlias = (
@@ -327,6 +918,48 @@ Action: TypeAlias = (
 )
 
 
+ACTION_TYPES = frozenset(Action.__args__)
+
+_NAME_FIELDS = {
+    kind: [field.name for field in fields(kind) if field.type in (str, str | None)]
+    for kind in ACTION_TYPES
+}
+"""For each kind of action, the fields that hold the name of a server or a client."""
+
+
+def check_action(action: Action, at_ms: float | None = None) -> Action:
+    """The action with normalised values.
+
+    Raises ConfigError or CommandError if a value is never valid; names of servers are not checked.
+
+    at_ms: a valid time in place of the action's own.
+    """
+    # a shortcut for the most frequent action
+    if type(action) is Submit and type(action.client) is str and action.through is None:
+        command = check_command(action.command)
+        return Submit(
+            check_time("act at", action.at_ms) if at_ms is None else at_ms, action.client, command
+        )
+    if type(action) not in ACTION_TYPES:
+        raise ConfigError(
+            f"{short_repr(action)} is not an action; "
+            "give one such as raftcore.actions.Crash(at_ms, 'S1')"
+        )
+    changes = action.checked_fields()
+    for field in _NAME_FIELDS[type(action)]:
+        value = getattr(action, field)
+        if type(value) is not str and value is not None:
+            changes[field] = plain_name(value)
+    return replace(
+        action, at_ms=check_time("act at", action.at_ms) if at_ms is None else at_ms, **changes
+    )
+
+
+def given_fields(action: Action, names: Iterable[str]) -> dict[str, Any]:
+    """The values of these fields of the action, without those that are unset."""
+    return {name: getattr(action, name) for name in names if getattr(action, name) is not UNSET}
+
+
 def method_name(kind: type) -> str:
     """The method of Cluster that takes this kind of action.
 
@@ -334,3 +967,34 @@ def method_name(kind: type) -> str:
     ('take_snapshot', 'set_link')
     """
     return re.sub("(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower()
+
+
+def _check_within(name: str, value: object, least: float, most: float, unit: str) -> float:
+    number = as_float(value)
+    if number is None or not least <= number <= most:
+        raise ConfigError(f"{name}={short_repr(value)} must be from {least:g} to {most:g} {unit}")
+    return number
+
+
+def _changed(subject: str, changes: Iterator[str]) -> str:
+    return f"{subject} {join_with_and(list(changes) or ['stays as it is'])}"
+
+
+def _delay_and_loss(action: SetLink | SetConfig) -> Iterator[str]:
+    if action.delay_ms is not UNSET:
+        yield f"delays messages by {_span(action.delay_ms)}"
+    if action.loss is not UNSET:
+        yield f"loses {_share_of_messages(action.loss)}"
+
+
+def _share_of_messages(share: float) -> str:
+    return f"{_number(share * 100)} % of messages" if share else "no messages"
+
+
+def _span(range_ms: tuple[float, float]) -> str:
+    shortest, longest = map(_number, range_ms)
+    return f"{shortest} ms" if shortest == longest else f"{shortest} to {longest} ms"
+
+
+def _number(value: float) -> str:
+    return f"{value:,.2f}".rstrip("0").removesuffix(".")

@@ -12,7 +12,17 @@ from msgspec.structs import force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import BriefTuple, numbered_lines, short_repr, shortened, summary
-from raftcore.vocabulary.actions import Action, CreateServer, SetConfig, StartWorkload
+from raftcore.vocabulary.actions import (
+    ACTION_TYPES,
+    TIMING,
+    Action,
+    CreateServer,
+    SetConfig,
+    StartWorkload,
+    changed_config,
+    check_action,
+    given_fields,
+)
 from raftcore.vocabulary.basic_types import ServerId, Term, is_server_name
 from raftcore.vocabulary.config import Config, check_config
 from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRule
@@ -22,16 +32,7 @@ from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.server_names import store_plain_names
-from raftcore.vocabulary.validation import (
-    ACTION_TYPES,
-    TIMING,
-    changed_config,
-    check_action,
-    check_path,
-    given_fields,
-    is_valid_name,
-    names_in_action,
-)
+from raftcore.vocabulary.validation import check_path, is_valid_name
 
 MAX_SERVERS = 9
 LONGEST_SEED = 256  # bits
@@ -272,7 +273,7 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
         at_ms = action.at_ms
         if isinstance(action, CreateServer):
             _add_server(servers, action.server, _describe_action(number, action))
-        for kind, name in names_in_action(action):
+        for kind, name in action.names():
             if not is_valid_name(kind, name) or (is_server_name(name) and name not in servers):
                 known = (
                     f"at that point the servers are {', '.join(sorted(servers))}, and clients are "

@@ -1,6 +1,7 @@
 """How sentences name servers, values and entries."""
 
-from raftcore.checks.format import MAX_LENGTH, join_with_and, shorten
+from raftcore.checks.format import MAX_LENGTH, shorten
+from raftcore.vocabulary.wording import join_with_and
 
 
 def test_long_values_are_shortened() -> None:

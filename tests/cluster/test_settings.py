@@ -11,8 +11,8 @@ from msgspec.structs import asdict
 
 from raftcore import PRODUCTION, Cluster, Config, ConfigError
 from raftcore.staging import cluster_with_leader
+from raftcore.vocabulary.actions import TIMING
 from raftcore.vocabulary.messages import RequestVote
-from raftcore.vocabulary.validation import TIMING
 
 CLUSTERS = [Cluster, partial(cluster_with_leader, 1)]
 

@@ -17,13 +17,14 @@ from raftcore.fuzz import FaultMix
 from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.statemachine.command_text import parse_command
 from raftcore.vocabulary import actions as act
+from raftcore.vocabulary.actions import ACTION_TYPES
 from raftcore.vocabulary.commands import Get, OpenSession, Set
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.errors import CommandError, ConfigError, RaftLabError, ServerNotFound
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int
-from raftcore.vocabulary.validation import ACTION_TYPES, check_seeds
+from raftcore.vocabulary.validation import check_seeds
 from raftcore.workers import count_cores
 
 SOUND: tuple[act.Action, ...] = (

@@ -9,10 +9,10 @@ from itertools import accumulate
 from math import ceil
 
 from raftcore.checks.fates import Fate
-from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.wording import join_with_and
 from widgets.models.log_lines import LogLine, end_text, log_lines
 from widgets.models.logs import (
     LogSource,

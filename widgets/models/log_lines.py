@@ -8,10 +8,10 @@ from collections.abc import Iterable, Sequence
 from msgspec import Struct
 
 from raftcore.checks.fates import Fate, entry_fate
-from raftcore.checks.format import counted
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.wording import counted
 from widgets.models.logs import holds, marked_fate
 
 MOST_NAMED = 3

@@ -11,13 +11,13 @@ from functools import partial
 from msgspec.structs import replace
 
 from raftcore.checks.fates import Fate, entry_fate, fate_wordings
-from raftcore.checks.format import join_with_and
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.wording import join_with_and
 from widgets.text.cluster_status import can_commit
 
 RECENT_ENTRIES = 3

@@ -12,7 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.natural_order import natural_sort_key
-from raftcore.checks.format import counted
+from raftcore.vocabulary.wording import counted
 from widgets.models.shapes import (
     MARGIN_PX,
     VALUE_LINES,

@@ -9,8 +9,8 @@ from typing import Literal, TypeAlias, TypedDict
 
 import msgspec
 
-from raftcore.checks.format import counted, join_with_and
 from raftcore.vocabulary.values import decode_value
+from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.models.stores import Condition, StoreKeys
 from widgets.text.format import LONGEST_DETAIL, clip
 

@@ -10,10 +10,10 @@ from typing import Any, TypeAlias, cast
 
 from msgspec import Struct, to_builtins
 
-from raftcore.checks.format import describe_configuration
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.wording import describe_configuration
 from widgets.models.memberships import Membership, TimelineMarker
 from widgets.models.series import Band, Condition, OperationSpan, ServerSeries, TimelineSeries
 from widgets.text.commands import configuration_label

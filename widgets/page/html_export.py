@@ -19,7 +19,6 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore._support.garbage import collection_paused
 from raftcore._support.reprs import member_name
 from raftcore.checks.causes import Diagnosis
-from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.vacuity import checks_all_step_rules, exercised
 from raftcore.trace.run import Run, require_run
@@ -29,6 +28,7 @@ from raftcore.vocabulary.events import RecognitionEnded
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.step_rules import observed_rules_text
 from raftcore.vocabulary.validation import check_path
+from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
 from widgets.models.series import STEP_MS, series_of
 from widgets.models.timeline import browser_data, draw

@@ -16,11 +16,11 @@ from raftcore.checks.explain.connectivity import (
 )
 from raftcore.checks.explain.election import SLOW_TIMER_MS, first_election_timeout
 from raftcore.checks.explain.winners import can_win
-from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.wording import join_with_and
 from widgets.text.quorums import quorums, tally, true_followers
 
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}

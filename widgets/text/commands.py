@@ -6,10 +6,10 @@ from collections.abc import Iterable, Sequence
 from msgspec import UNSET
 from msgspec.structs import replace
 
-from raftcore.checks.format import LONGEST_KEY, describe_configuration, join_with_and, key_text
+from raftcore.checks.format import LONGEST_KEY, key_text
 from raftcore.statemachine.command_text import format_command
 from raftcore.vocabulary import actions, events
-from raftcore.vocabulary.basic_types import ServerId, is_client_name
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import (
     Append,
     Call,
@@ -22,11 +22,11 @@ from raftcore.vocabulary.commands import (
     failure_reason,
 )
 from raftcore.vocabulary.config import Config
-from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     Entry,
 )
+from raftcore.vocabulary.wording import describe_configuration
 from widgets.text.format import LONGEST_DETAIL, clip, span
 from widgets.text.reasons import reason_suffix
 
@@ -229,71 +229,15 @@ def timing_text(timing: Config | actions.SetConfig) -> str:
     return ", ".join(parts)
 
 
-def rule_text(rule: CustomRule) -> str:
-    """A custom rule, by the name of its function.
-
-    >>> rule_text(CustomRule(None, "answer_read", "__main__:answer_read", True))  # of a notebook
-    'your answer_read'
-    >>> rule_text(CustomRule(None, "answer_read", "tools:read_now", True))
-    'answer_read = tools:read_now'
-    """
-    name = rule.display_name.removeprefix("__main__:")
-    return f"your {name}" if name == rule.rule else f"{rule.rule} = {name}"
-
-
 def action_text(action: actions.Action) -> str:
     """What an action does: "crash S1"."""
     match action:
-        case actions.Partition(groups=[group]) if group and all(map(is_client_name, group)):
-            return f"cut off only {join_with_and(group)}"
-        case actions.Partition():
-            return f"partition {' | '.join(' '.join(group) for group in action.groups)}"
         case actions.Submit():
             return f"{action.client} {command_text(action.command)}"
-        case actions.SetTimers():
-            times = ", ".join(
-                f"{server} {ms:,.0f} ms" for server, ms in action.remaining_ms.items()
-            )
-            return f"set election timers: {times}"
-        case actions.SetLink():
-            verb = "change"
-            if isinstance(action.up, bool):
-                verb = "restore" if action.up else "cut"
-            return f"{verb} link {action.source} → {action.target}"
-        case actions.DelayMessage():
-            return f"delay a message by {action.by_ms:g} ms"
-        case actions.MessageAction():
-            return f"{type(action).__name__.removesuffix('Message').lower()} a message"
-        case actions.Heal():
-            return "heal all links"
         case actions.SetConfig():
             return f"change the timing: {timing_text(action)}"
-        case actions.ChangeMembership():
-            configuration = Configuration(action.voters, learners=action.learners)
-            return f"change the membership: {describe_configuration(configuration)}"
-        case actions.TransferLeadership():
-            return f"transfer leadership to {action.target}"
-        case actions.Crash(power_loss=False):
-            return f"kill the process of {action.server}"
-        case actions.SwapRules():
-            rules = ", ".join(map(rule_text, action.rules)) or "Raft's own rules"
-            return f"use {rules} on {action.server or 'all servers'}"
-        case actions.StartWorkload() if action.programs:
-            clients = "1 client" if action.clients == 1 else f"{action.clients} clients"
-            return f"run {', '.join(dict.fromkeys(action.programs))} on {clients}"
-        case actions.StartWorkload():
-            return f"start a load of {action.rate:g} commands a second"
-        case actions.StopWorkload():
-            return "stop the load"
-        case actions.StartNemesis():
-            return f"start faults every {action.every_ms:,.0f} ms ({', '.join(action.kinds)})"
-        case actions.StopNemesis():
-            return "stop the faults"
-        case actions.SetClockRate():
-            return f"set the clock of {action.server} to {action.rate:g}×"
         case _:
-            verb = ACTION_VERBS.get(type(action), type(action).__name__.lower())
-            return f"{verb} {action.server}"
+            return action.label()
 
 
 def done_text(action: actions.Action) -> str:
@@ -308,45 +252,4 @@ def done_text(action: actions.Action) -> str:
     >>> done_text(actions.Crash(0.0, "S1", power_loss=False))
     'S1 killed'
     """
-    match action:
-        case actions.Partition(groups=[group]) if group and all(map(is_client_name, group)):
-            return f"only {join_with_and(group)} cut off"
-        case actions.Partition():
-            return f"{' | '.join(' '.join(group) for group in action.groups)} partitioned"
-        case actions.Heal():
-            return "links healed"
-        case actions.SetLink():
-            return f"link {action.source} → {action.target} changed"
-        case actions.TransferLeadership():
-            return f"leadership transferred to {action.target}"
-        case actions.Crash(power_loss=False):
-            return f"{action.server} killed"
-        case actions.SetDisk():
-            return f"disk of {action.server} changed"
-        case actions.FlipBit():
-            return f"bit flipped on the disk of {action.server}"
-    participle = PARTICIPLES.get(type(action))
-    # these actions have a server
-    return f"{action.server} {participle}" if participle else action_text(action)  # type: ignore[union-attr]
-
-
-PARTICIPLES: dict[type, str] = {
-    actions.Crash: "crashed",
-    actions.Restart: "restarted",
-    actions.Pause: "paused",
-    actions.Resume: "resumed",
-    actions.TimeOut: "timed out",
-    actions.Isolate: "isolated",
-    actions.CreateServer: "created",
-    actions.TakeSnapshot: "took a snapshot",
-}
-"""The past tense of actions on one server, as in "S1 crashed"."""
-
-ACTION_VERBS: dict[type, str] = {
-    actions.TimeOut: "time out",
-    actions.CreateServer: "create",
-    actions.TakeSnapshot: "take a snapshot of",
-    actions.SetDisk: "change the disk of",
-    actions.FlipBit: "flip a bit on the disk of",
-}
-"""Verbs of actions on one server, where the action's name is not a verb."""
+    return action.past_label() or action_text(action)

@@ -4,12 +4,13 @@ from collections.abc import Callable
 from math import inf
 from typing import Any
 
-from raftcore.checks.format import counted, describe_configuration, key_text
+from raftcore.checks.format import key_text
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.wording import counted, describe_configuration
 from widgets.text.commands import (
     action_text,
     call_failure_text,

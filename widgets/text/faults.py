@@ -1,9 +1,9 @@
 """Faults of links and disks in a few words."""
 
-from raftcore.checks.format import counted
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.wording import counted
 from widgets.text.format import span
 
 CUT = "cut"

@@ -4,7 +4,6 @@ import json
 from collections.abc import Mapping
 from typing import assert_never
 
-from raftcore.checks.format import counted
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -24,6 +23,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.opaque_notes import first_commands
+from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text, commands_text
 from widgets.text.format import clip, printable
 from widgets.text.reasons import reason_suffix, reason_text

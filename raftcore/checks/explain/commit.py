@@ -18,7 +18,6 @@ from raftcore.checks.explain.election import why_no_leader
 from raftcore.checks.explain.node_reasons import ABOUT_COMMITS, recent_departure
 from raftcore.checks.explain.slow_parts import bad_link, slow_disk
 from raftcore.checks.fates import Fate, entry_fate, fate_text
-from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
@@ -28,6 +27,7 @@ from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority, has_majority
 from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.wording import join_with_and
 
 
 @public_function

@@ -7,12 +7,12 @@ sentence that follows a server's name, such as "has crashed".
 from collections.abc import Callable, Collection, Container, Iterable, Sequence
 from itertools import groupby
 
-from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.connection import LinkProblem, link_problem
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import groups_without_majority, is_quorum, majority
+from raftcore.vocabulary.wording import join_with_and
 
 PLURALS = {"is": "are", "has": "have", "holds": "hold", "does": "do", "counts": "count"}
 """Plural forms by the first word of a predicate; past-tense verbs don't change."""

@@ -25,13 +25,13 @@ from raftcore.checks.explain.refusal import vote_refused
 from raftcore.checks.explain.slow_parts import slow_disk, slow_parts
 from raftcore.checks.explain.timing import timing_problem
 from raftcore.checks.explain.winners import can_win
-from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.wording import join_with_and
 
 SLOW_TIMER_MS = 60_000.0
 """A timer with more time left than this is ignored: such a run is meant to be timed out by hand."""

@@ -4,7 +4,6 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from raftcore.checks.explain.connectivity import clause
-from raftcore.checks.format import counted, join_with_and
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.events import Event, MessageDelivered, MessageSent, Restarted
@@ -12,6 +11,7 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot, PreVote
 from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Message, Opaque, RequestVote
 from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.opaque_notes import entry_count
+from raftcore.vocabulary.wording import counted, join_with_and
 
 REQUESTS = RequestVote, PreVote, AppendEntries, InstallSnapshot
 

@@ -8,7 +8,7 @@ from raftcore.checks.coverage.log import entry_committed
 from raftcore.checks.coverage.membership import joint_decision
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import EntryNode, is_same_entry
-from raftcore.checks.format import contrast_entries, describe_entry, join_with_and
+from raftcore.checks.format import contrast_entries, describe_entry
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.elections import elected_without_majority, missing_majority
 from raftcore.checks.run_state import RunState
@@ -19,6 +19,7 @@ from raftcore.vocabulary.extension_messages import InstallSnapshotReply
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.quorum import has_majority
+from raftcore.vocabulary.wording import join_with_and
 
 
 class CommitOnlyOwnTerm(Invariant):

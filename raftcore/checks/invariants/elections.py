@@ -5,7 +5,6 @@ from collections.abc import Collection
 from raftcore.checks.coverage.elections import election_started, leader_elected, vote_granted
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION
-from raftcore.checks.format import join_with_and
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
@@ -17,6 +16,7 @@ from raftcore.vocabulary.messages import Opaque, RequestVote, RequestVoteReply
 from raftcore.vocabulary.opaque_notes import read_reply
 from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.step_rules import VOTE_ONCE
+from raftcore.vocabulary.wording import join_with_and
 
 
 class ElectionSafety(Invariant):

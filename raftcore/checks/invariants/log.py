@@ -4,7 +4,7 @@ from raftcore.checks.coverage.log import entry_appended_by_a_leader, entry_repli
 from raftcore.checks.coverage.membership import membership_change
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION, EntryNode, is_same_entry
-from raftcore.checks.format import contrast_entries, describe_configuration
+from raftcore.checks.format import contrast_entries
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.traced_server import TracedServer
 from raftcore.checks.violation import Violation
@@ -25,6 +25,7 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
+from raftcore.vocabulary.wording import describe_configuration
 
 
 class LeaderAppendOnly(Invariant):

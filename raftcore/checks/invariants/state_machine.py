@@ -5,14 +5,7 @@ import msgspec
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import EntryNode, is_same_entry
-from raftcore.checks.format import (
-    contrast,
-    contrast_entries,
-    describe_entry,
-    join_with_and,
-    key_text,
-    shorten,
-)
+from raftcore.checks.format import contrast, contrast_entries, describe_entry, key_text, shorten
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.reference_kv import is_same_outcome
 from raftcore.checks.violation import Violation
@@ -21,6 +14,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import SnapshotData
+from raftcore.vocabulary.wording import join_with_and
 
 _DECODER = msgspec.msgpack.Decoder(SnapshotData)
 

@@ -3,7 +3,6 @@
 from msgspec.structs import replace
 
 from raftcore.bugs.replication import count_any_term
-from raftcore.checks.format import counted
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
@@ -25,6 +24,7 @@ from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.events import Committed, EntriesAppended, LogTruncated, RoleChanged
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_A, FIGURE_8_B, FIGURE_8_C
 from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.wording import counted
 
 ONE_BY_ONE = replace(NO_TIMEOUTS, max_entries_per_message=1, delay_ms=(10.0, 10.0))
 """Each message has one entry, so that there is time between two of them."""

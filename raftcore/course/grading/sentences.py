@@ -4,10 +4,10 @@ from collections.abc import Set as AbstractSet
 from string import Formatter
 from typing import Any
 
-from raftcore.checks.format import join_with_and
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, RecordedCall
 from raftcore.user_code.difference_text import Effects, difference_text
+from raftcore.vocabulary.wording import join_with_and
 
 
 def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: str) -> str:

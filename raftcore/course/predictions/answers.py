@@ -12,10 +12,10 @@ from msgspec import Struct
 from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
-from raftcore.checks.format import join_with_and
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.validation import as_list
+from raftcore.vocabulary.wording import join_with_and
 
 GivenAnswer: TypeAlias = str | float | tuple[str, ...]
 

@@ -4,7 +4,6 @@ from collections.abc import Iterable
 from random import Random
 
 from raftcore.checks.explain import why_no_leader
-from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, Term
@@ -13,6 +12,7 @@ from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import Committed
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority, majority
+from raftcore.vocabulary.wording import join_with_and
 
 SETTLED_MS = 1_500.0
 """Simulated time in which a cluster elects a leader, if it can, even after a split vote."""

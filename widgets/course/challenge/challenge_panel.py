@@ -1,9 +1,9 @@
 """The panel of a challenge: the goal, the progress of the run that is shown, and hints."""
 
-from raftcore.checks.format import counted
 from raftcore.course.challenges.attempt import Attempt, Judgement
 from raftcore.course.challenges.challenge import MAX_POINTS, Start
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
 from widgets.course.challenge.state import ChallengeState
 from widgets.play.commands import UiCommand

@@ -10,12 +10,12 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore.checks.format import counted
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.actions import CreateServer, SetLink, Submit
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text, done_text
 from widgets.text.narration import clients, deliveries, elections, faults, opaque, replication
 from widgets.text.narration.moment import EventContext, Moment, Narration

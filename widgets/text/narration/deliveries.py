@@ -2,7 +2,6 @@
 
 from math import inf
 
-from raftcore.checks.format import counted
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.extension_messages import (
@@ -23,6 +22,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.wording import counted
 from widgets.text.commands import command_text
 from widgets.text.messages import message_name
 from widgets.text.narration.moment import EventContext, Narration

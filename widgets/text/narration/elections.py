@@ -1,13 +1,13 @@
 """Elections in sentences: pre-votes, votes, refusals, new leaders and lost leaderships."""
 
 from raftcore.checks.explain.node_reasons import known_reason, why_node_refused
-from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
 from raftcore.vocabulary.messages import RequestVote
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.wording import join_with_and
 from widgets.text.narration.moment import EventContext, Narration, count_text
 
 

@@ -3,11 +3,11 @@
 from collections.abc import Callable
 from typing import Any
 
-from raftcore.checks.format import counted, describe_partition
 from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.wording import counted
 from widgets.text.commands import action_text, command_text, timing_text
 from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
 from widgets.text.format import clip
@@ -85,8 +85,8 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
         0 < len(servers.keys() & set(group)) < len(servers) for group in action.groups
     )
     if affects_clients and not splits_servers:
-        text = describe_partition(action.groups, servers, cut)
-        return Narration(f"{text[0].upper()}{text[1:]}. §8")
+        text = actions.describe_partition(action, servers, cut)
+        return Narration(f"{_capitalised(text)}. §8")
     rest = tuple(name for name in servers if name not in named)
     sides = [" ".join(group) for group in (*action.groups, rest) if group]
     if len(sides) == 1:
@@ -97,13 +97,13 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
 
 def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
     rule = " Only a majority can elect and commit." if context.after.uses("is_quorum") else ""
-    return Narration(
-        f"{action.server} is cut off from all other servers.{rule} §5.2", (action.server,)
-    )
+    return Narration(f"{action.describe()}.{rule} §5.2", (action.server,))
 
 
 def _healed(action: actions.Heal, context: EventContext) -> Narration:
-    return Narration("All links work again: a leader can send what others have missed. §5.3")
+    return Narration(
+        f"{_capitalised(action.describe())}: a leader can send what others have missed. §5.3"
+    )
 
 
 def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
@@ -181,14 +181,12 @@ def _timers_set(action: actions.SetTimers, context: EventContext) -> Narration:
 
 def _timed_out(action: actions.TimeOut, context: EventContext) -> Narration:
     """Narrate a timeout that started no election: the server awaits its disk, or is not a voter."""
-    return Narration(
-        f"{action.server}'s election timer is forced to run out. §5.2", (action.server,)
-    )
+    return Narration(f"{action.describe()}. §5.2", (action.server,))
 
 
 def _paused(action: actions.Pause, context: EventContext) -> Narration:
     return Narration(
-        f"{action.server} is paused. The others can't tell that from a crash. §5.5",
+        f"{action.describe()}. The others can't tell that from a crash. §5.5",
         (action.server,),
     )
 
@@ -219,28 +217,16 @@ def _disk_changed(action: actions.SetDisk, context: EventContext) -> Narration:
 
 
 def _bit_flipped(action: actions.FlipBit, context: EventContext) -> Narration:
-    return Narration(
-        (
-            f"A bit on {action.server}'s disk is damaged. A checksum reveals it when "
-            f"{action.server} restarts. Figure 2"
-        ),
-        (action.server,),
+    text = (
+        f"{_capitalised(action.describe())}. A checksum reveals it when {action.server} restarts."
     )
+    return Narration(f"{text} Figure 2", (action.server,))
 
 
 def _membership_requested(action: actions.ChangeMembership, context: EventContext) -> Narration:
     return Narration(
         f"The leader is asked to change the voters to {' '.join(action.voters)}. §6", action.voters
     )
-
-
-MESSAGE_ACTIONS = {
-    actions.DropMessage: "is lost. §5.5",
-    actions.DuplicateMessage: "is sent a second time. §5.5",
-    actions.HoldMessage: "is held. §5.6",
-    actions.ReleaseMessage: "arrives now. §5.6",
-    actions.DelayMessage: "is delayed. §5.6",
-}
 
 
 def _message_changed(action: actions.MessageAction, context: EventContext) -> Narration | None:
@@ -250,14 +236,18 @@ def _message_changed(action: actions.MessageAction, context: EventContext) -> Na
         for event in context.moment.events
     ):
         return None
+    section = (
+        "§5.5" if isinstance(action, actions.DropMessage | actions.DuplicateMessage) else "§5.6"
+    )
     sent = context.before.messages.get(action.message)
     if sent is None:
-        return Narration(f"A message {MESSAGE_ACTIONS[type(action)]}", (), action.message)
-    text = (
-        f"{sent.source}'s {message_name(sent.message)} to {sent.target} "
-        f"{MESSAGE_ACTIONS[type(action)]}"
-    )
-    return Narration(text, (sent.source, sent.target), action.message)
+        return Narration(f"{action.describe('A message')}. {section}", (), action.message)
+    text = action.describe(f"{sent.source}'s {message_name(sent.message)} to {sent.target}")
+    return Narration(f"{text}. {section}", (sent.source, sent.target), action.message)
+
+
+def _capitalised(sentence: str) -> str:
+    return sentence[0].upper() + sentence[1:]
 
 
 ACTIONS: dict[type, Callable[[Any, EventContext], Narration]] = {

@@ -1,7 +1,6 @@
 """The log in sentences: entries, commits, refusals, truncations and snapshots."""
 
 from raftcore.checks.explain.node_reasons import known_reason, why_node_refused
-from raftcore.checks.format import join_with_and
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId
@@ -16,6 +15,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.wording import join_with_and
 from widgets.text.commands import command_text
 from widgets.text.narration.moment import EventContext, Narration, count_text, entries_text
 from widgets.text.quorums import quorums, tally

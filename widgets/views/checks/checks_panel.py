@@ -1,7 +1,6 @@
 """The checks panel: each invariant's verdict, violations with evidence, and overdue progress."""
 
 from raftcore.checks.coverage import Situation
-from raftcore.checks.format import counted
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
@@ -12,6 +11,7 @@ from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, NOT_REPORTED, check
 from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
+from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
 from widgets.play.application_checks import ApplicationCheck
 from widgets.play.frame import Frame

@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Literal
 
-from raftcore.checks.format import join_with_and
 from raftcore.statemachine.command_text import format_command, parse_command
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
@@ -12,6 +11,7 @@ from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.messages import ClientRequest
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.wording import join_with_and
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.commands import UiCommand, free_client

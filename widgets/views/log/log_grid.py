@@ -9,7 +9,6 @@ from functools import lru_cache
 from itertools import repeat
 from typing import Literal
 
-from raftcore.checks.format import counted
 from raftcore.checks.violation import NamedEntry
 from raftcore.trace.log_view import LogView
 from raftcore.trace.run import Run
@@ -19,6 +18,7 @@ from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.models.log_lines import end_text, kept_until

@@ -3,13 +3,13 @@
 from random import Random
 
 from raftcore.bugs import PLANTED_BUGS, PlantedBug
-from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, yes_or_no
 from raftcore.course.predictions.bank.partitions import two_sides
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import UnsuitableRun
 from raftcore.user_code.rulebook import Rulebook
+from raftcore.vocabulary.wording import join_with_and
 
 ELECTIONS = "a vote is forgotten or miscounted, or a term has two leaders"
 DATA = "an entry that counted as stored is missing or replaced"

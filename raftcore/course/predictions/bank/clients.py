@@ -4,7 +4,6 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.checks.format import counted
 from raftcore.checks.linearizability import Operation, Verdict, check
 from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
@@ -19,6 +18,7 @@ from raftcore.staging import led_cluster, lose_answer
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION
+from raftcore.vocabulary.wording import counted
 
 HOW = {
     ReadMode.LOG: "Reads go through the log, like writes.",

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Mapping
 from random import Random
 
-from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several
 from raftcore.course.predictions.question import question
@@ -23,6 +22,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import RoleChanged, VoteCounted, VoteGranted
 from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.wording import join_with_and
 
 NOBODY = "nobody in this term"
 

@@ -2,7 +2,6 @@
 
 from random import Random
 
-from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.question import question
@@ -25,6 +24,7 @@ from raftcore.vocabulary.events import (
     TransferStarted,
 )
 from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.wording import join_with_and
 
 
 def grown(seed: int) -> Cluster:

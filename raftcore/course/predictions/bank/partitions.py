@@ -5,7 +5,6 @@ from random import Random
 from msgspec.structs import replace
 
 from raftcore.checks.explain.connectivity import connected_groups
-from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
@@ -25,6 +24,7 @@ from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import EntriesAppended, LogTruncated, RoleChanged
 from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.wording import join_with_and
 
 NONE = "none of them"
 

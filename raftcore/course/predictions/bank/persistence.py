@@ -2,7 +2,6 @@
 
 from random import Random
 
-from raftcore.checks.format import counted, join_with_and
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.bank.safety import can_win
@@ -20,6 +19,7 @@ from raftcore.trace.view import ServerView
 from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import Applied, MessageDelivered, MessageSent, Synced
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
+from raftcore.vocabulary.wording import counted, join_with_and
 
 
 def memory_of(server: ServerView) -> dict[str, object]:

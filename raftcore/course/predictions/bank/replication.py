@@ -2,7 +2,6 @@
 
 from random import Random
 
-from raftcore.checks.format import counted
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Order, Several, yes_or_no
 from raftcore.course.predictions.question import question
@@ -26,6 +25,7 @@ from raftcore.vocabulary.config import FIGURE_2
 from raftcore.vocabulary.events import Committed, LogTruncated, MessageSent, Synced
 from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.wording import counted
 
 
 def some_crashed(seed: int) -> Cluster:

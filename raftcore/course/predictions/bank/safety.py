@@ -6,7 +6,6 @@ from itertools import takewhile
 from random import Random
 
 from raftcore.checks.explain.connectivity import why_unreachable
-from raftcore.checks.format import join_with_and
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.question import question
@@ -26,6 +25,7 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import VoteGranted
 from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.wording import join_with_and
 
 
 def different_logs(seed: int) -> Cluster:

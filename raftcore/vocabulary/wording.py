@@ -1,0 +1,40 @@
+"""Lists, counts and configurations as they read in a sentence."""
+
+from collections.abc import Iterable
+
+from raftcore.vocabulary.membership import Configuration
+
+
+def join_with_and(names: Iterable[str]) -> str:
+    """Names as a list in a sentence.
+
+    >>> join_with_and(["S1"]), join_with_and(["S1", "S2", "S3"]), join_with_and([])
+    ('S1', 'S1, S2 and S3', 'nobody')
+    """
+    *most, last = list(names) or ["nobody"]
+    return f"{', '.join(most)} and {last}" if most else last
+
+
+def counted(count: int, thing: str, plural: str = "") -> str:
+    """A number of things. plural: needed if it is not the singular with an "s".
+
+    >>> counted(1, "key"), counted(2_000, "key"), counted(0, "entry", "entries")
+    ('1 key', '2,000 keys', '0 entries')
+    """
+    plural = plural or f"{thing}s"
+    return f"{count:,} {thing if count == 1 else plural}"
+
+
+def describe_configuration(configuration: Configuration) -> str:
+    """The voters and learners; for a joint configuration, also those that come next.
+
+    >>> describe_configuration(Configuration(("S1", "S2"), ("S2", "S3"), ("S4",), ("S1",)))
+    'voters S1 S2 and next S2 S3; learners S4; learners next S1'
+    """
+    groups = (
+        ("voters ", configuration.voters),
+        (" and next ", configuration.next_voters),
+        ("; learners ", configuration.learners),
+        ("; learners next ", configuration.learners_next),
+    )
+    return "".join(name + " ".join(servers) for name, servers in groups if servers) or "no members"

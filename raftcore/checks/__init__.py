@@ -6,6 +6,7 @@
 - Client histories: `linearizability`.
 - Test quality: `coverage`, the situations that a run has reached, and `vacuity`, the properties
   that it has exercised.
+- `needs` says which checks and situations are possible if a Raft reports only some facts.
 - `fates` says whether an entry can still be lost.
 - `explain` answers why an entry is not committed, why there is no leader, who can win an election,
   and similar questions.

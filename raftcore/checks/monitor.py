@@ -10,13 +10,9 @@ from typing import Self
 from raftcore._support.copying import copy_state
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
-from raftcore.checks.invariants import MOST_DIRECT_FIRST
-from raftcore.checks.invariants.commands import (
-    DeterministicCommands,
-    violation_of_invariant,
-    violation_of_program,
-)
-from raftcore.checks.invariants.elections import OpaqueVoteOnce
+from raftcore.checks.invariants.base import Invariant
+from raftcore.checks.invariants.commands import violation_of_invariant, violation_of_program
+from raftcore.checks.needs import monitored_invariants, recognisable_situations, unjudged_events
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
 from raftcore.trace.trace import Trace
@@ -63,14 +59,13 @@ class Monitor:
         """How often each property was violated."""
         self._dispatch: dict[type, Handler] = {}
         """For each event type, its only handler, or `_check_all` if it has several."""
-        invariants = *MOST_DIRECT_FIRST, OpaqueVoteOnce, DeterministicCommands
-        self._invariants = [invariant(state) for invariant in invariants]
+        self._invariants: dict[type[Invariant], Invariant] = {}
+        """Each keeps its notes when the handlers are selected again."""
         self._select_handlers()
 
     def _select_handlers(self) -> None:
         """Collect the handlers that can work with the facts that are known about the servers."""
         state = self.state
-        invariants = [one for one in self._invariants if state.known >= one.needs]
         self._handlers: dict[type, list[Handler]] = {
             ev.NodeStarted: [self._node_started],
             ev.EntriesAppended: [state.insert_appended],
@@ -80,9 +75,15 @@ class Monitor:
             ev.UnsafeStep: [_violation_of_step],
             ev.InvariantChecked: [partial(violation_of_invariant, state)],
         }
-        for subject in (*invariants, state):
-            for event_type, handler in handlers_of(subject, state.known):
-                self._handlers.setdefault(event_type, []).append(handler)
+        unjudged = unjudged_events(state.known)
+        for kind in monitored_invariants(state.known):
+            if kind not in self._invariants:
+                self._invariants[kind] = kind(state)
+            for event_type, handler in handlers_of(self._invariants[kind]):
+                if event_type not in unjudged:
+                    self._handlers.setdefault(event_type, []).append(handler)
+        for event_type, handler in handlers_of(state):
+            self._handlers.setdefault(event_type, []).append(handler)
         self._dispatch.clear()  # in place, since `absorb` may be using it
         self._dispatch |= {
             event_type: handlers[0] if len(handlers) == 1 else self._check_all
@@ -105,7 +106,7 @@ class Monitor:
         if known != self.state.known:
             self.state.known = known
             self._select_handlers()
-            self.coverage.restrict_to(known)
+            self.coverage.restrict_to(recognisable_situations(known))
 
     def absorb(self, events: Iterable[Event]) -> None:
         """Check the next events of the run."""

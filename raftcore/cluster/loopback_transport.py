@@ -28,26 +28,15 @@ from raftcore.vocabulary.events import (
     MessageRescheduled,
     MessageSent,
 )
-from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVoteReply
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import (
-    AppendEntriesReply,
-    ClientReply,
     Envelope,
     Message,
-    Opaque,
-    RequestVoteReply,
+    is_reply,
 )
 from raftcore.vocabulary.reasons import Reason
 
 Receive = Callable[[Message], None]
-
-REPLIES = (AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply)
-
-
-def _is_reply(message: Message) -> bool:
-    return message.is_reply if type(message) is Opaque else isinstance(message, REPLIES)
-
 
 NO_INBOX: deque[Any] = deque()
 """For receivers at which no message waits."""
@@ -127,7 +116,7 @@ class _DirectedLink:
         late_ms = 0.0
         if self.draw_fault("reordering", self.link.reordering):
             late_ms = self.draw_extra_delay_ms("reordering")
-        if self.net.late_replies_ms and _is_reply(message):
+        if self.net.late_replies_ms and is_reply(message):
             late_ms += quantile_at(self.net.late_replies_ms, self.stream("late replies").random())
         return late_ms
 
@@ -296,7 +285,7 @@ class LoopbackTransport:
             direction.sent += 1
             if (
                 self._reply_delays_ms
-                and _is_reply(message)
+                and is_reply(message)
                 and direction.link.delay_ms == self.healthy.delay_ms
             ):
                 arrival_ms = clock.now_ms + quantile_at(

@@ -171,7 +171,7 @@ class SimWorld:
         for name in (*rules.by_server, *filter(None, rules.nodes), *filter(None, rules.commands)):
             if name not in self.server_ids:
                 raise self.server_not_found(name)
-        if rules.known < Facts.FIGURE_2 and (scenario.logs or scenario.term):
+        if not rules.takes_initial_state and (scenario.logs or scenario.term):
             raise ConfigError(
                 "an opaque node has its own format on disk, so the lab can't write a log or a term "
                 "for it; leave out logs=… and term=…"

@@ -11,7 +11,14 @@ from typing import NamedTuple
 
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
-from raftcore.vocabulary.messages import ClientReply, ClientRequest, Message, Opaque
+from raftcore.vocabulary.messages import (
+    ClientReply,
+    ClientRequest,
+    Message,
+    Opaque,
+    is_reply,
+    label_of,
+)
 
 CALL_MS = 333
 """After this time on its own clock, an MIT Raft's call fails, unless it has made a further one."""
@@ -45,17 +52,9 @@ class Premise(StrEnum):
     APPLIED_SNAPSHOT = "a new snapshot reached a follower that had applied more"
 
 
-def is_reply(message: Message) -> bool:
-    return _label(message).endswith("reply")
-
-
 def is_snapshot(message: Message) -> bool:
     """Whether a message carries a snapshot. An opaque one must have "snap" in its label."""
-    return "snap" in _label(message) and not is_reply(message)
-
-
-def _label(message: Message) -> str:
-    return (message.label if type(message) is Opaque else type(message).__name__).lower()
+    return "snap" in label_of(message).lower() and not is_reply(message)
 
 
 def premises_in(trace: Iterable[ev.Event]) -> Iterator[Premise]:
@@ -202,7 +201,7 @@ class _History:
             link = event.source, event.target
             self.newest[link] = max(self.newest[link], original)
             return _of_leader(event.message, sender, receiver, original < self.newest[link])
-        if "pre" in _label(event.message):  # a pre-vote binds nobody
+        if "pre" in label_of(event.message).lower():  # a pre-vote binds nobody
             return _of_candidate(sender, receiver, is_repeated)
         first, restarts = self.asked.setdefault(
             (event.target, sender.term), (event.source, receiver.restarts)

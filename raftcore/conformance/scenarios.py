@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from itertools import permutations
 from typing import NamedTuple
 
-from raftcore.conformance.premises import Premise, is_reply, is_snapshot
+from raftcore.conformance.premises import Premise, is_snapshot
 from raftcore.conformance.script import SLOWEST_RATE, Script
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, ServerId
@@ -16,7 +16,7 @@ from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.initial_logs import FIGURE_7, FIGURE_8_B
-from raftcore.vocabulary.messages import AppendEntries, Opaque
+from raftcore.vocabulary.messages import AppendEntries, Opaque, is_reply
 
 ELECTIONS = "elections"
 REPLICATION = "replication"

@@ -20,13 +20,13 @@ from raftcore.checks.causes import (
     NOT_APPLIED,
     TOO_MANY_BYTES,
     TOO_MANY_MESSAGES,
-    furthest_behind,
 )
 from raftcore.checks.liveness.convergence import uncommitted_on_majority
 from raftcore.cluster.cluster import Cluster, repeat_run, simulation_of
 from raftcore.cluster.sim_client import SubmittedCommand
-from raftcore.conformance.premises import is_reply
+from raftcore.nodes.diagnosis.causes import furthest_behind
 from raftcore.nodes.errors import node_error
+from raftcore.nodes.message_format import quoted
 from raftcore.nodes.mit import MitRaft
 from raftcore.trace.view import ClusterView
 from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterministic_node
@@ -37,8 +37,7 @@ from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import MessageDelivered, MessageSent, Synced
 from raftcore.vocabulary.extension_messages import PreVote
 from raftcore.vocabulary.facts import Facts
-from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote
-from raftcore.vocabulary.node_format import quoted
+from raftcore.vocabulary.messages import AppendEntriesReply, Opaque, RequestVote, is_reply
 from raftcore.vocabulary.step_rules import ProgressRule
 
 NOT_DEPOSED = "Leader does not step down"

@@ -246,7 +246,7 @@ def _planned(
     result = ScenarioResult(part, name, seed, rules, left_out)
     if part != RANDOM and SCENARIOS[name].size < left_out.min_size:
         why = f"it has fewer than {left_out.min_size} servers"
-    elif part != RANDOM and _named(result).logs and rules.is_opaque:
+    elif part != RANDOM and _named(result).logs and not rules.takes_initial_state:
         why = "the lab can't write a log for an opaque node"
     else:
         return result

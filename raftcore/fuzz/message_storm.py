@@ -8,8 +8,7 @@ number of messages.
 
 from collections.abc import Collection
 
-from raftcore.checks.explain.exchanges import repeated_exchange
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.user_code.supervisor import runaway_sentence
 from raftcore.vocabulary.errors import RuleError
 
@@ -40,6 +39,6 @@ def check_message_storm(cluster: Cluster, custom_rules: Collection[str]) -> None
     sent = cluster.totals.messages - before
     if sent > STORM_FACTOR * IDLE_HEARTBEATS * 2 * len(cluster.server_ids):
         storm = f"an idle cluster sent {sent:,} messages in {idle_ms:,g} ms"
-        if cluster.view.has_nodes:
-            storm += f" ({repeated_exchange(cluster.trace[begin:], cluster.server_ids)})"
+        if diagnosis := simulation_of(cluster).world.rules.node_diagnosis():
+            storm += f" ({diagnosis.repeated_exchange(cluster.trace[begin:], cluster.server_ids)})"
         raise RuleError(runaway_sentence(custom_rules, storm))

@@ -27,7 +27,6 @@ from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.commands import VERBS, Command, Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
-from raftcore.vocabulary.facts import Facts
 
 STEPS_PER_RUN = 60
 """Random actions in one run."""
@@ -84,7 +83,7 @@ class RandomRun(FaultInjector):
         size = drawn_size if size is None else size
         # some faults need new entries, but only the programs may change the store
         commands = [Get("x", ReadMode.LOG)] if programs else requests
-        has_logs = mix.initial_logs and book.known >= Facts.FIGURE_2 and not commands
+        has_logs = mix.initial_logs and book.takes_initial_state and not commands
         logs, term = random_logs(Random(f"random run {seed} logs"), size) if has_logs else ({}, 0)
         super().__init__(
             Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term),

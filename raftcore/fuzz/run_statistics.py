@@ -4,8 +4,13 @@ from collections.abc import Iterable
 
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants import INVARIANTS
+from raftcore.checks.needs import (
+    applicable_properties,
+    checks_all_step_rules,
+    possibly_hidden,
+    unchecked_invariants,
+)
 from raftcore.checks.state_invariants import STATE_INVARIANTS
-from raftcore.checks.vacuity import checks_all_step_rules, possibly_hidden, unchecked_invariants
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.command_coverage import CommandCoverage
 from raftcore.fuzz.failure import Failure
@@ -72,7 +77,8 @@ class RunStatistics:
     @property
     def not_checked(self) -> tuple[str, ...]:
         """The properties that are not checked in these nodes."""
-        of_state = (one.name for one in STATE_INVARIANTS if self.known < one.needs)
+        applicable = applicable_properties(self.known)
+        of_state = (one.name for one in STATE_INVARIANTS if one not in applicable)
         names = (*unchecked_invariants(self.known), *of_state)
         return tuple(name for name in names if name not in self.observed_rules)
 

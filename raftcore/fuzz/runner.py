@@ -13,9 +13,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.console import unattended
-from raftcore.checks.causes import likely_cause, with_last_message
 from raftcore.checks.coverage import SITUATIONS
-from raftcore.checks.invariants import INVARIANTS, Invariant
 from raftcore.checks.invariants.clients import ClientIntegrity
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.liveness.convergence import (
@@ -25,8 +23,8 @@ from raftcore.checks.liveness.convergence import (
     convergence_limit_ms,
     uncommitted_on_majority,
 )
+from raftcore.checks.needs import applicable_properties
 from raftcore.checks.state_invariants import STATE_INVARIANTS
-from raftcore.checks.state_invariants.base import StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, exercised
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
@@ -323,14 +321,18 @@ def run_and_check(
     if found.property in ALL_LIVENESS:
         found = replace(found, sentence=found.sentence + lost_writes.remark())
     kinds = _evidence_kinds(cluster, found, final)
+    cause = None
+    if diagnosis := simulation_of(cluster).world.rules.node_diagnosis():
+        cause = diagnosis.likely_cause(cluster.trace, found)
+        found = diagnosis.with_last_message(cluster.trace, found)
     failure = Failure(
         scenario,
         faults_end_ms,
         cluster.scenario,
-        with_last_message(cluster.trace, found),
+        found,
         kinds,
         tuple(expired_timers(cluster.trace)),
-        likely_cause(cluster.trace, found),
+        cause,
         count_setup(cluster.trace),
         count_steps(cluster, found.at_ms),
     )
@@ -385,9 +387,7 @@ def _result(
     cluster: Cluster, wanted: str | None, final: FinalChecks, failure: Failure | None
 ) -> RunResult:
     seen = cluster.situations
-    known = known_in(cluster)
-    all_invariants: list[type[Invariant | StateInvariant]] = [*INVARIANTS, *STATE_INVARIANTS]
-    applicable = [one for one in all_invariants if known >= one.needs]
+    applicable = applicable_properties(known_in(cluster))
     invariants = (
         name for name in exercised(applicable, seen) if wanted or _is_failure(name, None, cluster)
     )

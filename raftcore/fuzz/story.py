@@ -24,7 +24,7 @@ from raftcore.vocabulary.actions import (
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.commands import Call, Cas, Changes, Get
 from raftcore.vocabulary.events import Acted, LinkChanged, MessageSent
-from raftcore.vocabulary.messages import Opaque
+from raftcore.vocabulary.messages import label_of
 from raftcore.vocabulary.scenario import Scenario
 
 
@@ -91,8 +91,7 @@ def _action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
 
 
 def _message_text(sent: MessageSent) -> str:
-    message = sent.message
-    kind = _short(message.label) if isinstance(message, Opaque) else type(message).__name__
+    kind = _short(label_of(sent.message))
     return f"the {kind} from {sent.source} to {sent.target}"
 
 

@@ -18,11 +18,11 @@ from raftcore._support.reprs import short_repr
 from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
 from raftcore.nodes.figure2.trial import recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
+from raftcore.nodes.message_format import quoted
 from raftcore.nodes.program import ProgramProcess
 from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OnSnapshot, OpaqueOutput
 from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
 from raftcore.vocabulary.messages import Opaque
-from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.public import public_class
 
 STAND_INS = ("labrpc", "labgob", "tester1")

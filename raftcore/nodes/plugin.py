@@ -10,7 +10,7 @@ from raftcore.nodes.opaque import OpaqueAdapter
 from raftcore.nodes.program import Program
 from raftcore.nodes.python_node import PythonNode
 from raftcore.user_code.names import name_rule
-from raftcore.user_code.node_plugin import Adapter, Emit, NodeOptions, NodePlugin
+from raftcore.user_code.node_plugin import Adapter, Emit, NodeDiagnosis, NodeOptions, NodePlugin
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import COLON, NODE, CustomRule
 
@@ -44,3 +44,8 @@ class _Plugin:
         )
         adapter = OpaqueAdapter if node.is_opaque else NodeAdapter
         return partial(adapter, attachment, emit)
+
+    def diagnosis(self) -> NodeDiagnosis:
+        from raftcore.nodes import diagnosis  # noqa: PLC0415  a live server does not load checks
+
+        return diagnosis

@@ -12,6 +12,7 @@ from typing import Annotated, Protocol, TypeAlias
 from msgspec import Meta, Struct
 from msgspec.structs import fields, replace
 
+from raftcore.nodes.message_format import NODE_FIELDS
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
@@ -27,7 +28,7 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.node_format import NODE_FIELDS, ClientCommand, CommandWithTerm, Number
+from raftcore.vocabulary.node_format import ClientCommand, CommandWithTerm, Number
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.scalars import LONGEST_MS
 

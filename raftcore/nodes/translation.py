@@ -5,6 +5,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from raftcore.nodes.message_format import NODE_FIELDS
 from raftcore.nodes.protocol import UNUSED_FIELDS, Message
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import (
@@ -16,7 +17,7 @@ from raftcore.vocabulary.extension_messages import (
 )
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry, Rpc
-from raftcore.vocabulary.node_format import NODE_FIELDS, ClientCommand
+from raftcore.vocabulary.node_format import ClientCommand
 
 _SENDER_FIELDS = {
     kind: name for kind, names in NODE_FIELDS.items() for name in names if name.endswith("_id")

@@ -14,9 +14,10 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import asdict, fields
 
+from raftcore.nodes.message_format import NODE_FIELDS
 from raftcore.nodes.protocol import UNUSED_FIELDS, AnyOutput, Input, OpaqueOutput, Output
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.node_format import NODE_FIELDS, ClientCommand, Number
+from raftcore.vocabulary.node_format import ClientCommand, Number
 
 
 class _Conversion(NamedTuple):

@@ -1,18 +1,24 @@
 """The interface through which another Raft, called a node, plugs into a cluster.
 
 The user passes a `NodeType` as `node=…`. It leads to a `NodePlugin`, which makes an `Adapter` for
-each server. The optional package `raftcore.nodes` implements all three.
+each server, and a `NodeDiagnosis` for a run that has failed. The optional package `raftcore.nodes`
+implements all four.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection, Iterable
 from inspect import getattr_static
 from pkgutil import resolve_name
-from typing import Any, NamedTuple, Protocol, TypeAlias
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeAlias
 
 from raftcore.server import Raft
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.events import Event
+
+if TYPE_CHECKING:  # a live server loads neither checks nor traces
+    from raftcore.checks.causes import Cause
+    from raftcore.checks.violation import Violation
+    from raftcore.trace.trace import Trace
 
 Emit: TypeAlias = Callable[[Event], None] | None
 
@@ -67,6 +73,19 @@ class NodeOptions(NamedTuple):
     node_filter: Callable[..., Any] | None
 
 
+class NodeDiagnosis(Protocol):
+    """Explains the failure of a run from its trace, whichever types of nodes it has."""
+
+    def with_last_message(self, trace: "Trace", found: "Violation") -> "Violation":
+        """The violation with the message that led up to it, if a node's step has caused it."""
+
+    def likely_cause(self, trace: "Trace", failure: "Violation") -> "Cause | None":
+        """Why the run is stuck or sends too much; None for other failures, or if it is unknown."""
+
+    def repeated_exchange(self, events: Iterable[Event], servers: Collection[ServerId]) -> str:
+        """The messages that these servers sent each other most often, as their nodes see them."""
+
+
 class NodePlugin(Protocol):
     """Names and starts the nodes of one type."""
 
@@ -79,6 +98,9 @@ class NodePlugin(Protocol):
 
     def adapter_factory(self, options: NodeOptions, emit: Emit) -> Callable[..., Adapter]:
         """A function that makes an adapter from the arguments of `RaftNode`."""
+
+    def diagnosis(self) -> NodeDiagnosis:
+        """What explains the failures of runs with this node."""
 
 
 def is_node_type(value: object) -> bool:

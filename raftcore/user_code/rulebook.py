@@ -35,6 +35,7 @@ from raftcore.user_code.names import (
 from raftcore.user_code.node_plugin import (
     Adapter,
     Emit,
+    NodeDiagnosis,
     NodeOptions,
     NodeStep,
     NodeType,
@@ -266,6 +267,16 @@ class Rulebook(Struct, frozen=True):
     def known(self) -> Facts:
         """What the lab will know about every server."""
         return known_of_node(self.is_opaque) if self.nodes else Facts.ALL
+
+    def node_diagnosis(self) -> NodeDiagnosis | None:
+        """What explains the failures of runs with these nodes; None without nodes."""
+        node = next(iter(self.nodes.values()), None)
+        return None if node is None else plugin_of(node).diagnosis()
+
+    @property
+    def takes_initial_state(self) -> bool:
+        """Whether the lab knows the format on disk, so that it can write a first log and term."""
+        return self.known >= Facts.FIGURE_2
 
     def node_of(self, name: ServerId) -> NodeType | None:
         """This server's Raft; None for the built-in one."""

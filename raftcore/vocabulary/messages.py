@@ -20,7 +20,7 @@ from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId, Term
 from raftcore.vocabulary.commands import VERBS, Command
-from raftcore.vocabulary.extension_messages import ExtensionRpc
+from raftcore.vocabulary.extension_messages import ExtensionRpc, InstallSnapshotReply, PreVoteReply
 from raftcore.vocabulary.keywords import Replaceable
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.reasons import Reason
@@ -198,3 +198,15 @@ Message: TypeAlias = Rpc | ClientRequest | ClientReply | Opaque
 
 Envelope: TypeAlias = tuple[Address, Message]
 """The target of a message, and the message."""
+
+_REPLIES = AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply
+
+
+def label_of(message: Message) -> str:
+    """The name of the message's kind, such as "RequestVote"."""
+    return message.label if type(message) is Opaque else type(message).__name__
+
+
+def is_reply(message: Message) -> bool:
+    """Whether the message answers the request of a server or a client."""
+    return message.is_reply if type(message) is Opaque else isinstance(message, _REPLIES)

@@ -2,35 +2,42 @@
 
 import pytest
 
-from raftcore.checks.dispatch import handlers_of, on
 from raftcore.checks.invariants import INVARIANTS
-from raftcore.checks.vacuity import possibly_hidden, unchecked_invariants
+from raftcore.checks.monitor import check_trace
+from raftcore.checks.needs import (
+    applicable_properties,
+    possibly_hidden,
+    recognisable_situations,
+    unchecked_invariants,
+)
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.facts import Facts
-
-
-class Check:
-    @on(ev.Applied)
-    def always(self, position: int, event: ev.Applied) -> None: ...
-
-    @on(ev.Committed, needs=Facts.FIGURE_2)
-    def with_log(self, position: int, event: ev.Committed) -> None: ...
-
-    @on(ev.EntriesAppended, unless=Facts.FIGURE_2)
-    def without_log(self, position: int, event: ev.EntriesAppended) -> None: ...
-
-
-@pytest.mark.parametrize(
-    "known, handled", [(Facts.FIGURE_2, ev.Committed), (Facts.OUTCOMES, ev.EntriesAppended)]
-)
-def test_handlers_are_chosen_by_the_known_facts(known: Facts, handled: type) -> None:
-    assert [event_type for event_type, _ in handlers_of(Check(), known)] == [ev.Applied, handled]
 
 
 @pytest.mark.parametrize("known", [Facts.ALL, Facts.FIGURE_2, Facts.OUTCOMES])
 def test_the_premise_of_a_checked_invariant_can_be_recognised(known: Facts) -> None:
-    assert all(known >= one.premise.needs for one in INVARIANTS if known >= one.needs)
+    premises = {one.premise for one in applicable_properties(known)}
+    assert premises
+    assert premises <= recognisable_situations(known)
+
+
+@pytest.mark.parametrize("known", Facts)
+def test_an_invariant_that_is_left_out_is_reported_as_unchecked(known: Facts) -> None:
+    left_out = {one.name for one in INVARIANTS if one not in applicable_properties(known)}
+    assert left_out <= set(unchecked_invariants(known))
+
+
+@pytest.mark.parametrize("is_opaque", [False, True])
+def test_a_saved_term_is_judged_only_if_the_disk_is_known(is_opaque: bool) -> None:
+    events: list[ev.Event] = [
+        ev.NodeStarted(0.0, "S1", "MyRaft", is_opaque),
+        ev.RoleChanged(1.0, "S1", LEADER, 2),
+        ev.Synced(2.0, "S1", 1, None, 0),
+    ]
+    violated = {violation.property for violation in check_trace(Trace(["S1"], events))}
+    assert ("Monotonic Term" in violated) is not is_opaque
 
 
 def test_nothing_is_left_out_for_the_built_in_raft() -> None:

@@ -16,7 +16,7 @@ from raftcore.nodes import (
     Role,
     Saved,
 )
-from raftcore.vocabulary.node_format import NODE_FIELDS
+from raftcore.nodes.message_format import NODE_FIELDS
 
 
 class OpaqueRaft(PlainRaft):

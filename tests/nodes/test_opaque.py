@@ -9,14 +9,15 @@ from helpers.needs import needs_posix
 
 from raftcore import Cluster, Recording
 from raftcore.checks import why_no_leader, why_not_committed
-from raftcore.checks.causes import NO_LEADER, likely_cause
-from raftcore.checks.vacuity import unchecked_invariants
+from raftcore.checks.causes import NO_LEADER
+from raftcore.checks.needs import unchecked_invariants
 from raftcore.checks.violation import Violation
 from raftcore.fuzz import hunt
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed
 from raftcore.modelcheck import Bounds
 from raftcore.nodes import Opaque, Program, Snapshot
+from raftcore.nodes.diagnosis.causes import likely_cause
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.errors import ConfigError, RuleError

@@ -20,7 +20,8 @@ from raftcore._support.garbage import collection_paused
 from raftcore._support.reprs import member_name
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.invariants import INVARIANTS
-from raftcore.checks.vacuity import checks_all_step_rules, exercised
+from raftcore.checks.needs import checks_all_step_rules
+from raftcore.checks.vacuity import exercised
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE

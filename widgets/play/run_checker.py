@@ -16,7 +16,7 @@ from raftcore.checks.linearizability.client_history import (
     Operation,
 )
 from raftcore.checks.liveness.convergence import NotConverged
-from raftcore.checks.vacuity import unchecked_invariants
+from raftcore.checks.needs import unchecked_invariants
 from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.trace.run import Run, known_in, observed_rules_in
 from raftcore.trace.view import ClusterView

@@ -7,17 +7,16 @@ from raftcore.checks.leases import is_read
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.commands import Append, Call, Cas, Delete, Get, OpenSession, ReadMode, Set
-from raftcore.vocabulary.facts import Facts
 
 
-@situation(ev.Applied, needs=Facts.OUTCOMES)
+@situation(ev.Applied)
 def client_command_applied(run: CoverageState, event: ev.Applied) -> bool:
     """A server applies a client's command (§8)."""
     node = run.servers[event.server].node_at(event.index)
     return node is not None and node.entry.client_id != ""
 
 
-@situation(ev.Completed, needs=Facts.OUTCOMES)
+@situation(ev.Completed)
 def read_completed(run: CoverageState, event: ev.Completed) -> bool:
     """A client gets the outcome of a read, a compare-and-set or a custom command, which reveals a
     value of the store.
@@ -33,7 +32,7 @@ def read_completed(run: CoverageState, event: ev.Completed) -> bool:
             assert_never(event.command)
 
 
-@situation(ev.Completed, needs=Facts.OUTCOMES)
+@situation(ev.Completed)
 def outcome_unknown(run: CoverageState, event: ev.Completed) -> bool:
     """A client gives up and does not know whether its command was applied (§8)."""
     return event.ok is None
@@ -69,7 +68,7 @@ def read_by_log(run: CoverageState, event: ev.Completed) -> bool:
     return event.ok is not None and is_read(event.command, ReadMode.LOG, run.state.config.reads)
 
 
-@situation(ev.ReadServed, needs=Facts.OUTCOMES)
+@situation(ev.ReadServed)
 def stale_read(run: CoverageState, event: ev.ReadServed) -> bool:
     """A server answers a read from its own store, which may be stale, as requested."""
     return event.mode is ReadMode.STALE
@@ -116,13 +115,13 @@ def retry_across_leaders(run: CoverageState, event: ev.EntriesAppended) -> bool:
     return False
 
 
-@situation(ev.Applied, needs=Facts.OUTCOMES)
+@situation(ev.Applied)
 def duplicate_suppressed(run: CoverageState, event: ev.Applied) -> bool:
     """A session suppresses a repeated command (thesis 6.3)."""
     return event.repeated
 
 
-@situation(ev.SessionExpired, needs=Facts.OUTCOMES)
+@situation(ev.SessionExpired)
 def session_expired(run: CoverageState, event: ev.SessionExpired) -> bool:
     """The session of an inactive client expires (thesis 6.3)."""
     return True

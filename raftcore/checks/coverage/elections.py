@@ -3,7 +3,6 @@
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -13,12 +12,11 @@ def timer_set(run: CoverageState, event: ev.TimerSet) -> bool:
     return True
 
 
-@situation(ev.RoleChanged, needs=Facts.OUTCOMES)
+@situation(ev.RoleChanged)
 def election_started(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes a candidate in a new term (§5.2)."""
-    if run.state.known >= Facts.FIGURE_2:
-        return event.role is CANDIDATE
-    return event.role is LEADER  # the only sign of an election is that a server has won it
+    # a Raft that does not report its candidates shows an election only by winning it
+    return event.role in (CANDIDATE, LEADER)
 
 
 @situation(ev.VoteGranted)
@@ -27,13 +25,13 @@ def vote_granted(run: CoverageState, event: ev.VoteGranted) -> bool:
     return event.server != event.candidate
 
 
-@situation(ev.RoleChanged, needs=Facts.OUTCOMES)
+@situation(ev.RoleChanged)
 def leader_elected(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes leader (§5.2)."""
     return event.role is LEADER
 
 
-@situation(ev.RoleChanged, needs=Facts.OUTCOMES)
+@situation(ev.RoleChanged)
 def leader_elected_after_a_commit(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes leader after an entry was committed in an earlier term (§5.4)."""
     return event.role is LEADER and run.state.committed_before(event.term) > 0
@@ -102,7 +100,7 @@ def leader_stickiness(run: CoverageState, event: ev.VoteDenied) -> bool:
     return event.reason is Reason.LEADER_HEARD
 
 
-@situation(ev.RoleChanged, needs=Facts.OUTCOMES)
+@situation(ev.RoleChanged)
 def two_leaders_at_once(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes leader while another running server still considers itself the leader
     (§5.2).
@@ -122,7 +120,7 @@ def step_down_by_check_quorum(run: CoverageState, event: ev.RoleChanged) -> bool
     return steps_down and event.server in server.configuration.all_voters
 
 
-@situation(ev.Crashed, needs=Facts.OUTCOMES)
+@situation(ev.Crashed)
 def leader_crashed(run: CoverageState, event: ev.Crashed) -> bool:
     """A leader crashes (§5.5)."""
     return run.servers[event.server].role is LEADER

@@ -5,17 +5,16 @@ from math import inf
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.reasons import Reason
 
 
-@situation(ev.Crashed, needs=Facts.OUTCOMES)
+@situation(ev.Crashed)
 def power_loss(run: CoverageState, event: ev.Crashed) -> bool:
     """A server loses power, and with it possibly data that was not synced."""
     return event.power_loss
 
 
-@situation(ev.Crashed, needs=Facts.OUTCOMES)
+@situation(ev.Crashed)
 def process_crash(run: CoverageState, event: ev.Crashed) -> bool:
     """A server's process crashes; its operating system keeps all written data."""
     return not event.power_loss
@@ -40,13 +39,13 @@ def _last_index(event: ev.Restarted) -> int:
     return max(event.kept_index, event.snapshot_index) + len(event.entries)
 
 
-@situation(ev.Paused, needs=Facts.OUTCOMES)
+@situation(ev.Paused)
 def server_paused(run: CoverageState, event: ev.Paused) -> bool:
     """A server is paused, like a process during a long garbage collection."""
     return True
 
 
-@situation(ev.LinkChanged, needs=Facts.OUTCOMES)
+@situation(ev.LinkChanged)
 def partition_healed(run: CoverageState, event: ev.LinkChanged) -> bool:
     """A cut link between two servers is restored."""
     pair = event.source, event.target
@@ -55,31 +54,31 @@ def partition_healed(run: CoverageState, event: ev.LinkChanged) -> bool:
     return event.link.up and pair in run.cut_links
 
 
-@situation(ev.LinkChanged, needs=Facts.OUTCOMES)
+@situation(ev.LinkChanged)
 def unreliable_link(run: CoverageState, event: ev.LinkChanged) -> bool:
     """A link loses, duplicates or reorders some messages."""
     return event.link.loss > 0 or event.link.duplication > 0 or event.link.reordering > 0
 
 
-@situation(ev.MessageRescheduled, needs=Facts.OUTCOMES)
+@situation(ev.MessageRescheduled)
 def message_held(run: CoverageState, event: ev.MessageRescheduled) -> bool:
     """A message is held until somebody releases it."""
     return event.deliver_at_ms == inf
 
 
-@situation(ev.MessageDropped, needs=Facts.OUTCOMES)
+@situation(ev.MessageDropped)
 def message_lost(run: CoverageState, event: ev.MessageDropped) -> bool:
     """A message is lost on a link that is not cut."""
     return event.reason is Reason.LOST
 
 
-@situation(ev.MessageSent, needs=Facts.OUTCOMES)
+@situation(ev.MessageSent)
 def message_duplicated(run: CoverageState, event: ev.MessageSent) -> bool:
     """The network duplicates a message."""
     return True  # only duplicates are dispatched as MessageSent; see `dispatch.on`
 
 
-@situation(ev.MessageDelivered, requires=unreliable_link, needs=Facts.OUTCOMES)
+@situation(ev.MessageDelivered, requires=unreliable_link)
 def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
     """A message arrives after a later one on the same link."""
     link = (event.source, event.target)
@@ -88,13 +87,13 @@ def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
     return event.id < latest
 
 
-@situation(ev.ClockRateChanged, needs=Facts.OUTCOMES)
+@situation(ev.ClockRateChanged)
 def clock_rate_changed(run: CoverageState, event: ev.ClockRateChanged) -> bool:
     """The rate of a server's clock changes."""
     return True
 
 
-@situation(ev.ConfigChanged, needs=Facts.OUTCOMES)
+@situation(ev.ConfigChanged)
 def timing_changed(run: CoverageState, event: ev.ConfigChanged) -> bool:
     """The timeouts of all servers change, or the delay or loss of all links."""
     return True
@@ -108,21 +107,21 @@ def _track_disk(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> DiskSt
     return run.disks.get(event.server)
 
 
-@situation(ev.DiskChanged, ev.Halted, needs=Facts.OUTCOMES)
+@situation(ev.DiskChanged, ev.Halted)
 def sync_failed(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> bool:
     """A server halts, since its disk fails to sync."""
     disk = _track_disk(run, event)
     return disk is not None and disk.sync_fails
 
 
-@situation(ev.DiskChanged, ev.Halted, needs=Facts.OUTCOMES)
+@situation(ev.DiskChanged, ev.Halted)
 def disk_full(run: CoverageState, event: ev.DiskChanged | ev.Halted) -> bool:
     """A server halts, since its disk is full."""
     disk = _track_disk(run, event)
     return disk is not None and disk.capacity_bytes is not None and not disk.sync_fails
 
 
-@situation(ev.DiskDamaged, needs=Facts.OUTCOMES)
+@situation(ev.DiskDamaged)
 def disk_damaged(run: CoverageState, event: ev.DiskDamaged) -> bool:
     """A bit flips on a server's disk."""
     return True

@@ -6,7 +6,6 @@ from raftcore.checks.entry_tree import EntryNode
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
 from raftcore.vocabulary.extension_messages import InstallSnapshot
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.reasons import Reason
 
@@ -52,7 +51,7 @@ def entry_of_an_earlier_term_committed(run: CoverageState, event: ev.Committed) 
     return first is not None and first.term < server.term
 
 
-@situation(ev.Applied, needs=Facts.OUTCOMES)
+@situation(ev.Applied)
 def entry_applied_again(run: CoverageState, event: ev.Applied) -> bool:
     """An entry is applied by a second server, or again after a restart (§5.4.3)."""
     return event.index < len(run.state.reference_kv.applied)
@@ -119,7 +118,7 @@ def _uncommitted_on_majority(run: CoverageState, event: ev.ProgressChanged) -> E
 # ---- snapshots
 
 
-@situation(ev.SnapshotTaken, ev.SnapshotInstalled, needs=Facts.OUTCOMES)
+@situation(ev.SnapshotTaken, ev.SnapshotInstalled)
 def log_compacted(run: CoverageState, event: ev.SnapshotTaken | ev.SnapshotInstalled) -> bool:
     """A snapshot replaces the beginning of a server's log (§7)."""
     return True

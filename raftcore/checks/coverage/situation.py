@@ -9,7 +9,6 @@ from raftcore.checks.entry_tree import EntryNode
 from raftcore.checks.run_state import RunState
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.facts import Facts
 
 
 class CoverageState:
@@ -66,7 +65,6 @@ class Situation(Struct, frozen=True, eq=False):
         event_types: The events that can bring it about, given as for `dispatch.on`.
         occurs: Called with each such event. It may take notes in the CoverageState.
         requires: Another situation that must have occurred before.
-        needs: The facts without which the lab can't recognise it.
     """
 
     name: str
@@ -74,21 +72,17 @@ class Situation(Struct, frozen=True, eq=False):
     event_types: tuple[type, ...]
     occurs: Occurs
     requires: "Situation | None" = None
-    needs: Facts = Facts.FIGURE_2
 
 
 def situation(
-    *event_types: type,
-    name: str = "",
-    requires: Situation | None = None,
-    needs: Facts = Facts.FIGURE_2,
+    *event_types: type, name: str = "", requires: Situation | None = None
 ) -> Callable[[Occurs], Situation]:
     """Make a situation from a function. Its docstring becomes the definition."""
 
     def make(occurs: Occurs) -> Situation:
         about = " ".join((occurs.__doc__ or "").split())
         return Situation(
-            name or occurs.__name__.replace("_", " "), about, event_types, occurs, requires, needs
+            name or occurs.__name__.replace("_", " "), about, event_types, occurs, requires
         )
 
     return make

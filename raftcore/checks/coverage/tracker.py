@@ -3,12 +3,11 @@
 A situation costs nothing once it has occurred.
 """
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.coverage.situation import CoverageState, Situation
 from raftcore.checks.run_state import RunState
-from raftcore.vocabulary.facts import Facts
 
 
 class CoverageTracker:
@@ -40,10 +39,10 @@ class CoverageTracker:
                 del self.pending[event_type]
         self._add_pending(other for other in SITUATIONS if other.requires is situation)
 
-    def restrict_to(self, known: Facts) -> None:
-        """Stop looking for the situations that need more than these facts."""
+    def restrict_to(self, wanted: Container[Situation]) -> None:
+        """Stop looking for all situations except these."""
         for event_type, situations in self.pending.items():
-            self.pending[event_type] = tuple(one for one in situations if known >= one.needs)
+            self.pending[event_type] = tuple(one for one in situations if one in wanted)
 
     def _add_pending(self, situations: Iterable[Situation]) -> None:
         for situation in situations:

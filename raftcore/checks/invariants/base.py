@@ -9,7 +9,6 @@ from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import NamedEntry, Violation
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.facts import Facts
 
 
 class Invariant:
@@ -24,7 +23,6 @@ class Invariant:
         section: Where the paper or the thesis states it, or "" if neither does.
         premise: The situation without which a run can't violate the property. Until it has
             occurred, the property is not exercised (checks/vacuity.py).
-        needs: The facts without which it is not checked. A single handler may need more.
     """
 
     __slots__ = ("servers", "state")
@@ -32,7 +30,6 @@ class Invariant:
     name: ClassVar[str]
     section: ClassVar[str]
     premise: ClassVar[Situation]
-    needs: ClassVar[Facts]
 
     def __init__(self, state: RunState) -> None:
         self.state = state

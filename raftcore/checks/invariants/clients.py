@@ -38,7 +38,6 @@ class ClientIntegrity(Invariant):
     name = "Client Integrity"
     section = ""
     premise = client_command_applied
-    needs = Facts.OUTCOMES
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)

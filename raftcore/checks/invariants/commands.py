@@ -9,7 +9,6 @@ from raftcore.checks.reference_kv import is_same_outcome
 from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.facts import Facts
 
 CLIENT_PROGRAMS = "Client Programs"
 """The property that no client program fails an assert or raises an exception."""
@@ -26,7 +25,6 @@ class DeterministicCommands(Invariant):
     name = "Deterministic Commands"
     section = "§2"
     premise = entry_applied_again
-    needs = Facts.OUTCOMES
 
     @on(ev.Called)
     def called(self, position: int, event: ev.Called) -> Violation | None:

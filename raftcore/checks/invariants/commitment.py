@@ -16,7 +16,6 @@ from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, ServerId, Term
 from raftcore.vocabulary.extension_messages import InstallSnapshotReply
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.quorum import has_majority
 from raftcore.vocabulary.wording import join_with_and
@@ -33,7 +32,6 @@ class CommitOnlyOwnTerm(Invariant):
     name = "Commit Only Own Term"
     section = "§5.4.2"
     premise = leader_with_uncommitted_entries
-    needs = Facts.FIGURE_2
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -74,7 +72,6 @@ class CommittedIsDurable(Invariant):
     name = "Committed Is Durable"
     section = "Figure 2"
     premise = entry_committed
-    needs = Facts.FIGURE_2
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -210,7 +207,6 @@ class LeaderCompleteness(Invariant):
     name = "Leader Completeness"
     section = "§5.4"
     premise = leader_elected_after_a_commit
-    needs = Facts.FIGURE_2
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -295,7 +291,6 @@ class JointQuorum(Invariant):
     name = "Joint Quorum"
     section = "§6"
     premise = joint_decision
-    needs = Facts.FIGURE_2
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:

@@ -10,10 +10,8 @@ from raftcore.checks.run_state import RunState
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER, ServerId, Term
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import Opaque, RequestVote, RequestVoteReply
-from raftcore.vocabulary.opaque_notes import read_reply
+from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.step_rules import VOTE_ONCE
 from raftcore.vocabulary.wording import join_with_and
@@ -29,7 +27,6 @@ class ElectionSafety(Invariant):
     name = "Election Safety"
     section = "§5.2"
     premise = leader_elected
-    needs = Facts.OUTCOMES
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -63,7 +60,6 @@ class ElectedByMajority(Invariant):
     name = "Elected by Majority"
     section = "§5.2"
     premise = leader_elected
-    needs = Facts.FIGURE_2
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -85,7 +81,6 @@ class VoteOnce(Invariant):
     name = VOTE_ONCE
     section = "§5.2"
     premise = vote_granted
-    needs = Facts.FIGURE_2
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
@@ -184,46 +179,6 @@ class VoteOnce(Invariant):
         return self.violation(position, event, sentence, (event.server,), server.synced_at)
 
 
-class OpaqueVoteOnce(Invariant):
-    """The part of Vote Once that the replies of an opaque node show, if they are recognised."""
-
-    __slots__ = ("restarted_at", "vote_of")
-
-    name = VoteOnce.name
-    section = VoteOnce.section
-    premise = vote_granted
-    needs = Facts.OUTCOMES
-
-    def __init__(self, state: RunState) -> None:
-        super().__init__(state)
-        self.vote_of: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
-        self.restarted_at: dict[ServerId, int] = {}
-
-    @on(ev.Restarted)
-    def restarted(self, position: int, event: ev.Restarted) -> None:
-        self.restarted_at[event.server] = position
-
-    @on(Opaque)
-    def replied(self, position: int, event: ev.MessageSent) -> Violation | None:
-        message: Opaque = event.message  # type: ignore[assignment]  # by @on
-        voter = event.source
-        candidate = event.target
-        reply = read_reply(message, event.source)
-        if type(reply) is not RequestVoteReply or not reply.vote_granted:
-            return None
-        if message.term > reply.term:  # the candidate learns that its term is over
-            return None
-        first, granted_at = self.vote_of.setdefault((voter, reply.term), (candidate, position))
-        if first == candidate:
-            return None
-        sentence = f"{voter} voted for {first} and then for {candidate} in term {reply.term}"
-        if self.restarted_at.get(voter, 0) > granted_at:
-            sentence += ", and restarted in between. Its term and votedFor must survive a crash"
-        else:
-            sentence += ", without a restart in between"
-        return self.violation(position, event, sentence, (voter, first, candidate), granted_at)
-
-
 class MonotonicTerm(Invariant):
     """A server's term never decreases. A crash may only lose a term that was not synced."""
 
@@ -232,7 +187,6 @@ class MonotonicTerm(Invariant):
     name = "Monotonic Term"
     section = "§5.1"
     premise = election_started
-    needs = Facts.OUTCOMES
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -241,7 +195,7 @@ class MonotonicTerm(Invariant):
             return self._decreased(position, event, server.term, event.term, server.role_at)
         return None
 
-    @on(ev.Synced, needs=Facts.FIGURE_2)
+    @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server = self.servers[event.server]
         term = event.current_term
@@ -283,7 +237,6 @@ class LegalTransitions(Invariant):
     name = "Legal Transitions"
     section = "Figure 4"
     premise = election_started
-    needs = Facts.FIGURE_2
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:

@@ -11,7 +11,6 @@ from raftcore.checks.traced_server import TracedServer
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
-from raftcore.vocabulary.facts import Facts
 
 _UNKNOWN: tuple[Index, int] = (0, NO_POSITION)
 
@@ -27,7 +26,6 @@ class MonotonicCommit(Invariant):
     name = "Monotonic Commit"
     section = "Figure 2"
     premise = entry_committed
-    needs = Facts.FIGURE_2
 
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
@@ -116,7 +114,6 @@ class MonotonicMatch(Invariant):
     name = "Monotonic Match"
     section = "Figure 2"
     premise = follower_matched
-    needs = Facts.FIGURE_2
 
     def __init__(self, state: RunState) -> None:
         super().__init__(state)

@@ -17,7 +17,6 @@ from raftcore.vocabulary.extension_messages import (
     PreVoteReply,
     TimeoutNow,
 )
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -36,7 +35,6 @@ class LeaderAppendOnly(Invariant):
     name = "Leader Append-Only"
     section = "Figure 3"
     premise = entry_appended_by_a_leader
-    needs = Facts.FIGURE_2
 
     @on(ev.LogTruncated)
     def truncated(self, position: int, event: ev.LogTruncated) -> Violation | None:
@@ -77,7 +75,6 @@ class LogMatching(Invariant):
     name = "Log Matching"
     section = "§5.3"
     premise = entry_replicated
-    needs = Facts.FIGURE_2
 
     @on(ev.EntriesAppended, ev.Restarted, ev.Started)
     def appended(
@@ -192,7 +189,6 @@ class TermsOrdered(Invariant):
     name = "Terms Ordered"
     section = ""
     premise = entry_appended_by_a_leader
-    needs = Facts.FIGURE_2
 
     @on(ev.EntriesAppended, ev.Restarted, ev.Started)
     def appended(
@@ -279,7 +275,6 @@ class ConfigurationFollowsLog(Invariant):
     name = "Configuration Follows Log"
     section = "§6"
     premise = membership_change
-    needs = Facts.FIGURE_2
 
     @on(ev.ConfigurationChanged)
     def configuration_changed(

@@ -5,7 +5,7 @@ import msgspec
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import EntryNode, is_same_entry
-from raftcore.checks.format import contrast, contrast_entries, describe_entry, key_text, shorten
+from raftcore.checks.format import contrast, contrast_entries, key_text, shorten
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.reference_kv import is_same_outcome
 from raftcore.checks.violation import Violation
@@ -30,32 +30,8 @@ class StateMachineSafety(Invariant):
     name = "State Machine Safety"
     section = "§5.4.3"
     premise = entry_applied_again
-    needs = Facts.OUTCOMES
 
-    @on(ev.EntriesAppended, unless=Facts.FIGURE_2)
-    def given_to_store(self, position: int, event: ev.EntriesAppended) -> Violation | None:
-        """If logs are unknown, this event means that the server applies the entry."""
-        state = self.state
-        index = event.first_index
-        if index > state.committed_index:
-            return None
-        own = event.entries[0]
-        other = state.committed[index].entry
-        first = state.commitments[index]
-        if own == other:
-            return None
-        mine = _describe_with_origin(own)
-        theirs = _describe_with_origin(other)
-        sentence = (
-            f"{event.server} applied {mine} at index {index}, where {first.server} had applied "
-            f"{theirs}"
-        )
-        entries = [(first.server, state.committed[index]), (event.server, state.event_nodes[0])]
-        return self.violation(
-            position, event, sentence, (first.server, event.server), first.at, entries=entries
-        )
-
-    @on(ev.Committed, needs=Facts.FIGURE_2)
+    @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         state = self.state
         server = self.servers[event.server]
@@ -186,14 +162,6 @@ class StateMachineSafety(Invariant):
             (event.server, commitment.server),
             commitment.at,
         )
-
-
-def _describe_with_origin(entry: Entry) -> str:
-    """An entry of an opaque node, with its client and the time when a leader got it."""
-    if not entry.command:
-        return "an entry without a command"
-    origin = f"from {entry.client_id}, given to a leader at {entry.at_ms:,.1f} ms"
-    return f"{describe_entry(entry)} ({origin})"
 
 
 def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:

@@ -5,7 +5,6 @@ from typing import ClassVar, NamedTuple
 
 from raftcore.checks.coverage.situation import Situation
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.facts import Facts
 
 
 def rounding_ms(now_ms: float) -> float:
@@ -19,13 +18,12 @@ def rounding_ms(now_ms: float) -> float:
 class StateInvariant:
     """A property of servers' states that holds after each step.
 
-    name, section, premise, needs: as for an Invariant.
+    name, section, premise: as for an Invariant.
     """
 
     name: ClassVar[str]
     section: ClassVar[str]
     premise: ClassVar[Situation]
-    needs: ClassVar[Facts] = Facts.ALL
 
 
 class StateViolation(NamedTuple):

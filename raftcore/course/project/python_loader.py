@@ -19,6 +19,7 @@ from raftcore.vocabulary.errors import RuleError
 
 NODE_MODULES = (
     *("nodes/node", "nodes/protocol", "nodes/wire", "nodes/errors", "user_code/errors"),
+    "nodes/message_format",
     *("vocabulary/basic_types", "vocabulary/commands", "vocabulary/config", "vocabulary/errors"),
     *("vocabulary/keywords", "vocabulary/public", "vocabulary/read_only"),
     *("vocabulary/link_state", "vocabulary/membership", "vocabulary/node_format"),

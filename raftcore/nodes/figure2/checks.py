@@ -5,6 +5,7 @@ from typing import cast
 from raftcore.nodes import protocol
 from raftcore.nodes.figure2.needs import Fields, can_check
 from raftcore.nodes.figure2.rpcs import is_unknown_snapshot
+from raftcore.nodes.message_format import quoted
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.steps.check import StepCheck
 from raftcore.nodes.steps.findings import Findings
@@ -19,7 +20,6 @@ from raftcore.vocabulary.messages import (
     Opaque,
     RequestVote,
 )
-from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.opaque_notes import Reply
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 

@@ -1,6 +1,7 @@
 """Checks the rules for all servers, and passes each step on to the checks of each role."""
 
 from raftcore.nodes import protocol
+from raftcore.nodes.message_format import quoted
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import Input, Output
 from raftcore.nodes.steps.elections import ElectionCheck
@@ -20,7 +21,6 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
     Rpc,
 )
-from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 _REQUESTS = AppendEntries, InstallSnapshot, RequestVote

@@ -1,5 +1,6 @@
 """Checks how a node grants and counts votes (§5.2, §5.4.1)."""
 
+from raftcore.nodes.message_format import quoted
 from raftcore.nodes.steps.findings import Findings
 from raftcore.nodes.steps.step import CheckedStep
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER
@@ -8,7 +9,6 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 ONLY_GRANTED = "Count only granted votes"

@@ -3,6 +3,7 @@
 from msgspec import Struct
 
 from raftcore.nodes import protocol
+from raftcore.nodes.message_format import quoted
 from raftcore.nodes.mirror import Mirror
 from raftcore.nodes.protocol import ELECTION, Input, Output
 from raftcore.vocabulary import events as ev
@@ -14,7 +15,6 @@ from raftcore.vocabulary.messages import (
     Message,
     Rpc,
 )
-from raftcore.vocabulary.node_format import quoted
 
 LEADER_REQUESTS = AppendEntries, InstallSnapshot
 

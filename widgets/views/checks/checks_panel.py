@@ -6,8 +6,9 @@ from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
+from raftcore.checks.needs import NOT_REPORTED, checks_all_step_rules
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
-from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE, NOT_REPORTED, checks_all_step_rules
+from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE
 from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text

@@ -4,12 +4,12 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from raftcore.checks.explain.connectivity import clause
+from raftcore.nodes.message_format import quoted
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.events import Event, MessageDelivered, MessageSent, Restarted
 from raftcore.vocabulary.extension_messages import InstallSnapshot, PreVote
 from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Message, Opaque, RequestVote
-from raftcore.vocabulary.node_format import quoted
 from raftcore.vocabulary.opaque_notes import entry_count
 from raftcore.vocabulary.wording import counted, join_with_and
 
@@ -20,6 +20,11 @@ MIN_REQUESTS = 3
 
 MAX_KINDS = 3
 """Enough for a request, its acceptance and its refusal."""
+
+
+def join_sentences(*sentences: str) -> str:
+    """Join the sentences that are not empty."""
+    return ". ".join(filter(None, sentences))
 
 
 def _sent(events: Iterable[Event], servers: Collection[ServerId]) -> Iterator[MessageSent]:

@@ -1,0 +1,134 @@
+"""Which checks and situations each level of facts allows.
+
+An invariant or a situation needs `Facts.FIGURE_2`, unless it is listed here as needing only
+outcomes. So a new one is reported as not checked for a Raft that may hide what it reads. State
+invariants need `Facts.ALL`.
+"""
+
+from collections.abc import Mapping
+from functools import cache
+
+from raftcore.checks.coverage import SITUATIONS, Situation, clients, elections, faults, log
+from raftcore.checks.invariants import INVARIANTS, MOST_DIRECT_FIRST, Invariant
+from raftcore.checks.invariants.clients import ClientIntegrity
+from raftcore.checks.invariants.commands import DeterministicCommands
+from raftcore.checks.invariants.elections import ElectionSafety, MonotonicTerm
+from raftcore.checks.invariants.indexes import MonotonicMatch
+from raftcore.checks.invariants.outcomes import OpaqueVoteOnce, SameEntriesApplied
+from raftcore.checks.invariants.state_machine import StateMachineSafety
+from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
+from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.facts import Facts
+
+_INVARIANTS_OF_OUTCOMES = (
+    MonotonicTerm,
+    ElectionSafety,
+    SameEntriesApplied,
+    StateMachineSafety,
+    ClientIntegrity,
+    OpaqueVoteOnce,
+    DeterministicCommands,
+)
+"""The invariants that need only outcomes, the most direct first."""
+
+_SITUATIONS_OF_OUTCOMES = frozenset(
+    {
+        elections.election_started,
+        elections.leader_elected,
+        elections.leader_elected_after_a_commit,
+        elections.two_leaders_at_once,
+        elections.leader_crashed,
+        log.entry_applied_again,
+        log.log_compacted,
+        clients.client_command_applied,
+        clients.read_completed,
+        clients.outcome_unknown,
+        clients.stale_read,
+        clients.duplicate_suppressed,
+        clients.session_expired,
+        faults.power_loss,
+        faults.process_crash,
+        faults.server_paused,
+        faults.partition_healed,
+        faults.unreliable_link,
+        faults.message_held,
+        faults.message_lost,
+        faults.message_duplicated,
+        faults.message_reordered,
+        faults.clock_rate_changed,
+        faults.timing_changed,
+        faults.sync_failed,
+        faults.disk_full,
+        faults.disk_damaged,
+    }
+)
+"""The situations that need only outcomes."""
+
+_MAY_BE_UNREPORTED = frozenset(
+    situation.name
+    for situation in (
+        # a node gives no reasons
+        elections.second_vote_refused,
+        elections.vote_refused_for_a_log_behind,
+        elections.leader_stickiness,
+        log.log_mismatch,
+        # it does not say when it has heard a majority, and takes reads like other commands
+        clients.quorum_heard,
+        clients.read_by_log,
+        # it need not report matchIndex, or use the timers that the lab knows
+        log.follower_matched,
+        log.figure_8,
+        log.figure_8_overwritten,
+        elections.timer_set,
+    )
+)
+"""The names of the situations that can occur in a node without the lab seeing them."""
+
+NOT_REPORTED = "An opaque node does not report what this check needs."
+
+
+def monitored_invariants(known: Facts) -> tuple[type[Invariant], ...]:
+    """The invariants that the monitor runs, in the order in which it reports their violations."""
+    if known < Facts.FIGURE_2:
+        return _INVARIANTS_OF_OUTCOMES
+    return (*MOST_DIRECT_FIRST, DeterministicCommands)
+
+
+def unjudged_events(known: Facts) -> tuple[type, ...]:
+    """The events that no invariant may judge, since they don't show the real disk and log."""
+    return (ev.Synced, ev.Committed) if known < Facts.FIGURE_2 else ()
+
+
+def applicable_properties(known: Facts) -> list[type[Invariant | StateInvariant]]:
+    """The invariants and state invariants for which these facts are enough, in display order."""
+    monitored = monitored_invariants(known)
+    of_trace = [one for one in INVARIANTS if one in monitored]
+    of_state = STATE_INVARIANTS if known >= Facts.ALL else ()
+    return [*of_trace, *of_state]
+
+
+def recognisable_situations(known: Facts) -> frozenset[Situation]:
+    """The situations for which these facts are enough."""
+    return _SITUATIONS_OF_OUTCOMES if known < Facts.FIGURE_2 else frozenset(SITUATIONS)
+
+
+def possibly_hidden(known: Facts) -> frozenset[str]:
+    """The names of the situations that can occur unseen if only these facts are known."""
+    recognisable = recognisable_situations(known)
+    hidden = frozenset(one.name for one in SITUATIONS if one not in recognisable)
+    return hidden if known >= Facts.ALL else hidden | _MAY_BE_UNREPORTED
+
+
+@cache
+def unchecked_invariants(known: Facts) -> Mapping[str, str]:
+    """The names of the trace's invariants that are not checked on every server, with reasons."""
+    monitored = monitored_invariants(known)
+    reasons = {one.name: NOT_REPORTED for one in INVARIANTS if one not in monitored}
+    if known < Facts.ALL:
+        reasons.setdefault(MonotonicMatch.name, "In another Raft, a lower one is harmless.")
+    return reasons
+
+
+def checks_all_step_rules(known: Facts) -> bool:
+    """Whether these facts are enough to check each step of a node against every SafetyRule."""
+    return known >= Facts.FIGURE_2

@@ -1,0 +1,12 @@
+"""Explains failed runs with nodes, as `NodeDiagnosis` in user_code/node_plugin.py says.
+
+- last_message.py adds to a violation the message that led up to it.
+- causes.py finds the step to blame when a run is stuck, or sends too much.
+- exchanges.py summarises messages for both.
+"""
+
+from raftcore.nodes.diagnosis.causes import likely_cause
+from raftcore.nodes.diagnosis.exchanges import repeated_exchange
+from raftcore.nodes.diagnosis.last_message import with_last_message
+
+__all__ = ["likely_cause", "repeated_exchange", "with_last_message"]

@@ -2,15 +2,15 @@
 
 A view sends its state to the browser for each frame, and passes on the commands that come back.
 It is either part of a lab, or standalone: created with a run, and shown in a cell by itself.
+The connection to browsers is in browser_widget.py, and the lifetime of a standalone view in
+standalone.py.
 """
 
 from abc import abstractmethod
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from threading import RLock
 from typing import Any, Self, TypeAlias
-from weakref import ref
 
-import anywidget
 import msgspec
 import traitlets
 from IPython.display import display
@@ -22,15 +22,15 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_class
 from widgets.jupyter import cell_outputs
-from widgets.jupyter.boxes import LayoutLike, OptionalLayout, place
-from widgets.jupyter.unsendable import Unsendable
+from widgets.jupyter.boxes import LayoutLike, place
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.pane import FrameObserver
 from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import handle_command
-from widgets.views.shared_models import LOADER, heartbeat, view_code
+from widgets.views.browser_widget import BrowserWidget
+from widgets.views.standalone import reference_to, replace_earlier_views
 from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 
 ViewState: TypeAlias = Mapping[str, Any]
@@ -49,94 +49,147 @@ def json_dict() -> "traitlets.Dict[str, Any]":
 
 
 @public_class
-class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
+class View(BrowserWidget, FrameObserver):
     """A view of a run: part of a lab, or alone in a notebook cell.
 
     Attributes:
         layout: An ipywidgets layout.
         state: The data that the browser draws.
         answer: The user's open question and its answer; empty if there is none.
-        handled: The number of commands that were executed or refused.
         ended: Why no more frames follow, or "".
-        code: The model with the subclass's script (`_esm`) and styles (`_css`).
-        heartbeat: The kernel's heartbeat (shared_models.py).
     """
 
     __all__: tuple[str, ...] = ("close", "layout")
 
     _player: Player | None = None
 
-    code = anywidget.WidgetTrait().tag(sync=True)
-    heartbeat = anywidget.WidgetTrait().tag(sync=True)
     state = json_dict()
     answer = traitlets.Dict().tag(sync=True)
-    handled = traitlets.Int(0).tag(sync=True)
     ended = traitlets.Unicode("").tag(sync=True)
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """Show a run. Without one, the view waits for the frames of the lab that contains it."""
-        # The shared styles come first, so that a view's own styles can override them.
-        shared = heartbeat()
-        code = view_code(type(self))
-        self._sending = RLock()
-        self.add_traits(
-            _esm=traitlets.Unicode(LOADER).tag(sync=True), _css=traitlets.Unicode("").tag(sync=True)
-        )
-        super().__init__(code=code, heartbeat=shared)
+        super().__init__()
         self._lock = RLock()
         """Held while showing a frame, which the player and a browser command may do at once."""
         self._latest_frame: Frame | None = None
         self._static_output = StaticOutput(self.static_svg, type(self).__name__)
         self._callbacks: list[Callable[[UiCommand], None]] = []
-        self._watchers: list[Callable[[bool], None]] = []
         self._inputs: object = None
         """What `inputs` returned for the latest state. None makes `show` compute a new state."""
-        self._open_count: int | None = None
-        """How many copies of the view are open in browsers; None until that is known."""
         self._run: Callable[[], Run | None] = lambda: None
         """Returns the run of a standalone view while that run exists, and otherwise None."""
         self.cells: set[str | None] = set()
         """The ids of the cells that have displayed the view."""
-        self.on_msg(self._on_message)
-        # A comm fires IPython's hooks for cells around each message. With them, matplotlib closes
-        # the figure that a cell is drawing.
-        self.comm.handle_msg = self._handle_msg
         if run is not None:
-            self._run = _reference(run)
-            try:
-                place(self, layout)
-                with LIFECYCLE_LOCK:
-                    self.follow(self.player_of(run))
-                    self._register_output()
-            except BaseException:  # the caller never gets this view, and so can't close it
-                self.close()
-                raise
+            self._stand_alone(run, layout)
 
     def __repr__(self) -> str:
         return summary(self)
 
-    def send_state(self, key: str | Iterable[str] | None = None) -> None:
-        """Send these traits, or all of them, to the browser."""
-        # A browser that started late asks for all of them, on another thread than the player's.
-        # That answer must not arrive after a newer frame.
-        with self._sending:
-            super().send_state(key)
+    # ---- what a subclass defines
 
-    def _register_output(self) -> None:
-        """Release the views that this one replaces.
+    @abstractmethod
+    def view_state(self, frame: Frame) -> ViewState:
+        """The state for this frame. Its size must not grow with the log or the run."""
 
-        In a notebook, those come from an earlier execution of this cell. Elsewhere, they are the
-        standalone views of any other run.
+    def inputs(self, frame: Frame) -> object:
+        """A cache key for `view_state`, which is not called again while the key stays equal.
+
+        None, the default, means that the state is computed for every frame.
         """
-        cell, execution = cell_outputs.current_execution()
-        if not cell_outputs.has_kernel():
-            cell_outputs.register_output(_StandaloneView(self), "alone", self._player)
-        elif cell is not None:
-            cell_outputs.register_output(_ViewInCell(self, cell), ("alone", cell), execution)
+        return None
+
+    def static_svg(self, view: ClusterView) -> str:
+        """An SVG for notebooks without a kernel, or "" if they show only a line of text."""
+        return ""
+
+    def handle_locally(self, command: UiCommand) -> bool:
+        """Handle a command that concerns only this view, such as scrolling.
+
+        Returns:
+            Whether the command was handled. If not, it goes to the player.
+        """
+        return False
+
+    def return_to_newest(self) -> None:
+        """Stop showing older data: the person has submitted a command, or changed the run."""
 
     def player_of(self, run: Run) -> Player:
         """The player to follow when the view is alone in a cell."""
         return Player.of(run)
+
+    # ---- frames
+
+    def show(self, frame: Frame) -> None:
+        """Compute the state for this frame, and send it to the browser if it has changed."""
+        with self._lock:
+            before = self._latest_frame
+            self._latest_frame = frame
+            if before and (before.run, before.lab.submitted) != (frame.run, frame.lab.submitted):
+                self.return_to_newest()
+                self._inputs = None
+            why = frame.lab.why
+            self.answer = {"question": why.question, "answer": why.answer} if why else {}
+            inputs = self.inputs(frame)
+            if inputs is None or inputs != self._inputs:
+                self.state = dict(self.view_state(frame))
+                self._inputs = inputs
+            self._static_output.show(frame)
+
+    def is_due(self, frame: Frame, frames_per_update: int, turn: int = 0) -> bool:
+        """Whether to show this frame, for a view that is updated more slowly while the run plays.
+
+        Args:
+            frame: The new frame.
+            frames_per_update: The view shows one frame out of this many.
+            turn: Which of them it shows, counted from 0. Views that are slow to draw take turns,
+                so that messages move smoothly.
+        """
+        return (
+            frame.number % frames_per_update == turn
+            or not frame.lab.playing
+            or self._latest_frame is None
+        )
+
+    def beat(self, count: int) -> None:
+        """Let the browser know that the kernel is alive."""
+        self.heartbeat.beat()
+        self._static_output.beat(count)
+
+    def flush(self) -> None:
+        """Update the static picture."""
+        self._static_output.flush()
+
+    def end(self, reason: str) -> None:
+        """Show the reason over the last frame."""
+        self.ended = reason
+        self.release_trace()
+
+    def _show_again(self) -> None:
+        with self._lock:
+            self._inputs = None
+            if self._latest_frame is not None:
+                self.show(self._latest_frame)
+
+    # ---- commands
+
+    def on_command(self, callback: Callable[[UiCommand], None]) -> None:
+        """Call this with each command, on whichever thread the kernel receives it."""
+        self._callbacks.append(callback)
+
+    def _handle(self, command: UiCommand) -> None:
+        was_handled = self.handle_locally(command)
+        if was_handled:
+            self._show_again()
+            return
+        player = self._player
+        if player is not None:
+            handle_command(player, command)
+        for callback in self._callbacks:
+            callback(command)
+
+    # ---- joining and leaving a player
 
     def follow(self, player: Player) -> Self:
         """Show the frames of this player, and send it the commands."""
@@ -168,146 +221,35 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
         if not self.trait_has_value("comm") or self.comm is None:
             return
         with LIFECYCLE_LOCK:
-            if self._open_count:
-                self._count_open(-self._open_count)
+            self._close_open_copies()
             self.release()
             super().close()
 
-    @abstractmethod
-    def view_state(self, frame: Frame) -> ViewState:
-        """The state for this frame. Its size must not grow with the log or the run."""
-
-    def static_svg(self, view: ClusterView) -> str:
-        """An SVG for notebooks without a kernel, or "" if they show only a line of text."""
-        return ""
-
-    def inputs(self, frame: Frame) -> object:
-        """A cache key for `view_state`, which is not called again while the key stays equal.
-
-        None, the default, means that the state is computed for every frame.
-        """
-        return None
-
-    def show(self, frame: Frame) -> None:
-        """Compute the state for this frame, and send it to the browser if it has changed."""
-        with self._lock:
-            before = self._latest_frame
-            self._latest_frame = frame
-            if before and (before.run, before.lab.submitted) != (frame.run, frame.lab.submitted):
-                self.return_to_newest()
-                self._inputs = None
-            why = frame.lab.why
-            self.answer = {"question": why.question, "answer": why.answer} if why else {}
-            inputs = self.inputs(frame)
-            if inputs is None or inputs != self._inputs:
-                self.state = dict(self.view_state(frame))
-                self._inputs = inputs
-            self._static_output.show(frame)
-
-    def return_to_newest(self) -> None:
-        """Stop showing older data: the person has submitted a command, or changed the run."""
-
-    def is_due(self, frame: Frame, frames_per_update: int, turn: int = 0) -> bool:
-        """Whether to show this frame, for a view that is updated more slowly while the run plays.
-
-        Args:
-            frame: The new frame.
-            frames_per_update: The view shows one frame out of this many.
-            turn: Which of them it shows, counted from 0. Views that are slow to draw take turns,
-                so that messages move smoothly.
-        """
-        return (
-            frame.number % frames_per_update == turn
-            or not frame.lab.playing
-            or self._latest_frame is None
-        )
-
-    def beat(self, count: int) -> None:
-        """Let the browser know that the kernel is alive."""
-        self.heartbeat.beat()
-        self._static_output.beat(count)
-
-    def flush(self) -> None:
-        """Update the static picture."""
-        self._static_output.flush()
-
-    def end(self, reason: str) -> None:
-        """Show the reason over the last frame."""
-        self.ended = reason
-        self.release_trace()
-
-    def on_command(self, callback: Callable[[UiCommand], None]) -> None:
-        """Call this with each command, on whichever thread the kernel receives it."""
-        self._callbacks.append(callback)
-
-    def on_watch(self, callback: Callable[[bool], None]) -> None:
-        """Call `callback(True)` when a browser opens the view, and with False once none has it."""
-        self._watchers.append(callback)
-
-    @property
-    def watched(self) -> bool:
-        """False once the view is closed in all browsers."""
-        return self._open_count != 0
-
-    def start_hidden(self) -> None:
-        """Skip frames until the user opens the view."""
-        self._open_count = 0
-
-    def handle_locally(self, command: UiCommand) -> bool:
-        """Handle a command that concerns only this view, such as scrolling.
-
-        Returns:
-            Whether the command was handled. If not, it goes to the player.
-        """
-        return False
-
-    def _on_message(self, _widget: object, content: object, _buffers: object) -> None:
-        if not isinstance(content, dict) or not isinstance(content.get("type"), str):
-            return
-        if content["type"] in ("OpenView", "CloseView"):
-            with LIFECYCLE_LOCK:
-                if self.comm is not None:  # a cell may have closed it since the message came
-                    self._count_open(1 if content["type"] == "OpenView" else -1)
-            return
+    def _stand_alone(self, run: Run, layout: LayoutLike) -> None:
+        """Follow this run without a lab."""
+        self._run = reference_to(run)
+        self.on_watch(self._follow_while_open)
         try:
-            self._handle(content)
-        finally:
-            self.handled += 1
+            place(self, layout)
+            with LIFECYCLE_LOCK:
+                player = self.player_of(run)
+                self.follow(player)
+                replace_earlier_views(self, player)
+        except BaseException:  # the caller never gets this view, and so can't close it
+            self.close()
+            raise
 
-    def _handle(self, command: UiCommand) -> None:
-        was_handled = self.handle_locally(command)
-        if was_handled:
-            self._show_again()
-            return
-        player = self._player
-        if player is not None:
-            handle_command(player, command)
-        for callback in self._callbacks:
-            callback(command)
-
-    def _show_again(self) -> None:
-        with self._lock:
-            self._inputs = None
-            if self._latest_frame is not None:
-                self.show(self._latest_frame)
-
-    def _count_open(self, change: int) -> None:
-        before = self._open_count or 0
-        self._open_count = max(0, before + change)
-        if bool(before) != bool(self._open_count):
-            self._follow_while_open()
-            for callback in self._watchers:
-                callback(self._open_count > 0)
-
-    def _follow_while_open(self) -> None:
+    def _follow_while_open(self, is_open: bool) -> None:
         """Let a standalone view follow its run only while open, so a closed one needs no thread."""
         run = self._run()
         if run is None:
             return
-        if not self._open_count:
+        if not is_open:
             self.release()
         elif self._player is None:
             self.follow(self.player_of(run))
+
+    # ---- the output of a cell
 
     def output_data(self) -> dict[str, Any]:
         """The data of a cell's output that shows this view."""
@@ -321,40 +263,3 @@ class View(FrameObserver, Unsendable, OptionalLayout, anywidget.AnyWidget):
         display(self.output_data(), raw=True)
         if self._latest_frame is not None and self.static_svg(self._latest_frame.view):
             self._static_output.display(self._latest_frame.view)
-
-
-class _StandaloneView:
-    """Releases a view when the next one is created (cell_outputs.py). It keeps its last frame."""
-
-    def __init__(self, view: View) -> None:
-        self._view = view
-
-    def close(self) -> None:
-        self._view.release()
-
-
-class _ViewInCell:
-    """Removes a view when its cell runs again.
-
-    If another cell or page may show it too, it keeps its last frame.
-    """
-
-    def __init__(self, view: View, cell: str) -> None:
-        self._view = view
-        self._cell = cell
-        self._page = cell_outputs.current_page()
-
-    def close(self) -> None:
-        is_replaced = self._view.cells <= {self._cell} and cell_outputs.current_page() == self._page
-        if is_replaced:
-            self._view.close()
-        else:
-            self._view.release()
-
-
-def _reference(run: Run) -> Callable[[], Run | None]:
-    """A weak reference to the run, or a strong one if its class does not support that."""
-    try:
-        return ref(run)
-    except TypeError:
-        return lambda: run

@@ -190,8 +190,18 @@ class ServerView(Struct, frozen=True, kw_only=True):
             return "halted" if self.halted else "crashed"
         if self.paused:
             return "paused"
-        is_role_known = self.role is LEADER or self.known >= Facts.FIGURE_2
+        is_role_known = self.role is LEADER or self.reports_role
         return str(self.role) if is_role_known else "not leader"
+
+    @property
+    def reports_role(self) -> bool:
+        """Whether its role, its vote and its leader are known, and not only whether it leads."""
+        return self.known >= Facts.FIGURE_2
+
+    @property
+    def reports_log(self) -> bool:
+        """Whether its log and its commit index are known, and not only what it has applied."""
+        return self.known >= Facts.FIGURE_2
 
     @property
     def snapshot(self) -> SnapshotView | None:
@@ -201,7 +211,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
         """Whether it recognises this leader. If that is unknown, being in its term counts."""
         if self.current_term != leader.current_term:
             return False
-        return self.leader == leader.id or self.known < Facts.FIGURE_2
+        return self.leader == leader.id or not self.reports_role
 
     @property
     def known_committed(self) -> Index:
@@ -359,9 +369,19 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         return min((server.known for server in self.servers.values()), default=Facts.ALL)
 
     @property
+    def reports_roles(self) -> bool:
+        """Whether the role, the vote and the leader of every server are known."""
+        return all(server.reports_role for server in self.servers.values())
+
+    @property
+    def reports_logs(self) -> bool:
+        """Whether the log and the commit index of every server are known."""
+        return all(server.reports_log for server in self.servers.values())
+
+    @property
     def has_saved_logs(self) -> bool:
         """Whether the servers don't report their logs, but the lab can read each saved one."""
-        if self.known >= Facts.FIGURE_2:
+        if self.reports_logs:
             return False
         return all(server.saved_log is not None for server in self.servers.values())
 

@@ -26,8 +26,8 @@ from raftcore.nodes import AppendEntriesReply, InstallSnapshotReply, Snapshot
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.errors import UnknownRulesError
+from widgets.play.message_meaning import repeat_key
 from widgets.text.messages import message_text
-from widgets.views.messages.folding import content_of
 
 MIXED = {"S1": PlainRaft, "S2": PlainRaft}
 
@@ -367,4 +367,4 @@ def test_extra_fields_arrive_unchanged_and_are_recorded_and_shown(tmp_path):
     sent = next(event for event in trace if type(event) is ev.MessageSent)
     assert sent.message.extra == {"to": sent.target, "last": 0}
     assert f'to "{sent.target}"' in message_text(sent.message)
-    assert {content_of(sent)}
+    assert {repeat_key(sent.message)}

@@ -44,7 +44,7 @@ from widgets.views.lab_svg import lab_svg
 from widgets.views.links.links_panel import LinksPanel
 from widgets.views.log.log_grid import log_state
 from widgets.views.messages.messages_panel import MessagesPanel
-from widgets.views.ring.ring import ring_state
+from widgets.views.ring.ring import flight, ring_state
 from widgets.views.sessions.sessions import Sessions
 from widgets.views.stores.kv_table import KvTable
 
@@ -157,7 +157,7 @@ def frame_of(run) -> Frame:
 def all_texts(cluster: Cluster) -> str:
     """What the lab can say at any moment. The views are drawn too."""
     trace = cluster.trace
-    texts = {event_text(event, cluster.view.known) for event in trace}
+    texts = {event_text(event, cluster.view) for event in trace}
     texts |= {why_refused(it) for it in trace if isinstance(it, ev.VoteDenied | ev.AppendRefused)}
     for at_ms in sorted({event.at_ms for event in trace}):
         view = trace.view_at(at_ms)
@@ -397,6 +397,18 @@ def test_an_opaque_message_shows_its_label_and_its_fields_but_not_those_for_tran
     assert "77" not in message_text(message)
 
 
+def test_the_kind_and_the_result_of_an_opaque_reply_are_unknown_on_the_ring():
+    sent = next(
+        event
+        for event in opaque_run().trace
+        if isinstance(event, ev.MessageSent)
+        and isinstance(event.message, Opaque)
+        and event.message.is_reply
+    )
+    state = flight(sent)
+    assert (state["kind"], state["reply"], state["ok"]) == (None, True, None)
+
+
 def test_what_an_opaque_node_hides_is_not_checked_in_the_panel_and_the_page():
     cluster = opaque_run()
     rows = ChecksPanel().view_state(frame_of(cluster))["invariants"]
@@ -421,7 +433,7 @@ def test_every_view_of_the_lab_shows_messages_of_an_opaque_node():
 def first_commit(run: Cluster) -> tuple[int, ev.Committed]:
     """An event whose text depends on what is known, and its position."""
     position, event = next(it for it in enumerate(run.trace) if isinstance(it[1], ev.Committed))
-    assert event_text(event, run.view.known) != event_text(event)
+    assert event_text(event, run.view) != event_text(event)
     return position, event
 
 
@@ -429,7 +441,7 @@ def test_a_question_claims_only_what_an_opaque_node_reports():
     run = opaque_run()
     position, event = first_commit(run)
     question, _ = resolve(AskAboutEvent(position), run, run.view)
-    assert event_text(event, run.view.known) in question
+    assert event_text(event, run.view) in question
 
 
 def test_evidence_for_lease_reads_claims_only_what_an_opaque_node_reports():
@@ -441,4 +453,4 @@ def test_evidence_for_lease_reads_claims_only_what_an_opaque_node_reports():
     report = replace(frame.check_report, unchecked_lease_reads=reads)
     state = ChecksPanel().view_state(replace(frame, check_report=report))
     [evidence] = state["unchecked"]["events"]
-    assert evidence["text"] == event_text(event, run.view.known)
+    assert evidence["text"] == event_text(event, run.view)

@@ -112,7 +112,7 @@ class CommitIndexes(Lines):
             for place, lane in enumerate(lanes)
         }
         restarts = restart_rings(lines)
-        title = commit_title(frame.view.known)
+        title = commit_title(frame.view.reports_logs)
         legend = "   ○ restart" if restarts.data["x"] else ""
         return PanelDrawing(
             title=f"<b>{title}</b>{legend}",

@@ -72,7 +72,7 @@ def timeline(run: Run) -> Figure:
     # a panel replaces the lab's lane of the clients, which is too low for a busy run
     lanes_end = drawing.height - CLIENTS
     names, middles = zip(*(lane for lane in drawing.lanes if lane[1] < lanes_end), strict=True)
-    panels = [commit_title(series.known).lower()]
+    panels = [commit_title(series.has_commit_indexes).lower()]
     if operations:
         panels.append("client's wait, ms")
     height_px = STRETCH * lanes_end + len(panels) * (GAP_PX + PANEL_PX)

@@ -7,7 +7,7 @@ type RoleName = "follower" | "candidate" | "leader" | "non-leader";
 type ServerPlace = "voter" | "learner" | "outsider";
 type VoteStatus = "held" | "flying" | "refused" | "none";
 type QuorumName = "old" | "new";
-type MessageKind = "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client" | "opaque";
+type MessageKind = "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client";
 
 type KernelCommand =
   | { type: "Crash"; server: string; power_loss?: boolean }
@@ -741,16 +741,17 @@ interface MembershipState {
 /** A message in flight.
 
 Attributes:
-    ok: Whether a reply is positive.
+    kind: None if it is unknown.
+    ok: Whether a reply is positive; None for a request, and if it is unknown.
     hollow: Whether it is a heartbeat, which is drawn hollow.
     held_ms: Since when it is held. */
 interface FlightState {
   id: number;
   source: string;
   target: string;
-  kind: "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client" | "opaque";
+  kind: "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client" | null;
   reply: boolean;
-  ok: boolean;
+  ok: boolean | null;
   hollow: boolean;
   term: number;
   label: string;
@@ -764,9 +765,9 @@ interface DropState {
   id: number;
   source: string;
   target: string;
-  kind: "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client" | "opaque";
+  kind: "append" | "vote" | "prevote" | "snapshot" | "timeout" | "client" | null;
   reply: boolean;
-  ok: boolean;
+  ok: boolean | null;
   hollow: boolean;
   term: number;
   label: string;

@@ -15,7 +15,6 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.commands import OpenSession, Set
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import join_with_and
 from widgets.text.cluster_status import can_commit
@@ -37,7 +36,7 @@ class LogSource(Enum):
 
 def log_source(view: ClusterView) -> LogSource:
     """Where the logs of `with_saved_logs(view)` come from."""
-    if view.known >= Facts.FIGURE_2:
+    if view.reports_logs:
         return LogSource.REPORTED
     return LogSource.SAVED if view.has_saved_logs else LogSource.APPLIED
 

@@ -464,6 +464,16 @@ class TimelineSeries:
         yield from self.completed
         yield from self.pending.values()
 
+    @property
+    def reports_roles(self) -> bool:
+        """Whether the bands can tell a follower from a candidate."""
+        return self.known >= Facts.FIGURE_2
+
+    @property
+    def has_commit_indexes(self) -> bool:
+        """Whether the servers report them. If not, the series has what they have applied."""
+        return self.known >= Facts.FIGURE_2
+
     def _node_started(self, event: NodeStarted) -> None:
         self.known = min(self.known, event.known)
 

@@ -17,7 +17,6 @@ from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Call, Get, KeyCommand
-from raftcore.vocabulary.facts import Facts
 from widgets.models.logs import first_conflict, holds
 
 RECENT_ENTRIES = 100
@@ -250,7 +249,7 @@ def _key_not_explained_by_lag(
     gap = ahead.last_applied - applied
     if not gap:
         return first
-    conflict = first_conflict(behind.log, ahead.log) if one.known >= Facts.FIGURE_2 else None
+    conflict = first_conflict(behind.log, ahead.log) if one.reports_log else None
     if conflict and conflict <= applied:
         return first
     is_in_log = holds(ahead.log, applied + 1) and holds(ahead.log, ahead.last_applied)

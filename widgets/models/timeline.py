@@ -12,7 +12,6 @@ from msgspec import Struct, to_builtins
 
 from raftcore.checks.violation import Violation
 from raftcore.vocabulary.basic_types import Role, ServerId, Term
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.wording import describe_configuration
 from widgets.models.memberships import Membership, TimelineMarker
 from widgets.models.series import Band, Condition, OperationSpan, ServerSeries, TimelineSeries
@@ -136,7 +135,7 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
     bars = list(fault_bars(series, height))
     points: list[Point] = []
     for name, server in series.servers.items():
-        bars += [role_bar(name, band, middles[name], series.known) for band in server.bands]
+        bars += [role_bar(name, band, middles[name], series.reports_roles) for band in server.bands]
         points += [crash_point(name, band, middles[name]) for band in crashes(server)]
     bars += [voter_bar(band, voters_top + 1) for band in configurations]
     points += [marker_point(marker, middles[marker.server]) for marker in series.markers]
@@ -209,9 +208,9 @@ def violation_bar(violation: Violation, height: float) -> Bar:
     return Bar("violation", violation.at_ms, violation.at_ms, 0, height, title)
 
 
-def role_bar(server: ServerId, band: Band, middle: float, known: Facts) -> Bar:
+def role_bar(server: ServerId, band: Band, middle: float, reports_roles: bool) -> Bar:
     """The bar of a server's role. Colour shows the term; height and fill show the role."""
-    role = role_name(band.role, known)
+    role = role_name(band.role, reports_roles)
     state = "crashed" if band.condition is Condition.CRASHED else f"{role} · term {band.term}"
     look = band.role.value
     height = LANE - 2.0

@@ -43,7 +43,7 @@ def diagnosis_lines(run: Run, diagnosis: Diagnosis, checked: CheckReport) -> lis
             first = cast(AnyEvent, run.trace[report.violation.evidence[0]])
             if first.at_ms < violation.at_ms:
                 return [
-                    FailureLine(first.at_ms, "Earlier", event_text(first, checked.known)),
+                    FailureLine(first.at_ms, "Earlier", event_text(first, run.trace.view())),
                     effect,
                 ]
     return [effect]

@@ -337,7 +337,6 @@ def feed_lines_of(
     """
     view = run.trace.view()
     hidden = (*hidden_events(view), *TRAFFIC)
-    known = view.known
     listed = [
         (n, cast("AnyEvent", event))
         for n, event in enumerate(run.trace)
@@ -351,6 +350,6 @@ def feed_lines_of(
         "at": deltas([microseconds(event.at_ms) for _, event in shown]),
         "kind": [KINDS.index(event_kind(event)) for _, event in shown],
         "who": [[names[name] for name in event_participants(event)] for _, event in shown],
-        "text": [texts[clip(event_text(event, known), LONGEST_LINE)] for _, event in shown],
+        "text": [texts[clip(event_text(event, view), LONGEST_LINE)] for _, event in shown],
     }
     return lines, len(listed) - len(shown)

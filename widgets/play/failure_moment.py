@@ -5,8 +5,7 @@ from collections.abc import Iterable
 from raftcore.checks.causes import NO_LEADER, STUCK, Diagnosis
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import Event, MessageDelivered, SnapshotInstalled
-from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
-from raftcore.vocabulary.messages import Message, Opaque, RequestVote, RequestVoteReply
+from widgets.play.message_meaning import is_about_votes, is_reply
 
 
 def opening_ms(trace: Trace, failure: Diagnosis) -> float:
@@ -39,24 +38,13 @@ def _end_of_election_ms(events: Iterable[Event], timeout_ms: float) -> float | N
     for event in events:
         if type(event) is not MessageDelivered:
             continue
+        message = event.message
         if request is None:
-            if _is_vote_request(event.message):
+            if is_about_votes(message) and not is_reply(message):
                 request = event
                 end_ms = event.at_ms
         elif event.at_ms > request.at_ms + timeout_ms:
             break
-        elif event.target == request.source and _is_vote_reply(event.message):
+        elif event.target == request.source and is_about_votes(message) and is_reply(message):
             end_ms = event.at_ms
     return end_ms
-
-
-def _is_vote_request(message: Message) -> bool:
-    if isinstance(message, Opaque):
-        return "vote" in message.label.lower() and not message.is_reply
-    return isinstance(message, RequestVote | PreVote)
-
-
-def _is_vote_reply(message: Message) -> bool:
-    if isinstance(message, Opaque):
-        return "vote" in message.label.lower() and message.is_reply
-    return isinstance(message, RequestVoteReply | PreVoteReply)

@@ -45,7 +45,7 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
             return "Why does no server lead with a majority?", why_no_leader
         case AskAboutEvent(position):
             event = event_at(run, position)
-            text = f"Why? {clip(event_text(event, view.known))}"
+            text = f"Why? {clip(event_text(event, view))}"
             reason = getattr(event, "reason", None)
             if reason and known_reason(run.trace.view_after(position), reason) is Reason.UNKNOWN:
                 answer = why_node_refused(run.trace, position)

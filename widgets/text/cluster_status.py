@@ -18,7 +18,6 @@ from raftcore.checks.explain.election import SLOW_TIMER_MS, first_election_timeo
 from raftcore.checks.explain.winners import can_win
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import join_with_and
 from widgets.text.quorums import quorums, tally, true_followers
@@ -171,10 +170,11 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     if not can_commit(view, leader):
         return _isolated_text(view, leader)
     following = true_followers(view, leader)
-    if view.known < Facts.FIGURE_2:  # no server reports whom it follows
+    if not view.reports_roles:  # no server reports whom it follows
         return f"{leads}{_absent_text(view, leader, following)}."
     is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
-    has_committed = leader.log.term_at(leader.commit_index) == leader.current_term
+    committed = min(leader.commit_index, leader.log.last_index)  # a faulty Raft may go beyond
+    has_committed = leader.log.term_at(committed) == leader.current_term
     if is_new and not has_committed and not is_quorum(leader.configuration, following):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
     followers = _followers_text(view, leader, following - {leader.id})
@@ -222,7 +222,7 @@ def _isolated_text(view: ClusterView, leader: ServerView) -> str:
         for name in leader.configuration.all_voters
         if name in view.followers_of(leader) and name not in (leader.id, *reached)
     ]
-    if not unaware or view.known < Facts.FIGURE_2:
+    if not unaware or not view.reports_roles:
         return text
     verb = "follows" if len(unaware) == 1 else "follow"
     return f"{text} {join_with_and(unaware)} still {verb} it."

@@ -178,7 +178,7 @@ def entry_text(entry: Entry) -> str:
         what = f"configuration: {describe_configuration(command)}"
     else:
         what = command_text(command, LONGEST_DETAIL)
-    if not entry.term:  # of an opaque node
+    if not entry.term:
         return "an entry without a command — its term is unknown"
     return f"{what} — term {entry.term}{whose}"
 

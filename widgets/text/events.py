@@ -5,6 +5,7 @@ from math import inf
 from typing import Any
 
 from raftcore.checks.format import key_text
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
@@ -340,9 +341,9 @@ OUTCOME_TEXTS: dict[type, EventText] = {
 """Replacements for the texts that would claim too much if only `Facts.OUTCOMES` are known."""
 
 
-def event_text(event: AnyEvent, known: Facts = Facts.ALL) -> str:
-    """An event as one line, which claims no more than is known about the servers."""
-    if type(event) in OUTCOME_TEXTS and known < Facts.FIGURE_2:
+def event_text(event: AnyEvent, view: ClusterView | None = None) -> str:
+    """An event as one line, which claims no more than is known about the view's servers."""
+    if type(event) in OUTCOME_TEXTS and view is not None and view.known < Facts.FIGURE_2:
         return OUTCOME_TEXTS[type(event)](event)
     return EVENT_TEXTS[type(event)][1](event)
 

@@ -3,14 +3,15 @@
 from typing import Literal
 
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.facts import Facts
 
 
-def role_name(role: Role, known: Facts) -> Literal["follower", "candidate", "leader", "non-leader"]:
+def role_name(
+    role: Role, is_reported: bool
+) -> Literal["follower", "candidate", "leader", "non-leader"]:
     """The role, or "non-leader" if the lab can't tell a follower from a candidate."""
-    return role.value if role is Role.LEADER or known >= Facts.FIGURE_2 else "non-leader"
+    return role.value if role is Role.LEADER or is_reported else "non-leader"
 
 
-def commit_title(known: Facts) -> str:
+def commit_title(has_commit_indexes: bool) -> str:
     """The title of a plot of commit indexes. If they are unknown, it shows what was applied."""
-    return "Commit index" if known >= Facts.FIGURE_2 else "Last applied"
+    return "Commit index" if has_commit_indexes else "Last applied"

@@ -59,7 +59,7 @@ export const LOG = {
   progress: (leader) => (leader ? `matchIndex and nextIndex of ${leader}` : "There is no leader."),
 };
 
-/** What logs and commit indexes are called for an opaque node, which does not show them. */
+/** What logs and commit indexes are called if the servers do not report them. */
 export const APPLIED = {
   title: "Applied",
   legends: ["▌last applied · this Raft does not show its log", "▌last applied"],
@@ -68,7 +68,7 @@ export const APPLIED = {
   plot: "Last applied",
 };
 
-/** The same for an opaque node whose saved log the lab can read. */
+/** The same if the lab can read their saved logs. */
 export const SAVED_LOG = {
   title: "Saved logs",
   legends: [

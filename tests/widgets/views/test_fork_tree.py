@@ -11,7 +11,6 @@ from raftcore import Cluster, Config, diff
 from raftcore.trace.diff import Difference
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.events import QuorumHeard
-from raftcore.vocabulary.facts import Facts
 from widgets import Lab
 from widgets.play.branch import Branch, Divergence
 from widgets.play.frame import BranchInfo, Frame, LabState
@@ -85,7 +84,7 @@ def test_no_difference_is_explained_with_a_rule_that_is_off():
     cluster.run_for(1_000)
     assert any(isinstance(event, QuorumHeard) for event in cluster.trace)
     for event in cluster.trace:
-        text = difference_state(Difference(0, event.at_ms, event, event), Facts.ALL)["text"]
+        text = difference_state(Difference(0, event.at_ms, event, event), cluster.view)["text"]
         assert not re.search("stickiness|lease|pre-vote|…", text)
 
 

@@ -210,11 +210,11 @@ def test_pre_votes_snapshots_and_transfers_have_a_kind_and_a_label():
     ]
 
     assert [(one["kind"], one["reply"], one["ok"], one["term"]) for one in flights] == [
-        ("prevote", False, True, 4),
+        ("prevote", False, None, 4),
         ("prevote", True, False, 4),
-        ("snapshot", False, True, 3),
+        ("snapshot", False, None, 3),
         ("snapshot", True, True, 3),
-        ("timeout", False, True, 3),
+        ("timeout", False, None, 3),
     ]
     assert flights[0]["label"] == Mentions("S4 → S3: PreVote … term 4 … entry 5 … term 3")
     assert flights[2]["label"] == Mentions(

@@ -201,9 +201,9 @@ def test_each_message_has_a_kind():
     ]
 
     assert [(one["kind"], one["reply"], one["ok"], one["hollow"]) for one in drawn] == [
-        ("append", False, True, True),
+        ("append", False, None, True),
         ("append", True, False, False),
-        ("client", False, True, False),
+        ("client", False, None, False),
         ("client", True, False, False),
     ]
     assert drawn[1]["label"] == "S3 → S4: AppendEntries reply −, missing entry at 5"

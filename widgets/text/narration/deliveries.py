@@ -17,7 +17,6 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Message,
-    Opaque,
     RequestVote,
     RequestVoteReply,
 )
@@ -45,16 +44,15 @@ SECTIONS: dict[type[Message], str] = {
     TimeoutNow: "Thesis 3.10",
     ClientRequest: "§8",
     ClientReply: "§8",
-    Opaque: "",
 }
 """Where each message is described."""
 
 
 def section(message: Message) -> str:
-    """The section that describes this message; heartbeats belong to elections."""
+    """The section that describes this message, or "". Heartbeats belong to elections."""
     if isinstance(message, AppendEntries) and not message.entries:
         return "§5.2"
-    return SECTIONS[type(message)]
+    return SECTIONS.get(type(message), "")
 
 
 def delivered(event: events.MessageDelivered, context: EventContext) -> Narration:

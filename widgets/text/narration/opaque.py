@@ -4,7 +4,6 @@ from collections.abc import Callable
 from typing import Any
 
 from raftcore.vocabulary import events
-from raftcore.vocabulary.facts import Facts
 from widgets.text.events import event_text
 from widgets.text.narration import elections, faults, replication
 from widgets.text.narration.moment import EventContext, Narration, entries_text
@@ -24,9 +23,9 @@ def term_entered(event: events.RoleChanged, _: EventContext) -> Narration:
     return Narration(f"{event.server} enters term {event.term}. §5.1", (event.server,))
 
 
-def as_in_feed(event: Any, _: EventContext) -> Narration:
+def as_in_feed(event: Any, context: EventContext) -> Narration:
     """Use the event feed's text."""
-    return Narration(f"{event_text(event, Facts.OUTCOMES)}.", (event.server,))
+    return Narration(f"{event_text(event, context.moment.after)}.", (event.server,))
 
 
 REPLACEMENTS: dict[object, Callable[[Any, EventContext], Narration | None]] = {

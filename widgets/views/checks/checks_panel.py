@@ -10,7 +10,7 @@ from raftcore.checks.needs import NOT_REPORTED, checks_all_step_rules
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE
 from raftcore.checks.violation import RuleDifference, Violation
-from raftcore.vocabulary.facts import Facts
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
@@ -72,11 +72,11 @@ class ChecksPanel(View):
             "invariants": rows,
             "history": with_later_violation(linearizability_row(checked), later.get(LINEARIZABLE)),
             "broken": [
-                violation_state(visible, checked.known)
+                violation_state(visible, frame.view)
                 for visible in checked.visible_violations[:MAX_SHOWN]
             ],
             "overdue": liveness_state(frame),
-            "unchecked": unchecked_reads_state(lease_reads, checked.known) if lease_reads else None,
+            "unchecked": unchecked_reads_state(lease_reads, frame.view) if lease_reads else None,
         }
 
 
@@ -196,13 +196,13 @@ def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
     return f"{LINEARIZABLE} ({counted(operations, 'operation')})"
 
 
-def violation_state(broken: ViolationReport, known: Facts) -> ViolationState:
+def violation_state(broken: ViolationReport, view: ClusterView) -> ViolationState:
     violation = broken.violation
     state: ViolationState = {
         "property": violation.property,
         "at_ms": violation.at_ms,
         "sentence": clip(violation.sentence, 400),
-        "events": evidence_events(broken, known),
+        "events": evidence_events(broken, view),
     }
     if isinstance(violation, RuleDifference):
         state["sentence"] = violation_text(violation)
@@ -214,13 +214,13 @@ def violation_state(broken: ViolationReport, known: Facts) -> ViolationState:
     return state
 
 
-def evidence_events(broken: ViolationReport, known: Facts) -> list[EvidenceState]:
+def evidence_events(broken: ViolationReport, view: ClusterView) -> list[EvidenceState]:
     # every event is one of AnyEvent
     return [
         {
             "position": position,
             "at_ms": event.at_ms,
-            "text": clip(event_text(event, known)),  # type: ignore[arg-type]
+            "text": clip(event_text(event, view)),  # type: ignore[arg-type]
         }
         for position, event in broken.events
     ]
@@ -246,7 +246,7 @@ def overdue_state(overdue: NotConverged) -> FindingState:
     return {"title": title, "sentence": clip(overdue.sentence, 400) + ".", "events": []}
 
 
-def unchecked_reads_state(unchecked: UncheckedLeaseReads, known: Facts) -> FindingState:
+def unchecked_reads_state(unchecked: UncheckedLeaseReads, view: ClusterView) -> FindingState:
     """The lease reads that are not checked, the reason, and any contradiction among them."""
     reads_are = "read is" if unchecked.reads == 1 else "reads are"
     title = f"{unchecked.reads:,} lease {reads_are} not checked"
@@ -260,5 +260,5 @@ def unchecked_reads_state(unchecked: UncheckedLeaseReads, known: Facts) -> Findi
     return {
         "title": title,
         "sentence": clip(shown, 500),
-        "events": evidence_events(unchecked.contradiction, known),
+        "events": evidence_events(unchecked.contradiction, view),
     }

@@ -5,7 +5,6 @@ commit_plot.js paints it in the lab and in an exported page, and commit_svg.py a
 
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from raftcore.vocabulary.facts import Facts
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
 from widgets.models.commit_history import sampled_steps
 from widgets.models.samples import Sample
@@ -24,7 +23,7 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
     """The lines and the bars between two moments, in simulated milliseconds."""
     return {
         "span_ms": SPAN_MS,
-        "has_commit_indexes": series.known >= Facts.FIGURE_2,
+        "has_commit_indexes": series.has_commit_indexes,
         "lines": [
             server_line(name, server, begin_ms, end_ms) for name, server in series.servers.items()
         ],
@@ -38,7 +37,7 @@ def sampled_lines(
     """The lines and the bars of a whole run up to `view`, from samples of `commit_indexes`."""
     return {
         "span_ms": max(view.at_ms, 1.0),
-        "has_commit_indexes": view.known >= Facts.FIGURE_2,
+        "has_commit_indexes": view.reports_logs,
         "lines": [
             {"server": name, "commits": steps, "restarts": list(series.servers[name].restarts)}
             for name, steps in sampled_steps(samples, series).items()

@@ -77,7 +77,7 @@ class StaticPlot:
         title = text(
             8,
             18,
-            commit_title(self._view.known),
+            commit_title(self._view.reports_logs),
             size=13,
             bold=True,
             anchor="start",

@@ -19,7 +19,6 @@ from raftcore.vocabulary.events import (
     TimerSet,
     VoteDenied,
 )
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
@@ -80,13 +79,12 @@ class EventFeed(View):
             kind: deque(maxlen=MAX_LINES_PER_KIND) for kind in KINDS
         }
         hidden = hidden_events(frame.view)
-        known = frame.view.known
         for number, event in enumerate(frame.events, start=frame.position - len(frame.events)):
             if type(event) not in hidden:
                 latest[self._kinds.of(event)].append((number, event))
         for kind, events in latest.items():
             self._lines[kind].extend(
-                event_line(number, event, kind, known) for number, event in events
+                event_line(number, event, kind, frame.view) for number, event in events
             )
 
     def view_state(self, frame: Frame) -> EventFeedState:
@@ -112,11 +110,11 @@ def shown_kinds(view: ClusterView, *, has_printed: bool) -> list[str]:
 
 def hidden_events(view: ClusterView) -> tuple[type, ...]:
     """The events without a line. If commits are unknown, Committed only repeats Applied."""
-    return HIDDEN_EVENTS if view.known >= Facts.FIGURE_2 else (*HIDDEN_EVENTS, Committed)
+    return HIDDEN_EVENTS if view.reports_logs else (*HIDDEN_EVENTS, Committed)
 
 
-def event_line(number: int, event: AnyEvent, kind: str, known: Facts) -> EventLine:
-    text = clip(event_text(event, known), LONGEST_LINE)
+def event_line(number: int, event: AnyEvent, kind: str, view: ClusterView) -> EventLine:
+    text = clip(event_text(event, view), LONGEST_LINE)
     refused = isinstance(event, REFUSALS)
     return {
         "position": number,

@@ -2,8 +2,7 @@
 
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import AnyEvent, MessageDropped, MessageSent
-from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Opaque
-from raftcore.vocabulary.opaque_notes import is_heartbeat
+from widgets.play.message_meaning import heartbeat_content
 from widgets.text.events import PRINTED, STEPS, event_kind
 
 HEARTBEATS = "heartbeats"
@@ -38,15 +37,8 @@ class LineKinds:
         """Return the event's kind, and remember its message in order to recognise repeats."""
         if type(event) is not MessageSent and type(event) is not MessageDropped:
             return event_kind(event)
-        message = event.message
-        content: tuple[object, ...]
-        if type(message) is AppendEntries and not message.entries:
-            content = message.term, message.prev_log_index, message.leader_commit
-        elif type(message) is AppendEntriesReply and message.success:
-            content = message.term, message.match_index
-        elif type(message) is Opaque and is_heartbeat(message):
-            content = message.term, message.fields
-        else:
+        content = heartbeat_content(event.message)
+        if content is None:
             return event_kind(event)
         link = type(event), event.source, event.target
         if self._latest.get(link) == content:

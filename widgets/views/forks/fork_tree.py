@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from typing import cast
 
 from raftcore.trace.diff import Difference
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import Acted, AnyEvent, QuorumHeard
-from raftcore.vocabulary.facts import Facts
 from widgets.assets import read_assets
 from widgets.play.frame import BranchInfo, Frame
 from widgets.text.commands import action_text
@@ -34,7 +34,7 @@ class ForkTree(View):
             }
         difference = None
         if lab.compared_run:
-            difference = difference_state(lab.first_difference, frame.view.known)
+            difference = difference_state(lab.first_difference, frame.view)
         return {
             "now_ms": frame.view.at_ms,
             "selected": lab.selected_run,
@@ -62,17 +62,17 @@ def branch_state(branch: BranchInfo) -> BranchState:
     }
 
 
-def difference_state(difference: Difference | None, known: Facts) -> DifferenceState:
+def difference_state(difference: Difference | None, view: ClusterView) -> DifferenceState:
     if difference is None:
         return {"at_ms": None, "text": "The two runs do not differ so far."}
     text = f"The runs first differ at {difference.at_ms:,.0f} ms"
-    cause = _cause_text(difference, known)
+    cause = _cause_text(difference, view)
     if 0 < len(cause) <= MAX_CAUSE_LENGTH:
         text += f": {cause}"
     return {"at_ms": difference.at_ms, "text": f"{text}."}
 
 
-def _cause_text(difference: Difference, known: Facts) -> str:
+def _cause_text(difference: Difference, view: ClusterView) -> str:
     """What one of the runs does at that moment, preferably an action; "" if nothing is notable."""
     sides = {"left": difference.event_a, "right": difference.event_b}
     first = {side: one for side, one in sides.items() if one and one.at_ms == difference.at_ms}
@@ -81,5 +81,5 @@ def _cause_text(difference: Difference, known: Facts) -> str:
             return f"the {side} one has the action “{action_text(event.action)}”"
     for side, event in first.items():
         if not isinstance(event, QuorumHeard):  # it only accompanies a reply
-            return f"on the {side}, {event_text(cast('AnyEvent', event), known).rstrip('.')}"
+            return f"on the {side}, {event_text(cast('AnyEvent', event), view).rstrip('.')}"
     return ""

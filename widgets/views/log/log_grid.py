@@ -284,7 +284,7 @@ def row(view: ClusterView, server: ServerView, end: Index) -> LogRowState:
         "halted": server.halted,
         "paused": server.paused,
         "place": place(server.id, view.configuration),
-        "role": role_name(server.role or Role.FOLLOWER, server.known),
+        "role": role_name(server.role or Role.FOLLOWER, server.reports_role),
         "lacks_majority": server.role is Role.LEADER and lacks_majority(view, server),
         "commit": server.known_committed,
         "synced": server.synced_index,

@@ -6,20 +6,17 @@ a fact about the message, and never claims that it has no effect.
 
 from collections.abc import Hashable, Iterable
 
-from msgspec.structs import replace
-
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.extension_messages import PreVote, PreVoteReply
 from raftcore.vocabulary.messages import (
-    AppendEntries,
     ClientReply,
     ClientRequest,
-    Opaque,
     RequestVote,
     RequestVoteReply,
 )
+from widgets.play.message_meaning import repeat_key
 
 OLDER_TERM = "older term than its receiver"
 ELECTION_OVER = "its candidate has stopped asking"
@@ -39,7 +36,7 @@ def fold_reasons(view: ClusterView, messages: Iterable[MessageSent]) -> dict[int
         if sent.id in view.held_ms:
             reasons[sent.id] = ""
             continue
-        content = content_of(sent)
+        content = sent.source, sent.target, repeat_key(sent.message)
         reasons[sent.id] = (
             why_outdated(view, sent)
             or why_blocked(view, sent)
@@ -83,15 +80,3 @@ def why_blocked(view: ClusterView, sent: MessageSent) -> str:
     if receiver and not receiver.alive:
         return RECEIVER_DOWN
     return LINK_CUT if link and not link.up else ""
-
-
-def content_of(sent: MessageSent) -> Hashable:
-    """A key that is equal for repeats of a message, such as a resent AppendEntries."""
-    message = sent.message
-    if isinstance(message, Opaque):
-        return sent.source, sent.target, message.label, message.term, repr(message.fields)
-    if getattr(message, "extra", None) is not None:  # a dict has no hash
-        return sent.source, sent.target, repr(message)
-    if isinstance(message, AppendEntries):
-        message = replace(message, round=0)
-    return sent.source, sent.target, message

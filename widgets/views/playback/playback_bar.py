@@ -231,8 +231,9 @@ def overview_state(
     """What the scrubber shows: the terms, and a mark for each fault and violation."""
     terms = [term_state(span) for span in overview.terms]
     state: OverviewState = {"terms": terms, "omitted": overview.omitted, "marks": []}
+    view = trace.view()
     for fault in faults:
-        text = event_text(cast("AnyEvent", trace[fault.position]), checked.known)
+        text = event_text(cast("AnyEvent", trace[fault.position]), view)
         state["marks"].append((fault.at_ms, "fault", text))
     for report in checked.first_violations:
         text = report.violation.headline()

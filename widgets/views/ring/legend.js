@@ -43,7 +43,7 @@ function withBadge(name, sign) {
 
 const letter = (/** @type {string} */ text) => svg("text", { y: 4 }, text);
 const message = (/** @type {Partial<Mark>} */ mark, isSeveral = false) => [
-  makeMark({ kind: "append", reply: false, ok: true, hollow: false, ...mark }, 0, isSeveral),
+  makeMark({ kind: "append", reply: false, ok: null, hollow: false, ...mark }, 0, isSeveral),
 ];
 
 /** @param {RingState} state @param {FlightState["kind"]} kind */
@@ -128,14 +128,14 @@ const MESSAGES = [
     canOccur: (state) => state.has_snapshots && state.reports_figure_2,
   },
   { name: "timeout", draw: () => message({ kind: "timeout" }), canOccur: hasTransfers },
-  { name: "opaque", draw: () => message({ kind: "opaque" }), canOccur: lacksFigure2 },
+  { name: "unknown", draw: () => message({ kind: null }), canOccur: lacksFigure2 },
   {
-    name: "opaqueReply",
-    draw: () => message({ kind: "opaque", reply: true }),
+    name: "unknownReply",
+    draw: () => message({ kind: null, reply: true }),
     canOccur: lacksFigure2,
   },
   { name: "client", draw: () => message({ kind: "client" }) },
-  { name: "reply", draw: () => message({ reply: true }), canOccur: hasFigure2 },
+  { name: "reply", draw: () => message({ reply: true, ok: true }), canOccur: hasFigure2 },
   { name: "onHold", draw: () => [makeHeldMark({ held: 2, heading: null })] },
   { name: "onHoldCramped", draw: () => [makeHeldMark({ heading: null, isCramped: true })] },
   { name: "bundle", draw: () => message({}, true) },

@@ -6,8 +6,8 @@ import { heldSize } from "./routes.js";
 /** @typedef {Pick<FlightState, "kind" | "reply" | "ok" | "hollow">} Mark */
 
 /**
- * The shapes of messages; AppendEntries and those of opaque nodes are circles.
- * @type {Partial<Record<FlightState["kind"], string>>}
+ * The shapes of messages; AppendEntries and those of an unknown kind are circles.
+ * @type {Partial<Record<MessageKind, string>>}
  */
 const OUTLINES = {
   vote: "M0 -7.5 7.5 0 0 7.5 -7.5 0z",
@@ -25,11 +25,10 @@ const SHAPE_PX = 7;
  */
 export function makeMark(mark, heading, isSeveral = false) {
   const side = mark.reply ? "reply" : mark.hollow ? "request hollow" : "request";
-  const node = svg("g", { class: `flight ${mark.kind} ${side}` }, markShape(mark));
+  const node = svg("g", { class: `flight ${mark.kind ?? ""} ${side}` }, markShape(mark));
   if (isSeveral) node.prepend(markShape(mark, "translate(-3,-3)"));
   if (heading !== null) node.prepend(makeHead(heading, SHAPE_PX));
-  // the lab can't tell whether an opaque reply is positive
-  if (mark.reply && mark.kind !== "opaque")
+  if (mark.ok !== null)
     node.append(svg("path", { class: "sign", d: mark.ok ? "M-3 0h6M0 -3v6" : "M-3 0h6" }));
   return node;
 }
@@ -63,7 +62,7 @@ function makeHead(heading, distance) {
 
 /** @param {Mark} mark @param {string} [transform] */
 function markShape(mark, transform) {
-  const outline = OUTLINES[mark.kind];
+  const outline = mark.kind && OUTLINES[mark.kind];
   return outline
     ? svg("path", { class: "shape", d: outline, transform })
     : svg("circle", { class: "shape", r: 5.2, transform });

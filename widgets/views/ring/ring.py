@@ -19,7 +19,6 @@ from raftcore.vocabulary.extension_messages import (
     PreVoteReply,
     TimeoutNow,
 )
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -27,7 +26,7 @@ from raftcore.vocabulary.messages import (
     ClientReply,
     ClientRequest,
     Message,
-    Opaque,
+    RequestVote,
     RequestVoteReply,
 )
 from raftcore.vocabulary.public import public_class
@@ -35,6 +34,7 @@ from raftcore.vocabulary.scenario import MAX_SERVERS
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.frame import Frame
+from widgets.play.message_meaning import is_reply
 from widgets.text.cluster_status import chances
 from widgets.text.faults import CUT, link_fault_texts
 from widgets.text.messages import message_text
@@ -54,7 +54,6 @@ from widgets.views.ring.state import (
 
 MAX_FLIGHTS = 200
 MAX_DROPS = 40
-REPLIES = (AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply)
 DROPS_LAST_MS = 1000.0
 """How long a drop stays in the state, in real time, so that no browser misses it."""
 
@@ -172,7 +171,7 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
         "pre_vote": config.pre_vote,
         "leader_guard": config.leader_guard,
         "has_snapshots": any(one.snapshots for one in view.servers.values()),
-        "reports_figure_2": view.known >= Facts.FIGURE_2,
+        "reports_figure_2": view.reports_roles and view.reports_logs,
         "sides": sides(view),
         "chances": list(chances(view).items()),
         "servers": [
@@ -222,7 +221,7 @@ def flight(sent: MessageSent) -> FlightState:
         "source": sent.source,
         "target": sent.target,
         "kind": message_kind(message),
-        "reply": message.is_reply if isinstance(message, Opaque) else isinstance(message, REPLIES),
+        "reply": is_reply(message),
         "ok": is_success(message),
         "hollow": isinstance(message, AppendEntries) and not message.entries,
         "term": term_of(message),
@@ -239,8 +238,8 @@ def term_of(message: Message) -> Term:
     return 0 if isinstance(message, ClientRequest | ClientReply) else message.term
 
 
-def message_kind(message: Message) -> MessageKind:
-    """The kind of a message, which gives its shape (marks.js)."""
+def message_kind(message: Message) -> MessageKind | None:
+    """The kind of a message, which gives its shape (marks.js); None if it is unknown."""
     match message:
         case ClientRequest() | ClientReply():
             return "client"
@@ -252,13 +251,14 @@ def message_kind(message: Message) -> MessageKind:
             return "timeout"
         case PreVote() | PreVoteReply():
             return "prevote"
-        case Opaque():
-            return "opaque"
-        case _:
+        case RequestVote() | RequestVoteReply():
             return "vote"
+        case _:
+            return None
 
 
-def is_success(message: Message) -> bool:
+def is_success(message: Message) -> bool | None:
+    """Whether a reply is positive; None for a request, and if it is unknown."""
     match message:
         case AppendEntriesReply():
             return message.success
@@ -266,5 +266,7 @@ def is_success(message: Message) -> bool:
             return message.vote_granted
         case ClientReply():
             return message.ok
-        case _:
+        case InstallSnapshotReply():
             return True
+        case _:
+            return None

@@ -11,9 +11,7 @@ RoleName: TypeAlias = Literal["follower", "candidate", "leader", "non-leader"]
 ServerPlace: TypeAlias = Literal["voter", "learner", "outsider"]
 VoteStatus: TypeAlias = Literal["held", "flying", "refused", "none"]
 QuorumName: TypeAlias = Literal["old", "new"]
-MessageKind: TypeAlias = Literal[
-    "append", "vote", "prevote", "snapshot", "timeout", "client", "opaque"
-]
+MessageKind: TypeAlias = Literal["append", "vote", "prevote", "snapshot", "timeout", "client"]
 
 
 class VoteState(TypedDict):
@@ -136,7 +134,8 @@ class FlightState(TypedDict):
     """A message in flight.
 
     Attributes:
-        ok: Whether a reply is positive.
+        kind: None if it is unknown.
+        ok: Whether a reply is positive; None for a request, and if it is unknown.
         hollow: Whether it is a heartbeat, which is drawn hollow.
         held_ms: Since when it is held.
     """
@@ -144,9 +143,9 @@ class FlightState(TypedDict):
     id: int
     source: str
     target: str
-    kind: MessageKind
+    kind: MessageKind | None
     reply: bool
-    ok: bool
+    ok: bool | None
     hollow: bool
     term: Term
     label: str

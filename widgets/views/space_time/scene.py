@@ -105,7 +105,7 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
             ended[event.id] = MessageEnd(position, event.at_ms, event.reason.value)
         elif not isinstance(event, hidden) and len(points) < MAX_EVENT_POINTS:
             places = event_participants(cast("AnyEvent", event))[:1]
-            text = event_text(cast("AnyEvent", event), view.known)
+            text = event_text(cast("AnyEvent", event), view)
             points += [EventPoint(position, event.at_ms, place, text) for place in places]
     flights = tuple(
         flight_of(position, event, ended.get(number)) for number, (position, event) in sent.items()

@@ -1,0 +1,58 @@
+"""What a message means, whichever Raft has sent it.
+
+The built-in messages say it with their types. Of an opaque message, the lab knows only the label
+and the notes that its node's adapter has added.
+"""
+
+from collections.abc import Hashable
+
+from msgspec.structs import replace
+
+from raftcore.vocabulary.extension_messages import InstallSnapshotReply, PreVote, PreVoteReply
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    Message,
+    Opaque,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.opaque_notes import is_heartbeat
+
+REPLIES = (AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply)
+
+
+def is_reply(message: Message) -> bool:
+    if isinstance(message, Opaque):
+        return message.is_reply
+    return isinstance(message, REPLIES)
+
+
+def is_about_votes(message: Message) -> bool:
+    """Whether it asks for a vote or a pre-vote, or replies to such a request."""
+    if isinstance(message, Opaque):
+        return "vote" in message.label.lower()
+    return isinstance(message, RequestVote | RequestVoteReply | PreVote | PreVoteReply)
+
+
+def heartbeat_content(message: Message) -> tuple[object, ...] | None:
+    """What a heartbeat or a successful reply says; None for any other message."""
+    if type(message) is AppendEntries and not message.entries:
+        return message.term, message.prev_log_index, message.leader_commit
+    if type(message) is AppendEntriesReply and message.success:
+        return message.term, message.match_index
+    if type(message) is Opaque and is_heartbeat(message):
+        return message.term, message.fields
+    return None
+
+
+def repeat_key(message: Message) -> Hashable:
+    """A key that is equal for repeats of a message, such as a resent AppendEntries."""
+    if isinstance(message, Opaque):
+        return message.label, message.term, repr(message.fields)
+    if getattr(message, "extra", None) is not None:  # a dict has no hash
+        return repr(message)
+    if isinstance(message, AppendEntries):
+        return replace(message, round=0)
+    return message

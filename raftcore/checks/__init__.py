@@ -7,14 +7,11 @@
 - Test quality: `coverage`, the situations that a run has reached, and `vacuity`, the properties
   that it has exercised.
 - `needs` says which checks and situations are possible if a Raft reports only some facts.
-- `fates` says whether an entry can still be lost.
-- `explain` answers why an entry is not committed, why there is no leader, who can win an election,
-  and similar questions.
+
+It also exports the functions that say why an entry is not committed, whether it can still be lost,
+why there is no leader, and who can win an election.
 """
 
-from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
-from raftcore.checks.explain.winners import can_win
-from raftcore.checks.fates import Fate, committed_as, entry_fate, fate_text
 from raftcore.checks.linearizability import (
     LinearizabilityResult,
     Operation,
@@ -23,6 +20,9 @@ from raftcore.checks.linearizability import (
     history,
 )
 from raftcore.checks.violation import Violation
+from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.explain.fates import Fate, committed_as, entry_fate, fate_text
+from raftcore.explain.winners import can_win
 from raftcore.vocabulary.public import public_module
 
 __all__ = [

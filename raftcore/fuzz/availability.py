@@ -10,7 +10,6 @@ from contextlib import suppress
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.checks.explain.eligible_leaders import eligible_leaders, guarantees_leader
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     NotConverged,
@@ -25,6 +24,7 @@ from raftcore.checks.liveness.convergence import (
 from raftcore.checks.liveness.overdue import gave_up
 from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
 from raftcore.cluster.sim_client import SubmittedCommand
+from raftcore.explain.eligible_leaders import eligible_leaders, guarantees_leader
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ClientId, ServerId

@@ -10,7 +10,7 @@ from random import Random
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raftcore.checks.explain.timing import broadcast_ms
+from raftcore.explain.timing import broadcast_ms
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
 from raftcore.fuzz.random_run import random_config
 from raftcore.vocabulary.config import Config

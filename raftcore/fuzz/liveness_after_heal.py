@@ -2,7 +2,6 @@
 
 from collections.abc import Collection
 
-from raftcore.checks.explain.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.checks.liveness.convergence import (
     CONVERGENCE,
     CONVERGING,
@@ -13,6 +12,7 @@ from raftcore.checks.liveness.convergence import (
     still_catches_up,
 )
 from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.explain.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.fuzz.availability import (
     NOT_APPLICABLE,
     LivenessResult,

@@ -10,8 +10,8 @@ from contextlib import suppress
 from itertools import permutations
 from random import Random
 
-from raftcore.checks.explain.eligible_leaders import has_quorum_from
 from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.explain.eligible_leaders import has_quorum_from
 from raftcore.fuzz.liveness_after_heal import heal_all
 from raftcore.trace.view import LEADERSHIP, ClusterView
 from raftcore.vocabulary.basic_types import ServerId

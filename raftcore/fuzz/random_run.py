@@ -9,10 +9,10 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore._support.portable_math import power
-from raftcore.checks.explain.eligible_leaders import guarantees_leader
-from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.cluster.cluster import AnyRules, Cluster, run_until_view
 from raftcore.cluster.cluster_checks import CheckLevel
+from raftcore.explain.eligible_leaders import guarantees_leader
+from raftcore.explain.timing import broadcast_ms
 from raftcore.fuzz.abstract_states import AbstractState
 from raftcore.fuzz.fault_injector import WRITERS, FaultInjector
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix

@@ -1,6 +1,6 @@
 """What the past of a run says about its entries: which are safe, committed or skipped.
 
-No server knows all of this, and the logs of one moment don't show it (Figure 8). `checks/fates.py`
+No server knows all of this, and the logs of one moment don't show it (Figure 8). `explain/fates.py`
 reads it. It holds only for Raft's own rules and honest disks; otherwise a view has no history.
 """
 

@@ -9,7 +9,6 @@ from helpers.snapshots import s3_lags
 from msgspec.structs import replace
 
 from raftcore import Cluster
-from raftcore.checks.explain import why_refused
 from raftcore.consensus.extensions.membership import is_removed
 from raftcore.consensus.log import Log
 from raftcore.consensus.node_io import DeadlineReached
@@ -21,6 +20,7 @@ from raftcore.consensus.replication import (
 )
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
+from raftcore.explain import why_refused
 from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, FollowerState
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import Config

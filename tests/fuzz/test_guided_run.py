@@ -7,7 +7,7 @@ import pytest
 from solutions.plain_raft import PlainRaft
 
 from raftcore import FIGURE_2, Cluster, Rules
-from raftcore.checks.explain.eligible_leaders import guarantees_leader, has_reliable_network
+from raftcore.explain.eligible_leaders import guarantees_leader, has_reliable_network
 from raftcore.fuzz import FaultMix, hunt
 from raftcore.fuzz.abstract_states import abstract_states
 from raftcore.fuzz.focus import ENDINGS, FOCUSES, LEADER_PROTECTIONS, draw_focused

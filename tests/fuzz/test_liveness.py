@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
 from raftcore.bugs.availability import lead_without_no_op, never_lose_a_majority, refuse_everything
-from raftcore.checks.explain.eligible_leaders import eligible_leaders, has_disruptive_server
 from raftcore.checks.liveness.convergence import CONVERGENCE, answer_limit_ms, check_answered
 from raftcore.cluster.cluster import run_until_view
 from raftcore.consensus.extensions.reads import answer_read
@@ -19,6 +18,7 @@ from raftcore.consensus.replication import (
     handle_append_entries_reply,
 )
 from raftcore.consensus.state import NodeState
+from raftcore.explain.eligible_leaders import eligible_leaders, has_disruptive_server
 from raftcore.fuzz import FaultMix, hunt, silent
 from raftcore.fuzz.availability import (
     NOT_APPLICABLE,

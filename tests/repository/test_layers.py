@@ -85,7 +85,7 @@ def test_no_test_module_imports_another():
 @pytest.mark.parametrize(
     "command, module, needless",
     [
-        ("server", "server_process", "checks|cluster.cluster|trace"),
+        ("server", "server_process", "checks|cluster.cluster|explain|trace"),
         ("get", "client", "server|consensus"),
     ],
 )

@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 from raftcore import Cluster, Rules, diff
-from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending
+from raftcore.explain import why_no_leader, why_not_committed, why_pending
 from raftcore.modelcheck import Bounds, explore
 from raftcore.statemachine.command_text import format_command
 from raftcore.user_code.rulebook import Rulebook

@@ -11,8 +11,8 @@ from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster
 from raftcore.checks.causes import Cause
-from raftcore.checks.explain import why_no_leader, why_not_committed
 from raftcore.conformance import check_node
+from raftcore.explain import why_no_leader, why_not_committed
 from raftcore.fuzz import silent
 from raftcore.nodes import AppendEntries
 from raftcore.vocabulary.events import (

@@ -36,6 +36,7 @@ PACKAGES = (
     "raftcore/storage",
     "raftcore/statemachine",
     "raftcore/checks",
+    "raftcore/explain",
     "raftcore/vocabulary",
 )
 MOST_MEMORY_BYTES = 6 << 30

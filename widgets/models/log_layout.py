@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from itertools import accumulate
 from math import ceil
 
-from raftcore.checks.fates import Fate
+from raftcore.explain.fates import Fate
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role
 from raftcore.vocabulary.messages import Entry

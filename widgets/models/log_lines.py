@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
 
-from raftcore.checks.fates import Fate, entry_fate
+from raftcore.explain.fates import Fate, entry_fate
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry

@@ -10,7 +10,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from raftcore.checks.fates import Fate, entry_fate, fate_wordings
+from raftcore.explain.fates import Fate, entry_fate, fate_wordings
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term

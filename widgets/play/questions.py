@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from typing import TypeAlias, assert_never
 
-from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
-from raftcore.checks.explain.node_reasons import known_reason, why_node_refused
+from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.explain.node_reasons import known_reason, why_node_refused
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ClientNotFound, RaftLabError

@@ -5,7 +5,7 @@ from typing import Literal, TypeAlias
 
 from msgspec import Struct
 
-from raftcore.checks.explain.connectivity import (
+from raftcore.explain.connectivity import (
     clause,
     faulty_links_text,
     has_poor_links,
@@ -14,8 +14,8 @@ from raftcore.checks.explain.connectivity import (
     reachable_voters,
     somebody_can_win,
 )
-from raftcore.checks.explain.election import SLOW_TIMER_MS, first_election_timeout
-from raftcore.checks.explain.winners import can_win
+from raftcore.explain.election import SLOW_TIMER_MS, first_election_timeout
+from raftcore.explain.winners import can_win
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.quorum import is_quorum

@@ -1,6 +1,6 @@
 """The timing requirement of §5.6 in words."""
 
-from raftcore.checks.explain.timing import round_trip_ms
+from raftcore.explain.timing import round_trip_ms
 from raftcore.vocabulary.config import Config
 
 LEAST_RATIO = 3.0

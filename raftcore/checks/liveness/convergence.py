@@ -9,7 +9,7 @@ Both are checked in a single view; the caller decides when the time limit has pa
 
 from msgspec import Struct
 
-from raftcore.checks.explain.timing import broadcast_ms, round_trip_ms
+from raftcore.explain.timing import broadcast_ms, round_trip_ms
 from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index

@@ -17,19 +17,6 @@ from collections.abc import Callable, Iterator
 
 from msgspec.structs import replace
 
-from raftcore.checks.explain.eligible_leaders import (
-    all_healthy,
-    eligible_leaders,
-    guarantees_leader,
-    has_disruptive_server,
-    has_faultless_link,
-    has_reliable_network,
-    is_healthy,
-    may_lead_badly,
-    with_actual_delays,
-    with_fastest_clock,
-)
-from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     BEHIND,
@@ -44,6 +31,19 @@ from raftcore.checks.liveness.convergence import (
     unfinished_change,
     works_off_backlog,
 )
+from raftcore.explain.eligible_leaders import (
+    all_healthy,
+    eligible_leaders,
+    guarantees_leader,
+    has_disruptive_server,
+    has_faultless_link,
+    has_reliable_network,
+    is_healthy,
+    may_lead_badly,
+    with_actual_delays,
+    with_fastest_clock,
+)
+from raftcore.explain.timing import broadcast_ms
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId
 from raftcore.vocabulary.config import Config

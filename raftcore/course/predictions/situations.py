@@ -3,8 +3,8 @@
 from collections.abc import Iterable
 from random import Random
 
-from raftcore.checks.explain import why_no_leader
 from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.explain import why_no_leader
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, Term
 from raftcore.vocabulary.commands import Set

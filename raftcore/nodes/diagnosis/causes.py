@@ -22,8 +22,8 @@ from raftcore.checks.causes import (
     TOO_MANY_MESSAGES,
     Cause,
 )
-from raftcore.checks.explain.connectivity import is_running, reachable_voters
 from raftcore.checks.violation import Violation
+from raftcore.explain.connectivity import is_running, reachable_voters
 from raftcore.nodes.diagnosis.exchanges import (
     join_sentences,
     last_received,

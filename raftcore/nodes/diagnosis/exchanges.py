@@ -3,7 +3,7 @@
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 
-from raftcore.checks.explain.connectivity import clause
+from raftcore.explain.connectivity import clause
 from raftcore.nodes.message_format import quoted
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from typing import Any, TypeAlias
 
-from raftcore.checks.fates import Fate, entry_fate
+from raftcore.explain.fates import Fate, entry_fate
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import Call, KeyCommand, Set

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 
 from raftcore import Config
 from raftcore._support.persistent_map import Map
-from raftcore.checks.explain.timing import broadcast_ms
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     CONVERGING,
@@ -26,6 +25,7 @@ from raftcore.checks.liveness.convergence import (
     snapshot_ms,
     still_catches_up,
 )
+from raftcore.explain.timing import broadcast_ms
 from raftcore.trace.fold import apply_event, empty_view
 from raftcore.trace.view import OperationView, ServerView, SessionView
 from raftcore.vocabulary.basic_types import LEADER

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Config
 from raftcore._support.persistent_map import Map
-from raftcore.checks.explain.eligible_leaders import with_actual_delays
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
     CONVERGENCE,
@@ -20,6 +19,7 @@ from raftcore.checks.liveness.convergence import (
     convergence_limit_ms,
 )
 from raftcore.checks.liveness.overdue import CATCH_UP_TIMEOUTS, overdue
+from raftcore.explain.eligible_leaders import with_actual_delays
 from raftcore.trace.view import ClusterView, OperationView, ProgressView, ServerView, SnapshotView
 from raftcore.vocabulary.basic_types import LEADER, SNAPSHOT
 from raftcore.vocabulary.commands import Set

@@ -17,7 +17,7 @@ from helpers.waiting import LIMIT_S, wait_until
 
 from raftcore import Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
-from raftcore.checks.explain import why_no_leader
+from raftcore.explain import why_no_leader
 from raftcore.trace.run import Run
 from widgets import Lab
 from widgets.course import Challenge

@@ -8,7 +8,7 @@ from helpers.paths import ROOT
 from helpers.recorded_runs import every_run, run_of
 
 from raftcore import Cluster
-from raftcore.checks.explain import why_no_leader
+from raftcore.explain import why_no_leader
 from widgets.play.frame import Frame
 from widgets.text.cluster_status import cluster_status
 from widgets.text.narration import narrate
@@ -29,7 +29,7 @@ def test_no_sentence_of_a_run_begins_with_a_number(seed: int) -> None:
             assert not NUMBER_FIRST.search(text), text
 
 
-@pytest.mark.parametrize("folder", ["widgets/text", "checks/explain"])
+@pytest.mark.parametrize("folder", ["widgets/text", "explain"])
 def test_no_recorded_wording_begins_a_sentence_with_a_number(folder: str) -> None:
     paths = list((ROOT / "tests" / folder / "golden").glob("*.txt"))
     assert paths

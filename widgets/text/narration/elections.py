@@ -1,6 +1,6 @@
 """Elections in sentences: pre-votes, votes, refusals, new leaders and lost leaderships."""
 
-from raftcore.checks.explain.node_reasons import known_reason, why_node_refused
+from raftcore.explain.node_reasons import known_reason, why_node_refused
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role, ServerId

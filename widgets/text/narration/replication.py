@@ -1,6 +1,6 @@
 """The log in sentences: entries, commits, refusals, truncations and snapshots."""
 
-from raftcore.checks.explain.node_reasons import known_reason, why_node_refused
+from raftcore.explain.node_reasons import known_reason, why_node_refused
 from raftcore.trace.view import ServerView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Index, Role, ServerId

@@ -6,7 +6,7 @@ A run is found by bisection, so a page can have the notes of a whole log at ever
 from collections.abc import Iterator
 from itertools import pairwise
 
-from raftcore.checks.fates import Fate
+from raftcore.explain.fates import Fate
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index
 from widgets.models.log_lines import SKIPPED_NOTE, LogLine, log_lines

@@ -4,7 +4,6 @@ from random import Random
 
 from msgspec.structs import replace
 
-from raftcore.checks.explain.connectivity import connected_groups
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
@@ -17,6 +16,7 @@ from raftcore.course.predictions.situations import (
     leader_of,
     running,
 )
+from raftcore.explain.connectivity import connected_groups
 from raftcore.staging import led_cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Role, ServerId

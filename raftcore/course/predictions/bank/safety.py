@@ -5,7 +5,6 @@ from functools import partial
 from itertools import takewhile
 from random import Random
 
-from raftcore.checks.explain.connectivity import why_unreachable
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.question import question
@@ -18,6 +17,7 @@ from raftcore.course.predictions.situations import (
     running,
     set_order,
 )
+from raftcore.explain.connectivity import why_unreachable
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.config import FIGURE_2

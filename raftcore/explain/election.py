@@ -5,7 +5,7 @@ Each helper describes one possible reason, and returns "" if that reason does no
 
 from msgspec.structs import replace
 
-from raftcore.checks.explain.connectivity import (
+from raftcore.explain.connectivity import (
     clause,
     clauses_by_server,
     faulty_links_text,
@@ -20,11 +20,11 @@ from raftcore.checks.explain.connectivity import (
     why_stopped,
     why_unreachable,
 )
-from raftcore.checks.explain.node_reasons import ABOUT_ELECTIONS, known_reason, recent_departure
-from raftcore.checks.explain.refusal import vote_refused
-from raftcore.checks.explain.slow_parts import slow_disk, slow_parts
-from raftcore.checks.explain.timing import timing_problem
-from raftcore.checks.explain.winners import can_win
+from raftcore.explain.node_reasons import ABOUT_ELECTIONS, known_reason, recent_departure
+from raftcore.explain.refusal import vote_refused
+from raftcore.explain.slow_parts import slow_disk, slow_parts
+from raftcore.explain.timing import timing_problem
+from raftcore.explain.winners import can_win
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.facts import Facts

@@ -6,9 +6,9 @@ from typing import Any
 import pytest
 
 from raftcore import PRODUCTION, Cluster, Config
-from raftcore.checks.explain import why_no_leader
-from raftcore.checks.explain.eligible_leaders import eligible_leaders
 from raftcore.checks.liveness.overdue import overdue
+from raftcore.explain import why_no_leader
+from raftcore.explain.eligible_leaders import eligible_leaders
 from raftcore.staging import cluster_with_leader
 from widgets.text.cluster_status import cluster_status
 

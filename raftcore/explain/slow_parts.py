@@ -1,6 +1,6 @@
 """Disks, links and clocks that work, but too badly for the election timeout (§5.6)."""
 
-from raftcore.checks.explain.connectivity import clauses_by_server, is_running
+from raftcore.explain.connectivity import clauses_by_server, is_running
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
 

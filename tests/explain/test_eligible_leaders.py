@@ -7,7 +7,7 @@ from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config
-from raftcore.checks.explain.eligible_leaders import (
+from raftcore.explain.eligible_leaders import (
     all_healthy,
     eligible_leaders,
     has_faultless_link,

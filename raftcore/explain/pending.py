@@ -4,8 +4,8 @@ Each helper describes one place where a command can wait, and returns "" if it i
 """
 
 from raftcore._support.reprs import short_repr
-from raftcore.checks.explain.commit import why_not_committed
-from raftcore.checks.explain.connectivity import (
+from raftcore.explain.commit import why_not_committed
+from raftcore.explain.connectivity import (
     clauses_by_server,
     majority_needed,
     missing_voters,
@@ -14,8 +14,8 @@ from raftcore.checks.explain.connectivity import (
     why_stopped,
     why_unreachable,
 )
-from raftcore.checks.explain.election import why_no_leader
-from raftcore.checks.explain.refusal import why_refused
+from raftcore.explain.election import why_no_leader
+from raftcore.explain.refusal import why_refused
 from raftcore.trace.view import ClusterView, OperationView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import OpenSession, ReadMode

@@ -4,7 +4,7 @@ The "holder" is the server whose copy of the entry the question is about.
 """
 
 from raftcore._support.reprs import short_repr
-from raftcore.checks.explain.connectivity import (
+from raftcore.explain.connectivity import (
     clause,
     clauses_by_server,
     majority_needed,
@@ -14,10 +14,10 @@ from raftcore.checks.explain.connectivity import (
     why_stopped,
     why_unreachable,
 )
-from raftcore.checks.explain.election import why_no_leader
-from raftcore.checks.explain.node_reasons import ABOUT_COMMITS, recent_departure
-from raftcore.checks.explain.slow_parts import bad_link, slow_disk
-from raftcore.checks.fates import Fate, entry_fate, fate_text
+from raftcore.explain.election import why_no_leader
+from raftcore.explain.fates import Fate, entry_fate, fate_text
+from raftcore.explain.node_reasons import ABOUT_COMMITS, recent_departure
+from raftcore.explain.slow_parts import bad_link, slow_disk
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound

@@ -11,8 +11,8 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from raftcore.checks.explain.connectivity import is_running, problem_between
-from raftcore.checks.explain.timing import broadcast_ms, timeouts_differ, timing_problem
+from raftcore.explain.connectivity import is_running, problem_between
+from raftcore.explain.timing import broadcast_ms, timeouts_differ, timing_problem
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.config import Config

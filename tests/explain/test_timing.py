@@ -5,8 +5,8 @@ from helpers.mentions import Mentions
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config
-from raftcore.checks.explain.election import why_no_leader
-from raftcore.checks.explain.timing import timing_problem
+from raftcore.explain.election import why_no_leader
+from raftcore.explain.timing import timing_problem
 
 LATE_VOTES = (
     "Votes may take 202 ms to arrive, but the shortest election timeout is 150 ms, "

@@ -7,9 +7,9 @@ from helpers.view_builders import cluster_view, server
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, Role, Rules
-from raftcore.checks.explain import why_no_leader
-from raftcore.checks.explain.election import first_election_timeout
 from raftcore.cluster.cluster import run_until_view
+from raftcore.explain import why_no_leader
+from raftcore.explain.election import first_election_timeout
 from raftcore.trace.view import ClusterView
 
 

@@ -9,8 +9,8 @@ from collections.abc import Collection, Iterator
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
-from raftcore.checks.explain.connectivity import has_enough_support, is_running, may_campaign
-from raftcore.checks.explain.eligible_leaders import eligible_leaders
+from raftcore.explain.connectivity import has_enough_support, is_running, may_campaign
+from raftcore.explain.eligible_leaders import eligible_leaders
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot

@@ -10,9 +10,9 @@ from msgspec.structs import replace
 
 from raftcore import Role
 from raftcore._support.persistent_map import Map
-from raftcore.checks.explain import why_no_leader, why_not_committed, why_pending, why_refused
-from raftcore.checks.explain.connectivity import majority_needed
-from raftcore.checks.explain.election import first_election_timeout
+from raftcore.explain import why_no_leader, why_not_committed, why_pending, why_refused
+from raftcore.explain.connectivity import majority_needed
+from raftcore.explain.election import first_election_timeout
 from raftcore.trace.view import ClusterView, OperationView, ProgressView, ServerView
 from raftcore.vocabulary.basic_types import REPLICATE
 from raftcore.vocabulary.commands import Get, OpenSession, ReadMode, Set

@@ -13,9 +13,10 @@ from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_int
-from raftcore.vocabulary.validation import as_list, check_path
+from raftcore.vocabulary.validation import as_list
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box
 from widgets.lab import Lab

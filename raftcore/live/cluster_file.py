@@ -29,9 +29,9 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId, is_server_name
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
 from raftcore.vocabulary.events import Crashed, Halted
+from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import check_path
 
 FILE_NAME = "cluster.json"
 VERSION = 2

@@ -39,8 +39,9 @@ from raftcore.vocabulary.config import SIMULATED_ONLY, Config, takes_settings, w
 from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.validation import check_path, check_server_arguments, sorted_names
+from raftcore.vocabulary.validation import check_server_arguments, sorted_names
 from raftcore.workers import pack
 
 START_LIMIT_S = 30.0

@@ -42,9 +42,9 @@ from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
-from raftcore.vocabulary.validation import check_path
 
 _Getter = TypeVar("_Getter", bound=Callable[["Recording"], pd.DataFrame])
 

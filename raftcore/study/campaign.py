@@ -17,9 +17,10 @@ from raftcore.study.progress import RunCounter
 from raftcore.study.source_hashes import hash_sources
 from raftcore.study.trial import OWN_COLUMNS, Measure, Run, Trial
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import as_float, as_int
-from raftcore.vocabulary.validation import check_path, check_seeds
+from raftcore.vocabulary.validation import check_seeds
 from raftcore.workers import LocalProcesses, pack
 
 if TYPE_CHECKING:

@@ -29,10 +29,11 @@ from raftcore.vocabulary.custom_rule import Application, CustomCommand, CustomRu
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
+from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.server_names import store_plain_names
-from raftcore.vocabulary.validation import check_path, is_valid_name
+from raftcore.vocabulary.validation import is_valid_name
 
 MAX_SERVERS = 9
 LONGEST_SEED = 256  # bits

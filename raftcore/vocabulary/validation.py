@@ -1,4 +1,4 @@
-"""Validates user input before anything is changed: commands, times, names and paths.
+"""Validates user input before anything is changed: commands, times, seeds and names.
 
 The returned values have Python's own types, so that a NumPy number or a pandas string leaves the
 same bytes as one that was typed.
@@ -7,8 +7,6 @@ same bytes as one that was typed.
 from collections.abc import Iterable, Iterator
 from collections.abc import Set as AbstractSet
 from itertools import chain
-from os import PathLike
-from pathlib import Path
 from typing import Any, Literal, TypeAlias
 
 from msgspec.structs import astuple
@@ -217,17 +215,3 @@ def is_valid_name(kind: NameKind, name: object) -> bool:
     if kind == "client":
         return is_client_name(name)
     return is_server_name(name) or is_client_name(name)
-
-
-# ---- paths
-
-
-def check_path(path: object) -> Path:
-    """Convert to a Path and expand ~. Raises ConfigError."""
-    if not isinstance(path, str | PathLike):
-        raise ConfigError(
-            f'{short_repr(path)} is not a path; give a string or a Path, for example "run.json"'
-        )
-    found = Path(path)
-    # a name such as ~old.json is not a user's folder
-    return found.expanduser() if found.parts[:1] == ("~",) else found

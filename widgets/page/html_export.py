@@ -26,9 +26,9 @@ from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.events import RecognitionEnded
+from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.step_rules import observed_rules_text
-from raftcore.vocabulary.validation import check_path
 from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
 from widgets.models.series import STEP_MS, series_of

@@ -17,9 +17,9 @@ from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
 from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import UNREADABLE, ControlError, FileError, RaftLabError
+from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scenario import Scenario, check_scenario
-from raftcore.vocabulary.validation import check_path
 
 FORMAT = "raftlab predictions"
 FILE_NAME = "predictions.json"

@@ -1,0 +1,21 @@
+"""Validates the paths that users pass.
+
+This is separate from validation.py, which consensus imports and which must stay free of I/O.
+"""
+
+from os import PathLike
+from pathlib import Path
+
+from raftcore._support.reprs import short_repr
+from raftcore.vocabulary.errors import ConfigError
+
+
+def check_path(path: object) -> Path:
+    """Convert to a Path and expand ~. Raises ConfigError."""
+    if not isinstance(path, str | PathLike):
+        raise ConfigError(
+            f'{short_repr(path)} is not a path; give a string or a Path, for example "run.json"'
+        )
+    found = Path(path)
+    # a name such as ~old.json is not a user's folder
+    return found.expanduser() if found.parts[:1] == ("~",) else found

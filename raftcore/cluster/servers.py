@@ -14,7 +14,6 @@ from raftcore.cluster.server_log import ServerLog
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Index, ServerId, Term
 from raftcore.vocabulary.errors import ServerNotFound
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.read_only import ReadOnly, ReadOnlyDict, read_only
 from raftcore.vocabulary.server_names import Named
@@ -131,7 +130,7 @@ class ServerState(ReadOnly, Named):
         server = self._server
         if not server.alive:
             return "down"
-        return str(server.role) if server.role is LEADER or _reports_state(server) else None
+        return str(server.role) if server.role is LEADER or server.reports_role else None
 
     @property
     def member(self) -> bool:
@@ -155,19 +154,19 @@ class ServerState(ReadOnly, Named):
     def voted_for(self) -> ServerId | None:
         """The candidate that got its vote in this term, or None."""
         server = self._server
-        return server.voted_for if _reports_state(server) else None
+        return server.voted_for if server.reports_role else None
 
     @property
     def log(self) -> ServerLog | None:
         """Its log at this moment, indexed from 1. While it is down, its log at the crash."""
         server = self._server
-        return ServerLog(server.log) if _reports_state(server) else None
+        return ServerLog(server.log) if server.reports_log else None
 
     @property
     def last_index(self) -> Index | None:
         """The index of its last log entry, including the entries in its snapshot."""
         server = self._server
-        return server.log.last_index if _reports_state(server) else None
+        return server.log.last_index if server.reports_log else None
 
     @property
     def snapshot_index(self) -> Index:
@@ -178,7 +177,7 @@ class ServerState(ReadOnly, Named):
     def commit_index(self) -> Index | None:
         """The highest index that it knows to be committed, or None while it is down."""
         server = self._server
-        return server.commit_index if server.alive and _reports_state(server) else None
+        return server.commit_index if server.alive and server.reports_log else None
 
     @property
     def last_applied(self) -> Index | None:
@@ -203,10 +202,6 @@ class ServerState(ReadOnly, Named):
         """Its store at this moment, read-only and sorted by key. It is empty while it is down."""
         texts = sorted(self._server.encoded_store.items())
         return ReadOnlyDict({key: read_only(_decode_cached(text)) for key, text in texts})
-
-
-def _reports_state(server: ServerView) -> bool:
-    return server.known >= Facts.FIGURE_2
 
 
 # Stores are compared as text, which needs no copy.

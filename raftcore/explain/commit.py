@@ -22,7 +22,6 @@ from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.events import AppendRefused, MessageSent
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority, has_majority
@@ -55,7 +54,7 @@ def why_not_committed(view: ClusterView, index: Index, server: ServerId | None =
 
 def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None) -> str:
     holder = _holder(view, index, server)
-    if holder.known < Facts.FIGURE_2:
+    if not holder.reports_log:
         return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
     fate = entry_fate(view, holder.id, index)
     skipped = f" {fate_text(view, holder.id, index)} Thesis 6.3" if fate is Fate.SKIPPED else ""
@@ -137,7 +136,7 @@ def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerV
     holders = [other for other in asked if index <= other.log.last_index]
     if not holders:
         longest = max(asked, key=lambda other: other.log.last_index)
-        what = "the log" if longest.known >= Facts.FIGURE_2 else "what is known of the log"
+        what = "the log" if longest.reports_log else "what is known of the log"
         raise ConfigError(
             f"there is no entry {short_repr(index)}: {what} of {longest.id} ends at "
             f"{longest.log.last_index}"

@@ -27,7 +27,6 @@ from raftcore.explain.timing import timing_problem
 from raftcore.explain.winners import can_win
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Role, ServerId
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.reasons import Reason
@@ -59,7 +58,7 @@ def why_no_leader(view: ClusterView) -> str:
         return "No server is a voter in a cluster yet. §6"
     if not view.uses("is_quorum"):
         return "No majority follows a leader. A custom rule decides what a quorum is."
-    if view.known < Facts.FIGURE_2:
+    if not view.reports_roles:
         unknown = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
         return _too_few_running(view) or _no_connected_majority(view) or unknown
     if somebody_can_win(view):
@@ -147,7 +146,7 @@ def _possible_candidates(view: ClusterView) -> list[ServerView]:
 
 
 def _describe_leader(view: ClusterView, leader: ServerView) -> str:
-    are_followers_known = view.known >= Facts.FIGURE_2
+    are_followers_known = view.reports_roles
     follows = "follows it" if are_followers_known else "is in that term"
     if is_running(leader):
         followed = (

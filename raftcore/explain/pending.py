@@ -21,7 +21,6 @@ from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import OpenSession, ReadMode
 from raftcore.vocabulary.errors import ClientNotFound, ConfigError
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.public import public_function
 
@@ -240,7 +239,7 @@ def _unanswered(view: ClusterView, operation: OperationView) -> str:
 def _why_not_answered(server: ServerView) -> str:
     if why_stopped(server):
         return why_stopped(server)
-    if server.known < Facts.FIGURE_2:
+    if not server.reports_log:
         return "has not answered; an opaque node does not show what it has not applied"
     if server.synced_index < server.log.last_index:
         return "is waiting for its disk"

@@ -15,7 +15,6 @@ from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.events import Committed, Crashed, DiskChanged, Halted, Restarted
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.wording import join_with_and
 
 
@@ -134,7 +133,7 @@ class LostWrites:
         view = self._trace.view_after(position)
         before = view.servers[event.server]
         return (
-            before.known >= Facts.FIGURE_2  # otherwise the lab can't tell what it has lost
+            before.reports_log  # otherwise the lab can't tell what it has lost
             and (event.current_term, event.voted_for) == (before.current_term, before.voted_for)
             and not event.entries
             and may_lose_after(view, event.server, event.kept_index)

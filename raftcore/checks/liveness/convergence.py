@@ -15,7 +15,6 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event
-from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.quorum import is_quorum
 
 CONVERGENCE = "Convergence"
@@ -160,8 +159,10 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
             )
         is_behind = server.last_applied < applicable or server.log.last_index < last_index
         if is_behind or (has_own_entry and server.log.last_index > last_index):
-            is_log_known = leader.known >= Facts.FIGURE_2
-            ends = f"the log of {name} ends at" if is_log_known else f"{name} has applied index"
+            if leader.reports_log:
+                ends = f"the log of {name} ends at"
+            else:
+                ends = f"{name} has applied index"
             applied = f"{server.id} has applied index {server.last_applied}"
             return NotConverged(BEHIND, f"{applied}, but {ends} {last_index}")
     return unfinished_change(leader)

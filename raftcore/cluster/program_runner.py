@@ -6,17 +6,13 @@ run with a RuleError. docs/decisions/simulation.md has the reasons.
 
 import inspect
 import sys
-import threading
-import warnings
 from collections.abc import Callable, Coroutine, Generator, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
 from itertools import cycle, islice
 from traceback import walk_stack
-from types import CoroutineType
 from typing import Any, NoReturn, TypeAlias, cast
 
-from raftcore._support.garbage import collection_paused
 from raftcore._support.source_lines import is_user_code, line_of
 from raftcore.cluster.program_client import OnAnswer, ProgramClient
 from raftcore.cluster.program_state import Line, ProgramState
@@ -41,9 +37,6 @@ MAX_STEPS_PER_MS = 1_000
 
 MAX_CANCELLED_WAITS = 100
 """A loop with a bare `except:` survives every cancellation, so in the end it stays suspended."""
-
-STEP_LOCK = threading.RLock()
-"""A step replaces a hook of the whole process, and a lab may play while a cell runs programs."""
 
 NOT_AWAITED = (
     "did not await a call of its client. Write `await client.…` for each call, one at a time; "
@@ -148,11 +141,7 @@ class ProgramRunner:
             return
         self._wait = None
         try:
-            with (
-                STEP_LOCK,
-                _without_asyncio(partial(self._note_mistake, NOT_SIMULATED)),
-                _reporting_unawaited(self._note_mistake),
-            ):
+            with _without_asyncio(partial(self._note_mistake, NOT_SIMULATED)):
                 outcome = self._recorder.call(self._limited_advance, answer)
         except RuleError as error:
             raise self._mistake or error from None
@@ -239,59 +228,32 @@ class _RefusingLoop:
     def __getattr__(self, name: str) -> NoReturn:
         lines = _running_lines()
         self._report(lines[0] if lines else None)
-        _close_unstarted_coroutines()
         raise RuntimeError("a client program has no event loop")
-
-
-def _close_unstarted_coroutines() -> None:
-    """Close what the program is passing to asyncio, or Python warns that it was never awaited."""
-    for frame, _ in walk_stack(inspect.currentframe()):
-        if frame.f_globals.get("__name__", "").partition(".")[0] not in ("asyncio", "raftcore"):
-            return
-        for value in frame.f_locals.values():
-            for one in value if isinstance(value, tuple) else [value]:
-                if inspect.iscoroutine(one) and not one.cr_running and not one.cr_suspended:
-                    one.close()
 
 
 @contextmanager
 def _without_asyncio(report: Callable[[Line], object]) -> Iterator[None]:
-    """Make asyncio fail alike everywhere. In a notebook, it would use the kernel's event loop."""
+    """Take the place of this thread's event loop, so that a program runs alike with or without one.
+
+    In a notebook, the kernel's loop would otherwise run the program's tasks, and close the async
+    generators that it abandons. Both settings apply only to this thread.
+    """
     # imported here, since it is slow to import and most runs have no programs
     from asyncio import _get_running_loop, _set_running_loop  # noqa: PLC0415
 
-    outer = _get_running_loop()
-    _set_running_loop(cast("Any", _RefusingLoop(report)))
+    outer_loop = _get_running_loop()
+    outer_hooks = sys.get_asyncgen_hooks()
     try:
+        _set_running_loop(cast("Any", _RefusingLoop(report)))
+        sys.set_asyncgen_hooks(firstiter=None, finalizer=_skip_cleanup)
         yield
     finally:
-        _set_running_loop(outer)
+        sys.set_asyncgen_hooks(*outer_hooks)
+        _set_running_loop(outer_loop)
 
 
-@contextmanager
-def _reporting_unawaited(report: Callable[[str, Line], object]) -> Iterator[None]:
-    """Report each coroutine that is dropped without an await, of which Python would only warn.
-
-    This replaces the function that warns, because changing the filters in each step would make
-    all other warnings repeat.
-    """
-
-    def report_dropped(coroutine: "CoroutineType[object, object, object]") -> None:
-        name = coroutine.__name__
-        line = coroutine.cr_origin[0][:2] if coroutine.cr_origin else None
-        report(f"did not await its call of {name}. Write `await` before the call", line)
-
-    hooks = vars(warnings)
-    warn = hooks["_warn_unawaited_coroutine"]
-    depth = sys.get_coroutine_origin_tracking_depth()
-    with collection_paused():  # or the program is blamed for the garbage of an earlier run
-        try:
-            sys.set_coroutine_origin_tracking_depth(1)
-            hooks["_warn_unawaited_coroutine"] = report_dropped
-            yield
-        finally:
-            hooks["_warn_unawaited_coroutine"] = warn
-            sys.set_coroutine_origin_tracking_depth(depth)
+def _skip_cleanup(_generator: object) -> None:
+    """Leave an abandoned async generator unfinished: when it is freed does not follow the seed."""
 
 
 def _running_lines() -> tuple[tuple[str, int], ...]:

@@ -7,7 +7,7 @@ import signal
 import sys
 import threading
 import warnings
-from contextlib import suppress
+from contextlib import aclosing, suppress
 from functools import partial
 from itertools import count
 
@@ -217,22 +217,8 @@ async def forgets_forever(client):
 
 
 async def forgets_helper(client):
-    claimer(client)  # here
-    await client.get("x")
-
-
-async def asserts_unawaited_helper(client):
-    is_mine = claimer(client)  # here
-    assert is_mine
-
-
-async def uses_unawaited_helper(client):
-    value = claimer(client)  # here
-    await client.set("x", value + 1)
-
-
-async def returns_helper(client):
-    return claimer(client)  # here
+    claimer(client)
+    await client.set("x", 1)
 
 
 async def sleeps_in_asyncio(client):
@@ -270,13 +256,12 @@ async def spins(client):
 
 
 @needs_an_operating_system
-@pytest.mark.filterwarnings("error")
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")  # what asyncio was given
 @pytest.mark.parametrize(
     "program",
     [
         *(forgets_last, forgets_sleep, uses_unawaited, forgets_forever, stops_time, spins),
         *(sleeps_in_asyncio, yields_to_asyncio, gathers, gathers_helpers, starts_a_task),
-        *(forgets_helper, asserts_unawaited_helper, uses_unawaited_helper, returns_helper),
         limits_its_wait,
     ],
 )
@@ -293,22 +278,55 @@ def test_a_mistake_is_an_error_with_its_line_with_or_without_an_event_loop(progr
 
     check()
     asyncio.run(as_in_a_notebook())
+    gc.collect()  # or Python warns during a later test
 
 
-@pytest.mark.filterwarnings("ignore:coroutine 'counter' was never awaited")
-def test_a_helper_that_is_awaited_later_or_is_garbage_of_other_code_is_no_mistake():
-    held = [[counter(None)]]
-    held[0].append(held[0])
+def test_python_warns_of_a_helper_that_is_not_awaited():
+    with pytest.warns(RuntimeWarning, match="claimer"):
+        cluster = run(forgets_helper, 1)
+    assert cluster.client().get("x") == 1
 
-    async def patient(client):
-        later = claimer(client)
-        held.clear()
-        await client.sleep(len([[] for _ in range(100_000)]) / 1_000)  # enough for a collection
-        await later
 
-    assert run(patient, 1).client().get("owner") == "C101"
-    assert gc.isenabled()
-    gc.collect()
+async def jobs(client):
+    try:
+        while True:
+            yield await client.get("job", 0)
+    finally:
+        await client.set("left", True)
+
+
+async def abandons_a_generator(client):
+    async for _ in jobs(client):
+        break
+    await client.set("done", True)
+
+
+async def closes_a_generator(client):
+    async with aclosing(jobs(client)) as generator:
+        await anext(generator)
+    await client.set("done", True)
+
+
+@needs_an_operating_system
+@pytest.mark.parametrize(
+    "program, store",
+    [(abandons_a_generator, {"done": True}), (closes_a_generator, {"done": True, "left": True})],
+)
+def test_a_generator_ends_alike_with_and_without_an_event_loop(program, store):
+    def check():
+        hooks = sys.get_asyncgen_hooks()
+        cluster = run(program, 1)
+        assert not cluster.violations
+        assert cluster.servers[cluster.leader].kv_store == store
+        assert sys.get_asyncgen_hooks() == hooks
+
+    async def as_in_a_notebook():
+        check()
+        await asyncio.sleep(0)
+        assert len(asyncio.all_tasks()) == 1
+
+    check()
+    asyncio.run(as_in_a_notebook())
 
 
 @pytest.mark.parametrize(
@@ -347,26 +365,21 @@ def test_a_run_continues_after_an_interrupt_within_a_program():
 
 
 @needs_an_operating_system
-def test_programs_in_two_threads_leave_the_warning_about_a_missing_await_intact():
-    second_began = threading.Event()
-    first_ended = threading.Event()
+def test_another_thread_is_not_affected_by_a_step_and_does_not_affect_it():
+    seen = []
 
-    def run(program):
-        cluster = Cluster(size=1)
-        cluster.start_workload(program, clients=1)
-        cluster.run_for(1)
-
-    async def first(_client):
-        thread.start()
-        second_began.wait(0.3)  # in vain, unless the two steps overlap
-
-    async def second(_client):
-        second_began.set()
-        first_ended.wait(30)
-
-    thread = threading.Thread(target=run, args=[second])
-    run(first)
-    first_ended.set()
-    thread.join()
-    with pytest.warns(RuntimeWarning, match="counter"):
+    def elsewhere():
         counter(None)
+        seen.append(gc.isenabled())
+        seen.append(run(claimer, 1).client().get("owner"))
+
+    async def worker(client):
+        thread = threading.Thread(target=elsewhere)
+        thread.start()
+        thread.join()
+        await client.set("x", 1)
+
+    with pytest.warns(RuntimeWarning, match="counter"):
+        cluster = run(worker, 1, rules=Rulebook(timeout_s=60))
+    assert seen == [True, "C101"]
+    assert cluster.client().get("x") == 1

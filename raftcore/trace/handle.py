@@ -1,5 +1,6 @@
 """Handles: objects such as a user's cluster, which a lab can point at another run."""
 
+from abc import ABC, abstractmethod
 from typing import Any, TypeVar, cast
 
 from raftcore.vocabulary.errors import ControlError
@@ -7,12 +8,12 @@ from raftcore.vocabulary.errors import ControlError
 T = TypeVar("T")
 
 
-class RunHandle:
+class RunHandle(ABC):
     """Stands for one run at a time."""
 
+    @abstractmethod
     def _fixed(self) -> Any:
         """The result of `fixed_run` for this handle."""
-        raise NotImplementedError
 
 
 def fixed_run(run: T) -> T:

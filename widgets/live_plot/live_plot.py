@@ -11,7 +11,7 @@ import gzip
 import re
 from base64 import b64encode
 from collections.abc import Iterable
-from functools import partial
+from functools import cache, partial
 from importlib.util import find_spec
 from inspect import signature
 from threading import RLock
@@ -163,6 +163,11 @@ class LivePlot(View):
         self._catch_up()
         with self._figure_lock:
             return self._live.table()
+
+    def _script(self) -> str:
+        if not find_spec("plotly"):
+            return super()._script()
+        return f"window.rlPackedPlotly = '{_packed_plotly()}';\n{super()._script()}"
 
     def _catch_up(self) -> None:
         """Update the figure with any changes that a cell has just made to the run."""
@@ -328,22 +333,25 @@ def _update_pictures(_result: object) -> None:
                 observer.update_picture()
 
 
+@cache
+def _packed_plotly() -> str:
+    """The source of plotly.js, compressed and in Base64: about 2 MB."""
+    from plotly.offline import get_plotlyjs  # noqa: PLC0415  it takes seconds to load
+
+    return b64encode(gzip.compress(get_plotlyjs().encode(), mtime=0)).decode()
+
+
 def _plotly(
     what: Part | Measure | None, keys: list[str] | None, indexes: range | None
 ) -> "PanelFigure":
-    """Create the plotly figure. The first call also adds plotly.js to the view's script."""
+    """Create the plotly figure."""
     # plotly and pandas take seconds to load, and a lab does not need them
-    from plotly.offline import get_plotlyjs  # noqa: PLC0415
-
     from widgets.figures.commit_index import CommitIndexes  # noqa: PLC0415
     from widgets.figures.kv_store import Stores  # noqa: PLC0415
     from widgets.figures.lines import Lines  # noqa: PLC0415
     from widgets.figures.log_grid import Logs  # noqa: PLC0415
     from widgets.figures.panels import PanelFigure  # noqa: PLC0415
 
-    if not LivePlot._esm.startswith("window.rlPackedPlotly"):  # noqa: SLF001
-        packed = b64encode(gzip.compress(get_plotlyjs().encode(), mtime=0)).decode()  # 2 MB
-        LivePlot._esm = f"window.rlPackedPlotly = '{packed}';\n{LivePlot._esm}"  # noqa: SLF001
     if callable(what):
         lines = PanelFigure(Lines(what))
         lines.figure.layout.hovermode = "x unified"  # all values of a moment

@@ -33,7 +33,7 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
     def __init__(self) -> None:
         # The shared styles come first, so that a view's own styles can override them.
         shared = heartbeat()
-        code = view_code(type(self))
+        code = view_code(type(self), self._script)
         self._sending = RLock()
         self.add_traits(
             _esm=traitlets.Unicode(LOADER).tag(sync=True), _css=traitlets.Unicode("").tag(sync=True)
@@ -46,6 +46,10 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
         # A comm fires IPython's hooks for cells around each message. With them, matplotlib closes
         # the figure that a cell is drawing.
         self.comm.handle_msg = self._handle_msg
+
+    def _script(self) -> str:
+        """The script that all widgets of this class share."""
+        return str(type(self)._esm)  # noqa: SLF001  an instance's own is the loader
 
     def send_state(self, key: str | Iterable[str] | None = None) -> None:
         """Send these traits, or all of them, to the browser."""

@@ -7,6 +7,7 @@ small.
 """
 
 import time
+from collections.abc import Callable
 
 from anywidget import AnyWidget
 from traitlets import Int
@@ -42,10 +43,11 @@ def heartbeat() -> Heartbeat:
     return _models[Heartbeat]
 
 
-def view_code(kind: type[AnyWidget]) -> AnyWidget:
+def view_code(kind: type[AnyWidget], script: Callable[[], str]) -> AnyWidget:
     """The model with the script and the styles of a view class, created on first use."""
     if not _is_open(kind):
-        assets = {name: getattr(kind, name) for name in ("_esm", "_css", "__module__")}
+        assets = {name: getattr(kind, name) for name in ("_css", "__module__")}
+        assets["_esm"] = script()
         _models[kind] = type(kind.__name__, (AnyWidget,), assets)()
     return _models[kind]
 

@@ -14,6 +14,7 @@ from helpers.waiting import wait_until
 from raftcore import Cluster
 from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab, LivePlot, figures
+from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.live_plot import live_plot
 from widgets.models.samples import MAX_MOMENTS
@@ -370,6 +371,14 @@ def test_an_endless_function_is_stopped_and_not_called_again(
     wait_until(lambda: plot.state)
     assert "has not returned" in plot.state["problem"]
     assert len(calls) == 1
+
+
+def test_plotly_is_in_the_shared_script_and_the_class_stays_unchanged(cluster: Cluster):
+    plot = LivePlot(cluster)
+    own_script = read_assets("js/dist/live_plot.js")
+    assert LivePlot._esm == own_script
+    assert plot.code._esm.startswith("window.rlPackedPlotly")
+    assert plot.code._esm.endswith(own_script)
 
 
 def test_without_plotly_a_function_is_drawn_as_plain_lines(

@@ -16,7 +16,6 @@ from msgspec import json
 from msgspec.structs import asdict
 
 from raftcore._support.atomic_files import save_atomically
-from raftcore._support.garbage import collection_paused
 from raftcore._support.reprs import member_name
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.invariants import INVARIANTS
@@ -101,7 +100,6 @@ def to_html(run: Run, path: str | Path) -> None:
     save_atomically(target, lambda file: file.write_bytes(text))
 
 
-@collection_paused()  # it would search the growing data for cycles again and again
 def page_html(run: Run, story: CaptionState | None = None) -> str:
     """The page's HTML, which opens with `story` if one is given."""
     replay_data = build_replay_data(run)

@@ -441,7 +441,7 @@ class Simulation:
             if is_savepoint_due and action_ms > clock.now_ms:
                 self._take_savepoint()
             stop_ms = min(until_ms, action_ms)
-            if not self._run_clock(clock, stop_ms, limit):
+            if not self._run_steps(stop_ms, limit):
                 # the steps are used up, perhaps because custom rules send messages without end
                 actions = len(self.taken_actions) + self.world.workload_commands
                 links = len(self.world.servers) ** 2
@@ -460,6 +460,13 @@ class Simulation:
                 self._apply(due.request)
             else:  # a replay has reached the time of the request
                 self._request(due.request)
+
+    def _run_steps(self, until_ms: float, limit: int) -> bool:
+        try:
+            return self._run_clock(self.world.clock, until_ms, limit)
+        except RaftLabError as error:
+            self.world.rules.note_server_error(error)
+            raise
 
     # ---- forks
 
@@ -675,9 +682,12 @@ class Simulation:
     def _apply(self, request: RequestedAction) -> SubmittedCommand | None:
         """Apply an action. It counts as taken unless it is refused, even if a rule then fails."""
         self.taken_actions.append(request.action)
+        self.world.has_begun_action = False
         try:
             return self._apply_action(self.world, request.action)
         except RaftLabError as error:
+            if self.world.has_begun_action:
+                self.world.rules.note_server_error(error)
             if is_refusal(error):
                 self.taken_actions.pop()
                 request.was_refused = True

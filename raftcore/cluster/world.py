@@ -49,6 +49,7 @@ from raftcore.vocabulary.errors import (
     CorruptSnapshotError,
     DiskFullError,
     DiskReadError,
+    RaftLabError,
     ServerNotFound,
 )
 from raftcore.vocabulary.events import (
@@ -100,6 +101,7 @@ class SimWorld:
         "custom_rules",
         "disks",
         "emit",
+        "has_begun_action",
         "network",
         "programs",
         "rules",
@@ -162,6 +164,8 @@ class SimWorld:
         """The client programs of the latest workload."""
         self.workload_commands = 0
         """How many commands all workloads have submitted so far."""
+        self.has_begun_action = False
+        """Whether the latest action has passed its checks, and so can't be refused any more."""
         self.disks: dict[ServerId, SimDisk] = {}
         self.clients: dict[ClientId, SimClient] = {}
         self.servers: dict[ServerId, Server] = {}
@@ -181,7 +185,9 @@ class SimWorld:
         try:
             for name in self.server_ids:
                 self.add_server(name, scenario.logs.get(name, ""), scenario.term)
-        except BaseException:
+        except BaseException as error:
+            if isinstance(error, RaftLabError):
+                rules.note_server_error(error)
             self.close()
             raise
 
@@ -419,6 +425,8 @@ class SimWorld:
             self.sole_voters.update(configuration.voters)
 
     def emit_action(self, action: act.Action) -> None:
+        """Begin an action that has passed its checks."""
+        self.has_begun_action = True
         if self.emit:
             self.emit(Acted(self.now_ms, action))
 

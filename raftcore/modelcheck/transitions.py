@@ -23,7 +23,7 @@ from raftcore.user_code.determinism import nondeterminism_message, nondeterminis
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.user_code.supervisor import blame, needs_blame
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
-from raftcore.vocabulary.errors import CorruptLogError
+from raftcore.vocabulary.errors import CorruptLogError, RaftLabError
 from raftcore.vocabulary.events import Crashed, Halted, Restarted
 from raftcore.vocabulary.messages import Entry
 
@@ -137,6 +137,8 @@ class TransitionTable:
         try:
             found: Transition = self._respond(self, server_state, stimulus)
         except BaseException as error:
+            if isinstance(error, RaftLabError):
+                self._bounds.rulebook.note_server_error(error)
             if (
                 not self._custom_code
                 or isinstance(error, NondeterministicRule)

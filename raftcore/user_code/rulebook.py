@@ -49,7 +49,7 @@ from raftcore.vocabulary.actions import Action, SwapRules
 from raftcore.vocabulary.basic_types import ServerId, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT, Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS, Application, CustomRule
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.errors import ConfigError, RaftLabError
 from raftcore.vocabulary.facts import Facts, known_of_node
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float
@@ -323,6 +323,14 @@ class Rulebook(Struct, frozen=True):
     def with_server_limits(self, act: Callable[..., Any]) -> Callable[..., Any]:
         """Wrap `act` with the rules' timeout if the server class is custom."""
         return act if self.server is Server else limited(act, self.timeout_s, self.server_title)
+
+    def note_server_error(self, error: RaftLabError) -> None:
+        """Mark an error that was raised while servers ran, so that it is not taken for a refusal.
+
+        A custom server class may raise any of our errors.
+        """
+        if self.server is not Server:
+            error.is_mid_step = True
 
     def _custom_rules(self) -> Iterator[tuple[str, Callable[..., Any]]]:
         """Each custom rule of each table: its name in the table, and its function."""

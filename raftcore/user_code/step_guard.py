@@ -8,7 +8,6 @@ from math import ceil
 from types import TracebackType
 from typing import Literal
 
-from raftcore._support.source_lines import frames_of, is_user_code
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.errors import (
     ControlError,
@@ -87,12 +86,7 @@ class StepGuard:
 
 
 def is_refusal(error: BaseException) -> bool:
-    """Whether an error within a step refuses an action, which changes nothing.
-
-    A custom server class can't refuse: the step has begun.
-    """
+    """Whether an error within a step refuses an action, which changes nothing."""
     if not isinstance(error, RaftLabError) or isinstance(error, FAILURES):
         return False
-    return not any(
-        is_user_code(frame.tb_frame.f_code.co_filename) for frame in frames_of(error.__traceback__)
-    )
+    return not error.is_mid_step

@@ -18,6 +18,9 @@ NO_LIVE_COMMANDS = (
 class RaftLabError(Exception):
     """The base class of all errors for invalid input."""
 
+    is_mid_step = False
+    """Whether it came from the middle of a step, when it is too late to refuse an action."""
+
 
 class ServerNotFound(RaftLabError, KeyError):
     """The cluster has no server with this name."""

@@ -135,6 +135,21 @@ def test_a_server_class_cannot_refuse_an_action_but_the_cluster_still_can() -> N
         cluster.run_for(1)
 
 
+@pytest.mark.parametrize("method", ["__init__", "start", "receive", "stop"])
+def test_a_server_class_of_an_installed_package_cannot_refuse_either(method: str) -> None:
+    names = {"ControlError": ControlError}
+    exec(compile("def fail(*_): raise ControlError('no')", "site-packages/mine.py", "exec"), names)
+    rules = Rulebook(server=type("Mine", (Server,), {method: names["fail"]}))
+
+    def run() -> None:
+        cluster = Cluster(3, rules=rules)
+        cluster.run_for(1_000)
+        cluster.crash("S1")
+
+    with pytest.raises(RuleError, match=r"Mine.*ControlError"):
+        run()
+
+
 def test_a_snapshot_that_cannot_be_restored_ends_the_run_and_names_the_state_machine() -> None:
     class Machine(StateMachine):
         def snapshot_data(self) -> bytes:

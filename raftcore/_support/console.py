@@ -7,23 +7,18 @@ Python has one `sys.stdout`, `sys.stderr` and `sys.breakpointhook` for all threa
 replaced only during such a call, by stand-ins that pass on everything from other threads.
 """
 
-import inspect
 import sys
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from threading import Lock, get_ident
-from types import FrameType
 from typing import Any, TypeVar
 
 Result = TypeVar("Result")
 
 MAX_PRINTED = 20_000
 """How many characters are kept of what one call, or one step of a node, prints."""
-
-DEBUGGERS = ("bdb", "pdb", "pydevd", "_pydevd_bundle.pydevd_frame")
-"""The modules that are on the stack while a debugger has paused a call."""
 
 _is_unattended = ContextVar("is_unattended", default=False)
 
@@ -94,7 +89,7 @@ class _StandIn:
 class _Stream(_StandIn):
     def write(self, text: str) -> int:
         capture = _captures.get(get_ident())
-        if capture and not _is_debugger_writing():
+        if capture:
             capture.add(text)
             if _is_unattended.get():
                 return len(text)
@@ -124,16 +119,6 @@ class _BreakpointHook(_StandIn):
 
 def _is_muted() -> bool:
     return _is_unattended.get() and get_ident() in _captures
-
-
-def _is_debugger_writing() -> bool:
-    """Whether a debugger has paused the captured call. Its dialogue is not part of the run."""
-    frame: FrameType | None = inspect.currentframe()
-    while frame and frame.f_code is not Capture.call.__code__:
-        if frame.f_globals.get("__name__") in DEBUGGERS:
-            return True
-        frame = frame.f_back
-    return False
 
 
 _STAND_IN_TYPES = {"stdout": _Stream, "stderr": _Stream, "breakpointhook": _BreakpointHook}

@@ -20,7 +20,6 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore._support.console import DEBUGGERS
 from raftcore._support.source_lines import code_of, is_user_code
 from raftcore.consensus.rule_table import Rules
 from raftcore.user_code.errors import (
@@ -31,6 +30,9 @@ from raftcore.user_code.errors import (
     running_place,
 )
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
+
+DEBUGGERS = ("bdb", "pdb", "pydevd", "_pydevd_bundle.pydevd_frame")
+"""The modules that are on the stack while a debugger has paused a call."""
 
 RULE_TIMEOUT_S = 2.0
 """Processor time for one call of a custom rule."""

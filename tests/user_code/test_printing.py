@@ -175,7 +175,7 @@ def test_the_timeout_waits_for_a_debugger(monkeypatch):
 
 @pytest.mark.usefixtures("debugger")
 @every_kind
-def test_a_debugger_shows_its_prompt_which_is_not_recorded(kind, monkeypatch, capsys):
+def test_a_debugger_shows_its_prompt_and_the_call_continues(kind, monkeypatch, capsys):
     def act():
         secret = 6 * 7  # noqa: F841  the debugger reads it
         breakpoint()  # noqa: T100  it is under test
@@ -184,7 +184,8 @@ def test_a_debugger_shows_its_prompt_which_is_not_recorded(kind, monkeypatch, ca
     monkeypatch.setattr(sys, "stdin", io.StringIO("p secret\ncontinue\n" * 20))
     cluster = run(kind(act))
     assert "(Pdb) 42" in capsys.readouterr().out
-    assert set(cluster.recording.printed["text"]) == {"hello"}
+    assert any(text.endswith("hello") for text in cluster.recording.printed["text"])
+    assert cluster.fork().now_ms == cluster.now_ms
 
 
 def test_a_line_has_the_server_and_the_time_of_its_call():

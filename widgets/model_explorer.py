@@ -37,6 +37,8 @@ class ModelExplorer(Unsendable, VBox):
 
     __all__ = ("close", "layout", "model_path", "notice")
 
+    model_path: ModelPath
+
     def __init__(self, model_path: ModelPath, *, layout: LayoutLike = None) -> None:
         if not isinstance(model_path, ModelPath):
             raise ConfigError(

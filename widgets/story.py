@@ -56,6 +56,9 @@ class Story:
         >>> story = Story("An election", cluster, steps)
     """
 
+    title: str
+    steps: tuple[Step, ...]
+
     def __init__(self, title: str, run: Run, steps: Sequence[Step]) -> None:
         self.title = check_text("title", title)
         require_run(run)
@@ -67,7 +70,7 @@ class Story:
             )
         self._given = run
         self._run = fixed_run(run)
-        self.steps: tuple[Step, ...] = tuple(listed)
+        self.steps = tuple(listed)
         for index, step in enumerate(self.steps):
             earliest_ms = self.steps[index - 1].at_ms if index else 0.0
             problem = _problem(run, step, earliest_ms)

@@ -56,6 +56,11 @@ class ModelPath:
         >>> model_path.back()
     """
 
+    bounds: Bounds
+    path: tuple[int, ...]
+    descriptions: tuple[str, ...]
+    violation: Violation | None
+
     def __init__(self, bounds: Bounds, path: Iterable[int] = ()) -> None:
         if not isinstance(bounds, Bounds):
             raise ConfigError(
@@ -75,9 +80,9 @@ class ModelPath:
         return summary(self, "view")
 
     def _begin(self, path: Iterable[int]) -> None:
-        self.path: tuple[int, ...] = ()
-        self.descriptions: tuple[str, ...] = ()
-        self.violation: Violation | None = None
+        self.path = ()
+        self.descriptions = ()
+        self.violation = None
         self._state = self._model.initial_state
         self._path_trace = PathTrace(self.bounds)
         self._trace: Trace | None = None

@@ -83,6 +83,8 @@ class GoProgram(Program):
 
     __all__: tuple[str, ...] = (*Program.__all__, "build", "why_missing")
 
+    main: str
+
     def __init__(self, title: str, main: str) -> None:
         # Program's constructor needs the command, and an import must not read files to find it
         self.title = title
@@ -174,6 +176,9 @@ class GoLibrary(GoProgram):
 
     See docs/your_raft/reference/implementations.md.
     """
+
+    import_path: str
+    package: str
 
     def __init__(self, title: str, import_path: str, package: str, *, has_pre_vote: bool) -> None:
         super().__init__(title, title.lower())

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
-from raftcore.nodes.figure2.trial import recognise
+from raftcore.nodes.figure2.trial import Recognition, recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.message_format import quoted
 from raftcore.nodes.program import ProgramProcess
@@ -70,12 +70,16 @@ class MitRaft(GoProgram):
 
     __all__ = (*GoProgram.__all__, "recognition")
 
+    package: Path
+    own_paths: dict[str, Path]
+    recognition: Recognition
+
     def __init__(self, path: str | Path) -> None:
         self.package = _find_package(path)
         _warn_of_changed_persister(self.package)
         super().__init__(f"{self.package.name}/raft.go", "mit/node")
         self.is_opaque = True
-        self.own_paths: dict[str, Path] = {}
+        self.own_paths = {}
         """The student's files, by their paths in the module that is built."""
         self.folder = Path(tempfile.mkdtemp(prefix="raft-lab-"))
         weakref.finalize(self, shutil.rmtree, self.folder, ignore_errors=True)

@@ -75,6 +75,11 @@ class Program:
 
     is_opaque = False
 
+    command: list[str]
+    has_pre_vote: bool
+    folder: Path
+    title: str
+
     def __init__(
         self,
         command: str | Path | Sequence[str | Path],

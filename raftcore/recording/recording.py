@@ -97,6 +97,8 @@ class Recording(RunHandle):
         "view",
     )
 
+    paused: AbstractContextManager[object]
+
     def __init__(
         self,
         run: Source,

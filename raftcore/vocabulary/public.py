@@ -10,10 +10,9 @@ import sys
 from collections.abc import Callable, Collection, Mapping
 from functools import wraps
 from importlib import import_module
-from types import FrameType
 from typing import Any, TypeVar, cast
 
-from raftcore._support.source_lines import drop_own_frames, is_user_code
+from raftcore._support.source_lines import drop_own_frames
 from raftcore.vocabulary.errors import RaftLabError, Refused
 from raftcore.vocabulary.keywords import refuse_unknown, similar_names, suggestion
 from raftcore.vocabulary.read_only import USE_A_CLIENT, WRITING_METHODS, ReadOnly
@@ -110,7 +109,8 @@ def public_class(owner: Class) -> Class:
     """Apply `public_function` to a class's own methods, and refuse unknown attributes.
 
     If some members without an underscore are only for our other classes, list the public ones in
-    the class's `__all__`.
+    the class's `__all__`. The class and our subclasses of it must declare each attribute without
+    an underscore in their body, as in `title: str`.
     """
     names = ["__call__", "__contains__", "__getitem__", *public_members(owner)]
     # Users don't create read-only objects, and a condition needs new ones after every event.
@@ -186,14 +186,12 @@ def _not_readable(instance: object, name: str) -> AttributeError:
 
 
 def _assign(instance: object, name: str, value: object) -> None:
-    """Let users assign only traits and properties, since nothing else would take effect."""
+    """Refuse an assignment that can only be a mistake."""
     if name.startswith("_"):
         object.__setattr__(instance, name, value)
         return
     try:
-        member = getattr(type(instance), name, None)
-        has_setter = member.fset if isinstance(member, property) else hasattr(member, "__set__")
-        if not has_setter and _is_user(sys._getframe(1), instance):  # noqa: SLF001  documented
+        if not _is_assignable(type(instance), name, value):
             raise _not_assignable(instance, name)
         object.__setattr__(instance, name, value)
     except (AttributeError, RaftLabError) as error:
@@ -201,18 +199,32 @@ def _assign(instance: object, name: str, value: object) -> None:
         raise
 
 
-def _is_user(caller: FrameType, instance: object) -> bool:
-    """Whether the caller is a user's code, other than a method of the user's subclass."""
-    return is_user_code(caller.f_code.co_filename) and caller.f_locals.get("self") is not instance
+def _is_assignable(kind: type, name: str, value: object) -> bool:
+    if not hasattr(kind, name):
+        # a user's subclass may have attributes that it does not declare
+        return not _is_ours(kind) or _declares(kind, name)
+    member = getattr(kind, name)
+    if isinstance(member, property):
+        return member.fset is not None
+    if inspect.isfunction(member) or inspect.ismethod(member):
+        return callable(value)  # traitlets and mocks replace methods
+    return True
+
+
+def _is_ours(kind: type) -> bool:
+    return kind.__module__.partition(".")[0] in ("raftcore", "widgets")
+
+
+def _declares(kind: type, name: str) -> bool:
+    return any(name in inspect.get_annotations(base) for base in kind.__mro__ if _is_ours(base))
 
 
 def _not_assignable(instance: object, name: str) -> AttributeError:
     owner = type(instance).__name__
-    is_property = isinstance(getattr(type(instance), name, None), property)  # reading it may raise
-    if not is_property and not hasattr(instance, name):
+    if not hasattr(type(instance), name):
         return _unknown(owner, name, public_members(instance))
-    if not is_property and callable(getattr(instance, name)):
+    if not isinstance(getattr(type(instance), name), property):
         return AttributeError(f"{owner}.{name} is a method; call it instead of assigning to it")
-    if is_property and name == "servers":
+    if name == "servers":
         return AttributeError(f"can't assign to {owner}.servers: {USE_A_CLIENT}")
     return AttributeError(f"{owner}.{name} is read-only")

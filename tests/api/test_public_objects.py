@@ -200,6 +200,26 @@ def test_a_subclass_may_have_attributes_of_its_own():
     assert Named().title == "mine"
 
 
+@pytest.mark.parametrize("base", [Cluster, widgets.Ring])
+def test_a_subclass_gets_its_attributes_from_anywhere_but_keeps_its_methods(base: type):
+    class Labelled(base):
+        label = ""
+
+    labelled = Labelled() if base is Cluster else Labelled(Cluster())
+    labelled.label = "baseline"
+    labelled.undeclared = 1
+    assert (labelled.label, labelled.undeclared) == ("baseline", 1)
+    with pytest.raises(AttributeError, match="method"):
+        labelled.close = True
+    labelled.close()
+
+
+@pytest.mark.parametrize("file", ["mine.py", "site-packages/mine.py", raftcore.__file__])
+def test_a_misspelt_attribute_is_refused_whoever_assigns_it(file: str):
+    with pytest.raises(AttributeError, match="leader"):
+        exec(compile("self.leeder = 1", file, "exec"), {"self": Cluster()})
+
+
 def test_scheduled_actions_take_typed_text():
     scenario = Scenario(size=3, seed=1, actions=(Submit(5, "C1", "SET a x"),))
     cluster = Cluster.from_scenario(scenario)

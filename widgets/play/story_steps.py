@@ -46,6 +46,13 @@ class Step:
         >>> step = Step(162.5, "S2 has won the election.", show=["ring", "logs"], servers=["S2"])
     """
 
+    at_ms: float
+    caption: str
+    show: tuple[str, ...]
+    servers: tuple[ServerId, ...]
+    entry: int | None
+    task: str
+
     def __init__(
         self,
         at_ms: float,

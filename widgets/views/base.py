@@ -67,6 +67,8 @@ class View(BrowserWidget, FrameObserver):
     answer = traitlets.Dict().tag(sync=True)
     ended = traitlets.Unicode("").tag(sync=True)
 
+    cells: set[str | None]
+
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         """Show a run. Without one, the view waits for the frames of the lab that contains it."""
         super().__init__()
@@ -79,7 +81,7 @@ class View(BrowserWidget, FrameObserver):
         """What `inputs` returned for the latest state. None makes `show` compute a new state."""
         self._run: Callable[[], Run | None] = lambda: None
         """Returns the run of a standalone view while that run exists, and otherwise None."""
-        self.cells: set[str | None] = set()
+        self.cells = set()
         """The ids of the cells that have displayed the view."""
         if run is not None:
             self._stand_alone(run, layout)

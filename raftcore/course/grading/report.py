@@ -113,6 +113,8 @@ class Report:
         find: Computes the counterexample when it is first needed.
     """
 
+    grade: Grade
+
     def __init__(self, grade: Grade, find: Callable[[], Counterexample | None]) -> None:
         self.grade = grade
         self._find = find

@@ -3,9 +3,10 @@
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, GivenAnswer, correction
-from raftcore.course.predictions.question import find_question
+from raftcore.course.predictions.question import Question, find_question
 from raftcore.course.predictions.situations import UnsuitableRun
 from raftcore.course.student_seed import student_seed
+from raftcore.trace.view import ClusterView
 from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ConditionNotReached, ConfigError, ControlError, RuleError
 from raftcore.vocabulary.public import public_class
@@ -41,6 +42,17 @@ class Prediction:
     answer: what is right, and why.
     """
 
+    question: Question
+    student: str
+    seed: int | None
+    cluster: Cluster
+    scenario: Scenario
+    at_ms: float
+    view: ClusterView
+    run: Cluster
+    answer: Answer
+    given: GivenAnswer | None
+
     def __init__(
         self,
         text: str,
@@ -62,7 +74,7 @@ class Prediction:
         if student is not None:
             seed = student_seed(student, text)
             self.student = str(student)
-        self.seed: int | None = None
+        self.seed = None
         if cluster is None:
             # raises ConfigError
             self.seed = Scenario(size=1, seed=1 if seed is None else seed).seed
@@ -75,9 +87,7 @@ class Prediction:
         )
         self.run = self.cluster.fork()
         try:
-            self.answer: Answer = limited(self.question.answer, ANSWER_LIMIT_S, "the question")(
-                self.run
-            )
+            self.answer = limited(self.question.answer, ANSWER_LIMIT_S, "the question")(self.run)
         except UnsuitableRun:
             raise
         except (ConditionNotReached, ConfigError, ControlError, RuleError) as error:
@@ -86,7 +96,7 @@ class Prediction:
             raise ControlError(
                 "this question does not fit the run: what it asks about does not happen"
             ) from None
-        self.given: GivenAnswer | None = None
+        self.given = None
 
     @property
     def options(self) -> tuple[str, ...]:

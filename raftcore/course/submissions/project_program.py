@@ -28,6 +28,8 @@ _Line = TypeVar("_Line", Loaded, Mistake)
 class SubmittedProgram(Program):
     """A submission as a Program, usable only in this process. `title` is the file's name."""
 
+    attempt: SandboxGroup
+
     def __init__(self, command: list[str], title: str, attempt: SandboxGroup) -> None:
         super().__init__(command)
         self.title = title

@@ -21,6 +21,9 @@ class Choices(View):
     _esm = read_assets("js/dist/choices.js")
     _css = read_assets("views/choices/choices.css")
 
+    model_path: ModelPath
+    notice: str
+
     def __init__(self, model_path: ModelPath) -> None:
         super().__init__()
         self.model_path = model_path

@@ -591,7 +591,9 @@ def _figure_8_by_faults(script: Script) -> None:
     first = script.leader()
     clients = _append_in_minority(script, [first], 12)
     script.expect_any_leader(script.others(first))
-    second = max(cluster.view.leaders, key=lambda server: server.current_term).id
+    latest = cluster.view.latest_leader
+    assert latest
+    second = latest.id
     cluster.partition([first], [second], clients)  # before anybody gets an entry of its term
     clients += script.add_clients(1, second)
     script.run(50)

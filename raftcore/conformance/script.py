@@ -28,7 +28,7 @@ from raftcore.nodes.diagnosis.causes import furthest_behind
 from raftcore.nodes.errors import node_error
 from raftcore.nodes.message_format import quoted
 from raftcore.nodes.mit import MitRaft
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, latest_leader_among
 from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterministic_node
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId
@@ -256,7 +256,7 @@ class Script:
         """Expect these servers, or all, to follow one of them, and return it."""
         group = among or self.servers
         self._wait(NO_LEADER, partial(_why_no_leader, group))
-        return _latest_leader(group, self.cluster.view)
+        return _leader_name(group, self.cluster.view)
 
     def nominate(self, server: ServerId) -> list[int]:
         """Give a slowed server time to start an election. Returns its requests, which are held."""
@@ -287,7 +287,7 @@ class Script:
     def expect_any_leader(self, among: Group) -> None:
         """Expect one of these servers to win an election, even if it does not stay."""
         sentence = f"none of {', '.join(among)} has become leader, although they form a majority"
-        self._wait(NO_LEADER, lambda view: "" if _latest_leader(among, view) else sentence)
+        self._wait(NO_LEADER, lambda view: "" if _leader_name(among, view) else sentence)
 
     def expect_leader_stays(self, duration_ms: float, among: Group = ()) -> None:
         """Expect a leader of these servers, or of all, and then no other term."""
@@ -515,7 +515,7 @@ class Script:
 
         def needs_command(view: ClusterView) -> bool:
             """Whether a leader without a no-op needs a command to commit old entries (§5.4.2)."""
-            leader = _latest_leader(group, view)
+            leader = _leader_name(group, view)
             return bool(leader) and view.servers[leader].last_applied < index
 
         why_not = partial(_why_not_applied, group, index)
@@ -607,14 +607,14 @@ class Script:
             raise node_error(sentence, NONDETERMINISTIC)
 
 
-def _latest_leader(group: Group, view: ClusterView) -> ServerId:
-    """The leader of the highest term among these servers, or ""."""
-    leaders = [(server.current_term, server.id) for server in view.leaders if server.id in group]
-    return max(leaders, default=(0, ""))[1]
+def _leader_name(group: Group, view: ClusterView) -> ServerId:
+    """The name of the group's latest leader, or "". Of two in one term, the higher name."""
+    leader = latest_leader_among(view, sorted(group, reverse=True))
+    return leader.id if leader else ""
 
 
 def _why_no_leader(group: Group, view: ClusterView) -> str:
-    if not (name := _latest_leader(group, view)):
+    if not (name := _leader_name(group, view)):
         term = max(view.servers[other].current_term for other in group)
         return (
             f"there is no leader among {', '.join(group)}, although no message between them is "

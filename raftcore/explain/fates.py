@@ -11,7 +11,7 @@ from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.quorum import is_quorum, possible_voters
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.wording import join_with_and
 
@@ -161,7 +161,7 @@ def _electable(view: ClusterView) -> list[ServerView]:
     ends = {server.id: server.log.end for server in servers}
     electable = []
     for server in servers:
-        votes = {voter for voter, end in ends.items() if end <= ends[server.id]}
+        votes = possible_voters(server.id, ends)
         if server.id in server.configuration.all_voters and is_quorum(server.configuration, votes):
             electable.append(server)
     return sorted(electable, key=lambda server: server.paused or not server.alive)

@@ -26,7 +26,7 @@ from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.explain.eligible_leaders import eligible_leaders, guarantees_leader
 from raftcore.statemachine.command_text import format_command
-from raftcore.trace.view import ClusterView
+from raftcore.trace.view import ClusterView, idle_clients
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.errors import ConditionNotReached
@@ -146,7 +146,7 @@ def check_retry_answered(cluster: Cluster) -> NotConverged | None:
         or config.client_retry_ms > convergence_limit_ms(config)
     ):
         return None
-    client = next(_idle_clients(cluster.view))
+    client = next(_probe_clients(cluster.view))
     operation = _submit_and_lose_reply(cluster, client, leader)
     mended = cluster.view
     bound_ms = answer_limit_ms(config, len(cluster.server_ids)) + snapshot_ms(mended, config)
@@ -193,7 +193,7 @@ class ProbeClients:
 
     def __init__(self, cluster: Cluster, commands: tuple[Command, ...]) -> None:
         self._cluster = cluster
-        clients = _idle_clients(cluster.view)
+        clients = _probe_clients(cluster.view)
         self._waiting: list[tuple[ClientId, Command, SubmittedCommand]] = []
         for command in commands:
             self._submit(next(clients), command)
@@ -243,8 +243,8 @@ class ProbeClients:
         return NotConverged(missing.kind if missing else "unanswered", sentence, ANSWERED)
 
 
-def _idle_clients(view: ClusterView) -> Iterator[ClientId]:
+def _probe_clients(view: ClusterView) -> Iterator[ClientId]:
     """Clients that wait for nothing and whose links have no faults."""
-    in_use = {name for pair in view.links for name in pair}.union(view.pending)
+    with_faults = {name for pair in view.links for name in pair}
     names = (f"C{number}" for number in range(FIRST_PROBE_CLIENT, 10_000))
-    return (name for name in names if name not in in_use)
+    return (name for name in idle_clients(view, names) if name not in with_faults)

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from random import Random
 
 from raftcore.cluster.cluster import Cluster
+from raftcore.trace.view import idle_clients
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Command, Get, ReadMode, Set
 
@@ -48,7 +49,9 @@ class FaultInjector:
 
     def latest_leader(self) -> ServerId:
         """The leader of the highest term. There must be one."""
-        return max(self.cluster.view.leaders, key=lambda leader: leader.current_term).id
+        leader = self.cluster.view.latest_leader
+        assert leader
+        return leader.id
 
     def oldest_leader(self) -> ServerId:
         """The leader of the lowest term, which may be deposed without knowing it.
@@ -86,10 +89,8 @@ class FaultInjector:
 
     def _idle(self, clients: tuple[ClientId, ...]) -> ClientId:
         """An idle one of these clients, or any of them if all are busy."""
-        pending = self.cluster.view.pending
-        return self.random.choice(
-            [client for client in clients if client not in pending] or clients
-        )
+        idle = list(idle_clients(self.cluster.view, clients))
+        return self.random.choice(idle or clients)
 
     # ---- links
 

@@ -1,11 +1,18 @@
-"""Random logs that elections and partitions can produce."""
+"""Random logs that elections and partitions can produce, for hunts and for questions.
+
+A seed's run and a student's questions depend on the order of the random draws here.
+"""
 
 from random import Random
+from typing import TypeAlias
 
-from raftcore.vocabulary.basic_types import ServerId, Term
-from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.quorum import majority, possible_voters
 
 MOST_TERMS = 7
+
+Logs: TypeAlias = dict[ServerId, list[Term]]
+"""The term of each entry, by server."""
 
 
 def random_logs(random: Random, size: int) -> tuple[dict[ServerId, str], Term]:
@@ -13,23 +20,51 @@ def random_logs(random: Random, size: int) -> tuple[dict[ServerId, str], Term]:
 
     In each term the leader, if there is one, reaches some followers.
     """
-    logs: dict[ServerId, list[Term]] = {f"S{number}": [] for number in range(1, size + 1)}
+    logs = _empty_logs(size)
     latest = random.randint(1, MOST_TERMS)
     for term in range(1, latest + 1):
         leader = random.choice(list(logs))
-        voters = [name for name, log in logs.items() if _end(log) <= _end(logs[leader])]
-        if len(voters) < majority(size):  # it loses the election (§5.4.1)
+        if leader not in electable(logs):
             continue
         logs[leader] += [term] * random.randrange(4)
-        for follower in random.sample(list(logs), random.randrange(size + 1)):
-            received = logs[leader][: random.randint(0, len(logs[leader]))]
-            # entries that match stay (Figure 2, AppendEntries, step 3)
-            if logs[follower][: len(received)] != received:
-                logs[follower] = received
-    return {name: " ".join(map(str, log)) for name, log in logs.items()}, latest
+        _replicate(random, logs, leader, min_length=0)
+    return _as_text(logs), latest
 
 
-def _end(log: list[Term]) -> tuple[Term, int]:
-    """The last term and index of a log. The greater pair is more up to date (§5.4.1)."""
+def short_logs(random: Random) -> dict[ServerId, str]:
+    """Five logs for a question. In each of four terms, a leader adds one or two entries."""
+    logs = _empty_logs(5)
+    for term in range(1, 5):
+        leader = random.choice(electable(logs))
+        logs[leader] += [term] * random.randint(1, 2)
+        _replicate(random, logs, leader, min_length=1)
+    return _as_text(logs)
+
+
+def electable(logs: Logs) -> list[ServerId]:
+    """The servers whose log is at least as up to date as those of a majority (§5.4.1)."""
+    ends = {name: _end(log) for name, log in logs.items()}
+    return [name for name in logs if len(possible_voters(name, ends)) >= majority(len(logs))]
+
+
+def _empty_logs(size: int) -> Logs:
+    return {f"S{number}": [] for number in range(1, size + 1)}
+
+
+def _replicate(random: Random, logs: Logs, leader: ServerId, min_length: int) -> None:
+    """Copy a prefix of the leader's log, of at least `min_length` entries, to some servers."""
+    for follower in random.sample(list(logs), random.randint(0, len(logs))):
+        received = logs[leader][: random.randint(min_length, len(logs[leader]))]
+        # entries that match stay (Figure 2, AppendEntries, step 3)
+        if logs[follower][: len(received)] != received:
+            logs[follower] = received
+
+
+def _as_text(logs: Logs) -> dict[ServerId, str]:
+    return {name: " ".join(map(str, log)) for name, log in logs.items()}
+
+
+def _end(log: list[Term]) -> tuple[Term, Index]:
+    """The last term and index of a log."""
     last_term = log[-1] if log else 0
     return last_term, len(log)

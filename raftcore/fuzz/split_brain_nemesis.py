@@ -58,7 +58,7 @@ class SplitBrainNemesis(FaultInjector):
             cut = self.random.randrange(1, len(names))
             sides = names[:cut], names[cut:]
             able = [
-                [view.servers[name] for name in side if _can_win(view, name, side)]
+                [view.servers[name] for name in side if _can_ask_majority(view, name, side)]
                 for side in sides
             ]
             if all(able):
@@ -243,8 +243,8 @@ class SplitBrainNemesis(FaultInjector):
         self._run_until(lambda view: any(leader.current_term > term for leader in view.leaders))
 
 
-def _can_win(view: ClusterView, name: ServerId, side: list[ServerId]) -> bool:
-    """Whether this server could win an election among the servers on its side.
+def _can_ask_majority(view: ClusterView, name: ServerId, side: list[ServerId]) -> bool:
+    """Whether this server can campaign, and a majority runs on its side. Logs do not count.
 
     In a joint configuration one of the two majorities is enough, as it may be for wrong rules.
     """

@@ -1,6 +1,6 @@
 """Immutable views of the cluster at one moment, computed from the trace."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec import Struct
 
@@ -395,7 +395,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     @property
     def latest_leader(self) -> ServerView | None:
         """The leader with the highest term, whether or not a majority follows it, or None."""
-        return max(self.leaders, key=lambda server: server.current_term, default=None)
+        return latest_leader_among(self, self.servers)
 
 
 def require_view(value: object) -> None:
@@ -404,3 +404,18 @@ def require_view(value: object) -> None:
         raise ConfigError(
             f"{short_repr(value)} is not a view; pass cluster.view or cluster.trace.view_at(at_ms)"
         )
+
+
+def latest_leader_among(view: ClusterView, group: Iterable[ServerId]) -> ServerView | None:
+    """The running leader with the highest term in this group, or None.
+
+    If a wrong Raft has two leaders in that term, it is the first of them in `group`.
+    """
+    leaders = {leader.id: leader for leader in view.leaders}
+    in_group = [leaders[name] for name in group if name in leaders]
+    return max(in_group, key=lambda leader: leader.current_term, default=None)
+
+
+def idle_clients(view: ClusterView, names: Iterable[ClientId]) -> Iterator[ClientId]:
+    """Those of these clients that are not waiting for an answer, in the same order."""
+    return (name for name in names if name not in view.pending)

@@ -6,7 +6,7 @@ A joint configuration has two groups of voters, and a quorum needs a majority in
 from collections.abc import Collection, Container, Mapping
 from math import inf
 
-from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.membership import Configuration
 
 
@@ -85,3 +85,16 @@ def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]
         majority_index(configuration.next_voters, reached),
     )
     return 0 if index == inf else int(index)
+
+
+def possible_voters(
+    candidate: ServerId, log_ends: Mapping[ServerId, tuple[Term, Index]]
+) -> set[ServerId]:
+    """The servers that find the candidate's log up to date (§5.4.1), including itself.
+
+    `log_ends` has the last term and index of each log.
+
+    >>> sorted(possible_voters("S2", {"S1": (1, 9), "S2": (2, 3), "S3": (2, 4)}))
+    ['S1', 'S2']
+    """
+    return {voter for voter, end in log_ends.items() if end <= log_ends[candidate]}

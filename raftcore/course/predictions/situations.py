@@ -5,13 +5,13 @@ from random import Random
 
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.explain import why_no_leader
-from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId, Term
+from raftcore.trace.view import ClusterView, ServerView, idle_clients
+from raftcore.vocabulary.basic_types import ClientId, Index, Role, ServerId
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.events import Committed
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.quorum import groups_without_majority, majority
+from raftcore.vocabulary.quorum import groups_without_majority
 from raftcore.vocabulary.wording import join_with_and
 
 SETTLED_MS = 1_500.0
@@ -38,7 +38,7 @@ def leader_of(run: Cluster) -> ServerView:
     return view.servers[view.leader]
 
 
-def latest_leader(run: Cluster) -> ServerView:
+def require_latest_leader(run: Cluster) -> ServerView:
     """The running leader of the latest term, whether or not a majority follows it.
 
     Raises UnsuitableRun if there is none.
@@ -123,11 +123,8 @@ def campaigning(view: ClusterView) -> list[ServerId]:
 def free_client(view: ClusterView) -> ClientId:
     """A client that waits for nothing and can reach all servers."""
     cut = {end for link in view.cut_ms for end in link}
-    return next(
-        name
-        for name in map("C{}".format, range(1, 100))
-        if name not in view.pending and name not in cut
-    )
+    names = (f"C{number}" for number in range(1, 100))
+    return next(name for name in idle_clients(view, names) if name not in cut)
 
 
 def commit_command(run: Cluster) -> tuple[ServerId, Index] | None:
@@ -148,29 +145,3 @@ def commit_command(run: Cluster) -> tuple[ServerId, Index] | None:
                 ]:
                     return event.server, event.index
     return None
-
-
-# ---- logs
-
-
-def random_logs(random: Random, size: int = 5, terms: int = 4) -> dict[ServerId, str]:
-    """Random logs, as left by successive leaders that each reached only some followers."""
-    logs: dict[ServerId, list[Term]] = {f"S{number}": [] for number in range(1, size + 1)}
-    for term in range(1, terms + 1):
-        leader = random.choice(electable(logs))
-        logs[leader] = [*logs[leader], *[term] * random.randint(1, 2)]
-        for name in random.sample(sorted(logs), random.randint(0, size)):
-            received = logs[leader][: random.randint(1, len(logs[leader]))]
-            if logs[name][: len(received)] != received:
-                logs[name] = received
-    return {name: " ".join(map(str, log)) for name, log in logs.items()}
-
-
-def electable(logs: dict[ServerId, list[Term]]) -> list[ServerId]:
-    """The servers whose log is at least as up to date as those of a majority (§5.4.1)."""
-    ends = {name: (log[-1] if log else 0, len(log)) for name, log in logs.items()}
-    return [
-        name
-        for name in logs
-        if sum(end <= ends[name] for end in ends.values()) >= majority(len(logs))
-    ]

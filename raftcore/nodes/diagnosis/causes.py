@@ -34,7 +34,7 @@ from raftcore.nodes.diagnosis.exchanges import (
     who_stalls,
 )
 from raftcore.trace.trace import Trace
-from raftcore.trace.view import ClusterView, ServerView
+from raftcore.trace.view import ClusterView, latest_leader_among
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, ServerId
@@ -199,7 +199,7 @@ def _opaque_traffic(
     if kind == TOO_MANY_BYTES:
         return opaque_entries(events, view.servers)
     recent = events[trace.position_at(max(view.at_ms - RECENT_MS, 0)) :]
-    if not _leader_of(view, group):  # each election has a new term, so no message repeats
+    if not latest_leader_among(view, group):  # each election has a new term, so no message repeats
         return f"lately {opaque_tally(recent, group)}"
     among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
     exchange = repeated_exchange(recent, among)
@@ -239,7 +239,7 @@ def _last_progress(
     """
     since_ms = _last_fault_or_repair_ms(events)
     received = ""
-    if kind == NO_LEADER or not _leader_of(view, group):
+    if kind == NO_LEADER or not latest_leader_among(view, group):
         stall = "No server has become leader"
         wins = (one.at_ms for one in events if type(one) is ev.RoleChanged and one.role is LEADER)
         since_ms = max([since_ms, *wins])
@@ -283,11 +283,6 @@ def _largest_group(view: ClusterView) -> list[ServerId]:
     return max(groups, key=len, default=[])
 
 
-def _leader_of(view: ClusterView, group: Collection[ServerId]) -> ServerView | None:
-    leaders = (server for server in view.leaders if server.id in group)
-    return max(leaders, key=lambda server: server.current_term, default=None)
-
-
 def furthest_behind(view: ClusterView, group: Collection[ServerId]) -> ServerId:
     """The server of the group that has applied least. In a tie, the first by name."""
     return min(sorted(group), key=lambda name: view.servers[name].last_applied)
@@ -295,7 +290,7 @@ def furthest_behind(view: ClusterView, group: Collection[ServerId]) -> ServerId:
 
 def _leader_and_behind(view: ClusterView, group: list[ServerId]) -> list[ServerId]:
     """The leader and the server that is furthest behind; all of the group if they are not two."""
-    leader = _leader_of(view, group)
+    leader = latest_leader_among(view, group)
     behind = furthest_behind(view, group)
     return [leader.id, behind] if leader and leader.id != behind else group
 
@@ -304,7 +299,7 @@ def _why_stuck(
     events: Sequence[ev.Event], view: ClusterView, group: list[ServerId]
 ) -> ev.Departed | None:
     """The departure that keeps the group from electing a leader, or from applying its log."""
-    leader = _leader_of(view, group)
+    leader = latest_leader_among(view, group)
     if leader is None:
         return _first_departure(events, view, {**FOLLOWING, **ELECTING}, group)
     behind = [
@@ -403,5 +398,5 @@ def _recent_stall(
     if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
         return ""
     recent = events[trace.position_at(since_ms) :]
-    stall = who_stalls(recent, view, group, _leader_of(view, group))
+    stall = who_stalls(recent, view, group, latest_leader_among(view, group))
     return f"in the last {view.at_ms - since_ms:,.0f} ms, {stall}" if stall else ""

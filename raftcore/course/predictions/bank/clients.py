@@ -11,8 +11,8 @@ from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
     UnsuitableRun,
     free_client,
-    latest_leader,
     leader_of,
+    require_latest_leader,
 )
 from raftcore.staging import led_cluster, lose_answer
 from raftcore.trace.view import ServerView
@@ -191,7 +191,7 @@ def skewed_lease(seed: int) -> Cluster:
 @question("Will the old leader answer with an old value?", lab=9, start=skewed_lease)
 def slow_clock(run: Cluster) -> Answer:
     """A lease is safe whatever the clocks do, or a wrong clock always breaks it."""
-    new = latest_leader(run)
+    new = require_latest_leader(run)
     view = run.view
     old = next(
         (server for server in view.servers.values() if (new.id, server.id) in view.cut_ms), None

@@ -6,7 +6,7 @@ from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.bank.elections import just_crashed
 from raftcore.course.predictions.bank.partitions import partitioned
-from raftcore.course.predictions.bank.safety import votes_text
+from raftcore.course.predictions.bank.safety import has_enough_votes, votes_text
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
     SETTLED_MS,
@@ -14,14 +14,14 @@ from raftcore.course.predictions.situations import (
     campaigning,
     elect_next,
     free_client,
-    latest_leader,
     leader_of,
-    random_logs,
+    require_latest_leader,
     require_no_leader,
     running,
     set_order,
     timers_text,
 )
+from raftcore.fuzz.initial_logs import short_logs
 from raftcore.staging import led_cluster
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
@@ -32,7 +32,7 @@ from raftcore.vocabulary.events import EntriesAppended
 def timers_and_logs(seed: int) -> Cluster:
     """Different logs, and the first candidate is not always one that can win."""
     random = Random(seed)
-    cluster = Cluster(5, seed, FIGURE_2, logs=random_logs(random))
+    cluster = Cluster(5, seed, FIGURE_2, logs=short_logs(random))
     set_order(cluster, random.sample(cluster.server_ids, 4))
     return cluster
 
@@ -46,12 +46,12 @@ def next_leader(run: Cluster) -> Answer:
     right = elect_next(run).id
     run.run_for(100)
     why = {name: votes_text(before, name) for name in running(before) if name != right}
+    for name in why:
+        if has_enough_votes(before, name):
+            why[name] += f" But {right} was elected before it."
     return Choice(
         right=right,
-        why={
-            name: f"{said} But {right} was elected before it." if "can win" in said else said
-            for name, said in why.items()
-        },
+        why=why,
         reason=(
             f"{right} is the first candidate whose log is at least as up to date as those of a "
             "majority. §5.2, §5.4.1"
@@ -212,7 +212,7 @@ def one_or_two_leaders(seed: int) -> Cluster:
 @question("Who adds a command to its log if a client asks it?", lab=3, start=one_or_two_leaders)
 def accepting(run: Cluster) -> Answer:
     """A client can write to any server, or a leader that was replaced refuses its commands."""
-    latest_leader(run)
+    require_latest_leader(run)
     leaders = {server.id: server.current_term for server in run.view.leaders}
     command = Set("asked", "1")
     accepted = []

@@ -12,8 +12,8 @@ from raftcore.course.predictions.situations import (
     UnsuitableRun,
     commit_command,
     free_client,
-    latest_leader,
     leader_of,
+    require_latest_leader,
     running,
 )
 from raftcore.explain.connectivity import connected_groups
@@ -394,11 +394,11 @@ def one_way(seed: int) -> Cluster:
 @question("Will another server become the leader?", lab=4, start=one_way)
 def one_way_partition(run: Cluster) -> Answer:
     """A leader is replaced as soon as it can't work."""
-    leader = latest_leader(run)
+    leader = require_latest_leader(run)
     others = [name for name in running(run.view) if name != leader.id]
     sends = any((leader.id, name) not in run.view.cut_ms for name in others)
     run.run_for(SETTLED_MS)
-    latest = latest_leader(run)
+    latest = require_latest_leader(run)
     fate = "arrive, but no answer reaches it" if sends else "are lost, but it still receives some"
     return yes_or_no(
         latest.id != leader.id,

@@ -4,13 +4,13 @@ from random import Random
 
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Number, Order, Several, yes_or_no
-from raftcore.course.predictions.bank.safety import can_win
+from raftcore.course.predictions.bank.safety import wins_if_first
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
     UnsuitableRun,
     commit_command,
-    latest_leader,
     leader_of,
+    require_latest_leader,
     running,
     set_order,
 )
@@ -134,7 +134,7 @@ def still_writing(seed: int) -> Cluster:
 @question("How many leader entries surely survive a power failure?", lab=6, start=still_writing)
 def synced_entries(run: Cluster) -> Answer:
     """Whatever a server has written is on its disk."""
-    leader = latest_leader(run)
+    leader = require_latest_leader(run)
     right = leader.synced_index
     length = leader.log.last_index
     run.crash(leader.id)
@@ -247,7 +247,7 @@ def lost_by_disks(run: Cluster) -> Answer:
     for name in names:
         run.restart(name)
     empty = [name for name in names if not run.view.servers[name].log.last_index]
-    winners = [name for name in empty if can_win(run, name)]
+    winners = [name for name in empty if wins_if_first(run, name)]
     set_order(run, winners[:1] or [name for name in names if name not in empty][:1])
     run.run_for(300)
     if winners:

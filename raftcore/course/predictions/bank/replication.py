@@ -10,14 +10,13 @@ from raftcore.course.predictions.situations import (
     commit_command,
     crash_some,
     elect_next,
-    electable,
-    latest_leader,
     leader_of,
-    random_logs,
+    require_latest_leader,
     require_no_leader,
     running,
     set_order,
 )
+from raftcore.fuzz.initial_logs import electable, short_logs
 from raftcore.staging import led_cluster
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
@@ -124,7 +123,7 @@ def crashes_left(run: Cluster) -> Answer:
 )
 def is_answered(run: Cluster) -> Answer:
     """One missing server stops the cluster, or a single leader can go on alone."""
-    latest_leader(run)
+    require_latest_leader(run)
     size = len(run.view.configuration.all_voters)
     alive = len(running(run.view))
     is_committed = commit_command(run) is not None
@@ -268,7 +267,7 @@ def leader_to_be(seed: int) -> Cluster:
     """Logs that differ, and one server that will win the next election."""
     random = Random(seed)
     while True:
-        logs = random_logs(random)
+        logs = short_logs(random)
         terms = {name: [*map(int, log.split())] for name, log in logs.items()}
         winner = random.choice(electable(terms))
         losers = [

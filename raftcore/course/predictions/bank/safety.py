@@ -11,13 +11,12 @@ from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import (
     UnsuitableRun,
     campaigning,
-    electable,
-    random_logs,
     require_no_leader,
     running,
     set_order,
 )
 from raftcore.explain.connectivity import why_unreachable
+from raftcore.fuzz.initial_logs import electable, short_logs
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, Role, ServerId, Term
 from raftcore.vocabulary.config import FIGURE_2
@@ -32,7 +31,7 @@ def different_logs(seed: int) -> Cluster:
     """Newly started servers. Some logs are too old to win, and the longest is not the best."""
     random = Random(seed)
     while True:
-        logs = random_logs(random)
+        logs = short_logs(random)
         terms = {name: [*map(int, log.split())] for name, log in logs.items()}
         longest = max(terms, key=lambda name: len(terms[name]))
         if longest not in electable(terms):
@@ -69,12 +68,36 @@ def with_timer(view: ClusterView) -> list[ServerId]:
     ]
 
 
-def can_win(run: Cluster, name: ServerId) -> bool:
-    """Whether this server can become the next leader."""
+def wins_if_first(run: Cluster, name: ServerId) -> bool:
+    """Whether this server is elected in a fork in which its timer runs out first."""
     return elected(run, name).leader == name
 
 
+def has_enough_votes(view: ClusterView, name: ServerId) -> bool:
+    """Whether this server can become a candidate, and a majority would vote for it."""
+    candidate = view.servers[name]
+    if not candidate.alive or candidate.paused:
+        return False
+    voters = view.configuration.all_voters
+    ahead, silent = _missing_votes(view, name)
+    return len(voters) - len(ahead) - len(silent) >= majority(len(voters))
+
+
+def _missing_votes(view: ClusterView, name: ServerId) -> tuple[list[ServerId], list[ServerId]]:
+    """The voters whose logs are ahead of this candidate's, and the others that can't answer."""
+    candidate = view.servers[name]
+    voters = view.configuration.all_voters
+    ahead = [other for other in voters if view.servers[other].log.end > candidate.log.end]
+    silent = [
+        other
+        for other in voters
+        if other != name and other not in ahead and why_unreachable(view, candidate, other)
+    ]
+    return ahead, silent
+
+
 def votes_text(view: ClusterView, name: ServerId) -> str:
+    """Whether this server can win an election, and why, in a sentence."""
     candidate = view.servers[name]
     voters = view.configuration.all_voters
     if not candidate.alive or candidate.paused:
@@ -82,14 +105,9 @@ def votes_text(view: ClusterView, name: ServerId) -> str:
             f"{name} is {'paused' if candidate.alive else 'crashed'}, so it can't become a "
             "candidate."
         )
-    ahead = [other for other in voters if view.servers[other].log.end > candidate.log.end]
-    silent = [
-        other
-        for other in voters
-        if other != name and other not in ahead and why_unreachable(view, candidate, other)
-    ]
+    ahead, silent = _missing_votes(view, name)
     votes = len(voters) - len(ahead) - len(silent)
-    if votes >= majority(len(voters)):
+    if has_enough_votes(view, name):
         return f"{name} can win: {votes} of {len(voters)} servers would vote for it."
     refusals = (
         f"{join_with_and(ahead)} {'has' if len(ahead) == 1 else 'have'} a more up-to-date log"
@@ -110,7 +128,7 @@ def possible_leaders(run: Cluster) -> Answer:
     require_no_leader(run)
     view = run.view
     alive = [name for name, server in view.servers.items() if server.alive]
-    winners = tuple(name for name in alive if can_win(run, name))
+    winners = tuple(name for name in alive if wins_if_first(run, name))
     run.run_for(600)
     needed = majority(len(view.configuration.all_voters))
     return Several(
@@ -222,7 +240,7 @@ def on_a_majority(seed: int) -> Cluster:
 def _with_majority(seed: int, can_be_lost: bool) -> Cluster:
     random = Random(seed)
     while True:
-        logs = random_logs(random)
+        logs = short_logs(random)
         cluster = Cluster(5, seed, FIGURE_2, logs=logs)
         index = majority_index(cluster.view)
         winners = set(electable({name: [*map(int, log.split())] for name, log in logs.items()}))
@@ -271,7 +289,7 @@ def figure_8(run: Cluster) -> Answer:
     if not index:
         raise UnsuitableRun("in this cluster no entry is on a majority of the logs")
     owners = holders(run.view, index)
-    winners = [name for name in running(run.view) if can_win(run, name)]
+    winners = [name for name in running(run.view) if wins_if_first(run, name)]
     if not winners:
         raise UnsuitableRun("in this cluster nobody can win an election")
     can_be_lost = safe_index(run) < index
@@ -312,7 +330,7 @@ def impossible(logs: Mapping[ServerId, str]) -> bool:
 
 def any_log(random: Random) -> str:
     return next(
-        log for log in iter(lambda: random_logs(random)["S1"], None) if len(set(log.split())) > 1
+        log for log in iter(lambda: short_logs(random)["S1"], None) if len(set(log.split())) > 1
     )
 
 

@@ -4,7 +4,7 @@ from random import Random
 
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
-from raftcore.course.predictions.bank.safety import can_win
+from raftcore.course.predictions.bank.safety import wins_if_first
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import UnsuitableRun, leader_of, running, set_order
 from raftcore.staging import led_cluster
@@ -231,7 +231,7 @@ def empty_log_wins(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "this question needs a server whose snapshot covers its whole log, and no leader"
         )
-    wins = can_win(run, compacted.id)
+    wins = wins_if_first(run, compacted.id)
     set_order(run, [compacted.id])
     run.run_for(300)
     covered = compacted.log.last_index

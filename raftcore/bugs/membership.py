@@ -46,7 +46,7 @@ def change_before_first_commit(me: NodeState, wanted: Configuration) -> str:
     """Why a membership change can't start. Allows one before the leader's first commit."""
     objection = membership.why_no_change(me, wanted)
     # wrong: the change of an earlier leader may still be committed
-    return "" if "of its own term" in objection else objection
+    return "" if objection == membership.no_commit_yet(me.id) else objection
 
 
 def either_majority(configuration: Configuration, agreeing: AbstractSet[ServerId]) -> bool:

@@ -1,6 +1,5 @@
 """What simulated and live clients share: arguments become commands, and answers become results."""
 
-import re
 from typing import Any
 
 from msgspec.structs import replace
@@ -110,20 +109,10 @@ def _failure(answer: Completed) -> Exception:
     command = answer.command
     if isinstance(command, Call):
         message = answer.value or f"{command.name} was refused"
-        return Refused(message) if _is_refusal(command, message) else CommandFailedError(message)
+        return CommandFailedError(message) if answer.raised else Refused(message)
     if isinstance(command, Append):
         return CommandError(
             f"{short_command(command)} changed nothing: the value would be longer than "
             f"{MAX_VALUE_BYTES:,} bytes"
         )
     return CommandFailedError(f"a server answered that {short_command(command)} failed")
-
-
-def _is_refusal(call: Call, message: str) -> bool:
-    """Whether the message is the function's own, and not the server's report of an error.
-
-    Replies and sessions keep only the text of a failure, so its form has to tell them apart.
-    """
-    is_missing = message == f"this server has no command {call.name}"
-    has_raised = re.match(rf"{re.escape(call.name)} raised \w+(: | \(line |$)", message)
-    return not is_missing and not has_raised

@@ -388,6 +388,7 @@ class SimClient:
             index,
             self._attempts,
             latency_ms,
+            raised=reply is not None and reply.reason is Reason.RAISED,
         )
         if self._emit:
             self._emit(operation.answer)

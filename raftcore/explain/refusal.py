@@ -102,6 +102,10 @@ _CLIENTS = {
         "The command was carried out: its function refused or raised an exception, "
         "so nothing changed. This is the final answer. §8"
     ),
+    Reason.RAISED: (
+        "The command failed: its function raised an exception, or {server} does not have it, "
+        "so nothing changed. This is the final answer. §8"
+    ),
     Reason.MISMATCH: (
         "The command was carried out: the key does not hold the expected value, "
         "so nothing changed. This is the final answer. "

@@ -48,8 +48,8 @@ class Mirror(NodeState):
     """
 
     __slots__ = (
-        "_clock_was",
-        "_known",
+        "_last_rate_change",
+        "_progress",
         "_shown_ms",
         "hard_state",
         "is_opaque",
@@ -59,15 +59,25 @@ class Mirror(NodeState):
     )
 
     def begin(self, title: str, saved: HardState, is_opaque: bool) -> None:
-        """Set the fields that only a mirror has. title: what errors call the node."""
+        """Set the fields that a mirror has in addition to those of NodeState.
+
+        Args:
+            title: What errors call the node.
+            saved: The term and the vote on its disk.
+            is_opaque: Whether the node hides its log and the contents of its messages.
+        """
         self.title = title
         self.hard_state = saved
         self.is_opaque = is_opaque
         self.records: list[Record] = []
         self.timers: dict[str, float] = {}
-        self.deadline_ms = self._shown_ms = inf
-        self._clock_was = 0.0, 0.0  # the simulated time and its own, when its rate last changed
-        self._known: dict[ServerId, tuple[Index, Index]] = {}  # a leader's nextIndex and matchIndex
+        self.deadline_ms = inf
+        self._shown_ms = inf
+        """The deadline of the timer that views show, as the latest event reported it."""
+        self._last_rate_change = (0.0, 0.0)
+        """The simulated time and the node's own time when its clock last changed its rate."""
+        self._progress: dict[ServerId, tuple[Index, Index]] = {}
+        """Each follower's nextIndex and matchIndex, as the latest event reported them."""
 
     # ---- role, term and vote
 
@@ -94,7 +104,7 @@ class Mirror(NodeState):
         if term != self.current_term:
             self.voted_for = None
         self.current_term = term
-        self._known = {}
+        self._progress = {}
         self._set_role(role)
 
     def _note_vote(self, vote: ServerId | None) -> None:
@@ -120,8 +130,8 @@ class Mirror(NodeState):
             if peer == self.id or peer not in next_index or peer not in match_index:
                 continue
             known = next_index[peer], match_index[peer]
-            if known != self._known.get(peer):
-                self._known[peer] = known
+            if known != self._progress.get(peer):
+                self._progress[peer] = known
                 unknown = FollowerState.UNKNOWN
                 self.emit(ev.ProgressChanged(self.now_ms, self.id, peer, *known, unknown))
 
@@ -163,7 +173,13 @@ class Mirror(NodeState):
         self.records.append(LogSuffix(first_index, entries))
 
     def save_snapshot(self, record: protocol.SaveSnapshot, is_offered: bool) -> None:
-        """Compact the log. A snapshot that the store has not offered replaces the store."""
+        """Record a snapshot that the node has saved, and the entries that follow it.
+
+        Args:
+            record: What the node has saved.
+            is_offered: Whether the data came from this server's own store, so that the node only
+                compacts its log. Otherwise it came from a leader, and replaces the store.
+        """
         given = record.snapshot
         log = self.log
         index = given.last_included_index
@@ -182,20 +198,23 @@ class Mirror(NodeState):
                 WRONG_SAVE,
             )
         self.snapshot = Snapshot(index, term, self.configuration, data)
-        kept = index <= log.last_index and log.has(index, term)
-        if kept:
+        # Figure 13, steps 6 and 7: later entries stay only if the log has the snapshot's last one
+        keeps_log = index <= log.last_index and log.has(index, term)
+        if keeps_log:
             log.compact(index)
         else:
             log.reset(index, term, self.configuration)
             self.synced_index = 0
+
         if is_offered:
             self.emit(ev.SnapshotTaken(self.now_ms, self.id, index, term, len(data)))
         else:
             self.installed_snapshot = self.snapshot
             self.commit_index = index
-            self.last_applied = max(self.last_applied, index) if kept else index
-            self.emit(ev.SnapshotInstalled(self.now_ms, self.id, index, term, kept, data))
+            self.last_applied = max(self.last_applied, index) if keeps_log else index
+            self.emit(ev.SnapshotInstalled(self.now_ms, self.id, index, term, keeps_log, data))
         self.save_entries(index + 1, record.entries)
+        # a checkpoint holds the whole state, so it replaces this step's earlier records
         self.records = [Checkpoint(self.hard_state, self.snapshot, tuple(log.entries))]
 
     def check_log_end(self, state: State, is_start: bool) -> None:
@@ -252,7 +271,7 @@ class Mirror(NodeState):
 
     def own_ms(self, now_ms: float) -> float:
         """The time by this server's clock."""
-        simulated_ms, own_ms = self._clock_was
+        simulated_ms, own_ms = self._last_rate_change
         return own_ms + (now_ms - simulated_ms) * self.clock_rate
 
     def note_timers(self, changes: list[protocol.SetTimer]) -> None:
@@ -275,7 +294,7 @@ class Mirror(NodeState):
         self.note_timers([])
 
     def set_clock_rate(self, rate: float, now_ms: float) -> None:
-        self._clock_was = (now_ms, self.own_ms(now_ms))
+        self._last_rate_change = (now_ms, self.own_ms(now_ms))
         self.now_ms = now_ms
         for name, at_ms in self.timers.items():
             self.timers[name] = rescaled_moment(at_ms, now_ms, self.clock_rate / rate)

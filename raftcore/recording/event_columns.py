@@ -141,11 +141,19 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
     assert len(set(columns.values())) == len(columns), (
         f"two fields of {kind.__name__} have the same column"
     )
-    # mypy can't check a type that is built at run time
-    decoder = msgspec.msgpack.Decoder(
-        tuple[tuple(types[field] for field in rest)] if rest else tuple[()]  # type: ignore[misc]
-    )
-    return ColumnLayout(columns, enums, rest, decoder.decode)
+    return ColumnLayout(columns, enums, rest, _rest_decoder(kind, rest))
+
+
+def _rest_decoder(kind: type[Event], rest: tuple[str, ...]) -> Callable[[bytes], Any]:
+    """Decodes these fields. An older recording may lack the last ones, which have defaults."""
+    fields = [
+        (field.name, field.type, msgspec.field(default=field.default))
+        for field in msgspec.structs.fields(kind)
+        if field.name in rest
+    ]
+    array = msgspec.defstruct("Rest", fields, array_like=True, forbid_unknown_fields=True)
+    decoder = msgspec.msgpack.Decoder(array)
+    return lambda data: msgspec.structs.astuple(decoder.decode(data))
 
 
 def _columns_of(kind: type[Event]) -> list[str]:

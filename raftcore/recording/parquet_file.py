@@ -29,7 +29,9 @@ from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, Fi
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 
 FORMAT = "raftlab recording"
-VERSION = 8
+VERSION = 9
+"""Version 8 has the same layout, but its Completed lacks the field `raised`."""
+
 _UNTYPED_VERSION = 7
 """It has the same layout, but its APPEND and CAS treated all values as text."""
 

@@ -29,6 +29,7 @@ from raftcore.vocabulary.errors import UNREADABLE, CorruptSnapshotError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Session, SnapshotData
+from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.sessions import answer_repeated_command
 
 _ENCODER = msgspec.msgpack.Encoder()
@@ -56,6 +57,7 @@ class StateMachine:
     __slots__ = (
         "_latest_ms",
         "_none_expires_before_ms",
+        "_raised",
         "_session_timeout_ms",
         "answer_repeated",
         "check_store",
@@ -69,6 +71,8 @@ class StateMachine:
     def __init__(self, session_timeout_ms: float) -> None:
         self.kv_store: dict[str, str] = {}
         self.sessions: OrderedDict[Index, Session] = OrderedDict()
+        # The sessions whose latest command failed for Reason.RAISED. A retry gets the same reason.
+        self._raised: set[Index] = set()
         self.answer_repeated: Callable[[Session | None, Entry], Result | None] = (
             answer_repeated_command
         )
@@ -138,9 +142,14 @@ class StateMachine:
             sessions[session_id] = Session(
                 session.client_id, entry.sequence_num, result.ok, result.value, self._latest_ms
             )
+            if result.reason is Reason.RAISED:
+                self._raised.add(session_id)
+            else:
+                self._raised.discard(session_id)
         else:
             if not result.ok and result.reason is None:  # a session does not store the reason
-                result = msgspec.structs.replace(result, reason=failure_reason(command))
+                reason = Reason.RAISED if session_id in self._raised else failure_reason(command)
+                result = msgspec.structs.replace(result, reason=reason)
             sessions[session_id] = msgspec.structs.replace(session, active_at_ms=self._latest_ms)
         sessions.move_to_end(session_id)
         return result
@@ -152,7 +161,10 @@ class StateMachine:
         if type(command) is Call:
             outcome = self._call(index, entry, command)
             self.outcomes[index] = outcome
-            reason = None if outcome.ok else failure_reason(command)
+            if outcome.raised or command.name not in self.commands:
+                reason: Reason | None = Reason.RAISED
+            else:
+                reason = None if outcome.ok else Reason.REFUSED
             result = Result(outcome.ok, outcome.value, reason=reason)
             changed = {key for key, _ in outcome.changes}
         else:
@@ -183,6 +195,7 @@ class StateMachine:
             if at_ms <= self._none_expires_before_ms:
                 return tuple(expired)
             del self.sessions[session_id]
+            self._raised.discard(session_id)
             expired.append((session.client_id, session_id))
         # No session is left. A server that restores this state has the same two values.
         self._none_expires_before_ms = inf
@@ -197,10 +210,9 @@ class StateMachine:
         Equal states give equal bytes on every server and in every process.
         """
         # Equal stores may have received their keys in different orders, hence the sorting.
-        kv_store = self.kv_store
-        return _ENCODER.encode(
-            SnapshotData({key: kv_store[key] for key in sorted(kv_store)}, dict(self.sessions))
-        )
+        kv_store = {key: self.kv_store[key] for key in sorted(self.kv_store)}
+        raised = tuple(sorted(self._raised))
+        return _ENCODER.encode(SnapshotData(kv_store, dict(self.sessions), raised))
 
     def restore(self, data: bytes) -> None:
         """Replace the state with the one in a snapshot.
@@ -216,6 +228,7 @@ class StateMachine:
             ) from None
         self.kv_store = saved.kv_store
         self.sessions = OrderedDict(saved.sessions)
+        self._raised = set(saved.raised)
         times_ms = [session.active_at_ms for session in self.sessions.values()]
         self._none_expires_before_ms = min(times_ms, default=inf) + self._session_timeout_ms
         self._latest_ms = max(times_ms, default=-inf)

@@ -47,8 +47,6 @@ EVERY_SERVER = "*"
 MAX_KEYS_SHOWN = 6
 """How many keys the sentence about a violated invariant quotes."""
 
-_WRONG_TYPE = "must return True, False or None"
-
 
 # ---- the arguments of Cluster
 
@@ -269,6 +267,13 @@ class CommandSet:
 # ---- invariants
 
 
+class _Problem(Struct, frozen=True):
+    """How an invariant fails. The text follows the invariant's name in a sentence."""
+
+    text: str
+    is_wrong_type: bool = False
+
+
 class _InvariantCode(Struct, frozen=True):
     """The functions of the invariants. It is frozen, so savepoints share it."""
 
@@ -305,18 +310,25 @@ class StoreInvariants:
             except MissingKeyError as error:
                 if name not in self._holds:  # the store is not set up
                     continue
-                problem = describe_error(error)
-            holds = not problem
+                problem = _Problem(describe_error(error))
+            holds = problem is None
             if holds != self._holds.get(name):
-                sentence = "" if holds else self._sentence(name, problem, store, kv_store, changed)
+                sentence = (
+                    self._sentence(name, problem, store, kv_store, changed) if problem else ""
+                )
                 verdicts.append(InvariantVerdict(name, holds, sentence))
                 self._holds[name] = holds
         return verdicts
 
     def _sentence(
-        self, name: str, problem: str, store: Store, kv_store: Mapping[str, str], changed: set[str]
+        self,
+        name: str,
+        problem: _Problem,
+        store: Store,
+        kv_store: Mapping[str, str],
+        changed: set[str],
     ) -> str:
-        sentence = f"{name} {problem}"
+        sentence = f"{name} {problem.text}"
         keys = [key for key in store.used_keys() if key in kv_store]
         if len(keys) > MAX_KEYS_SHOWN:  # the changed keys are the likely cause
             keys.sort(key=lambda key: key not in changed)
@@ -325,7 +337,7 @@ class StoreInvariants:
             values.append("…")
         if values:
             sentence += f", with {', '.join(values)}"
-        if name not in self._holds and not problem.startswith(_WRONG_TYPE):
+        if name not in self._holds and not problem.is_wrong_type:
             sentence += (
                 ". This was its first check; if the store is not set up yet, make it return True "
                 "until then"
@@ -333,18 +345,20 @@ class StoreInvariants:
         return sentence
 
 
-def _problem(invariant: Function, store: Store) -> str:
-    """How an invariant fails, or "" if it holds. One that only asserts returns None."""
+def _problem(invariant: Function, store: Store) -> _Problem | None:
+    """How an invariant fails, or None if it holds. One that only asserts returns None."""
     try:
         answer = invariant(store)
     except (MissingKeyError, RuleError):
         raise
     except Exception as error:  # noqa: BLE001  it is reported as a violation
-        return describe_error(error)
+        return _Problem(describe_error(error))
     holds = True if answer is None else as_bool(answer)
     if holds is None:
-        return f"{_WRONG_TYPE}, but returned {_message(answer)} ({type(answer).__name__})"
-    return "" if holds else "returned False"
+        returned = f"{_message(answer)} ({type(answer).__name__})"
+        text = f"must return True, False or None, but returned {returned}"
+        return _Problem(text, is_wrong_type=True)
+    return None if holds else _Problem("returned False")
 
 
 # ---- errors

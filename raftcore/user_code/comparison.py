@@ -13,6 +13,7 @@ A comparison takes about as long as two calls of a custom rule (0.07 ms), howeve
 from collections.abc import Callable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from functools import wraps
+from operator import attrgetter
 from typing import Any, NamedTuple
 
 from msgspec import Struct
@@ -23,13 +24,18 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
 from raftcore.trace.trace import Trace
 from raftcore.user_code.difference_table import compared_values, given_values
-from raftcore.user_code.difference_text import (
+from raftcore.user_code.difference_text import difference_text, value_text
+from raftcore.user_code.effects import (
     DECREASED,
+    LEADER_FIELDS,
+    LOG_FIELDS,
     LOWERED,
+    NEW_ENTRIES,
+    NEXT_ABOVE_MATCH,
     TIMER,
     Effects,
-    difference_text,
-    value_text,
+    NewEntries,
+    left,
 )
 from raftcore.user_code.errors import rule_title, rule_wrapper, safe_repr
 from raftcore.user_code.state_copy import copy_state
@@ -261,8 +267,7 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
     if me is None or start is None:
         return
     yield DECREASED, _first_decrease(start.indexes, monotonic_indexes(me))
-    for name, value in _state(me):
-        yield f"left me.{name} =", value
+    yield from _state(me)
     if me.role is not LEADER:
         yield TIMER, me.deadline_ms != start.deadline_ms
     log = me.log
@@ -275,13 +280,13 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
     written = log.after(max(start.new_index - 1, log.base_index), start.entry_count)
     if me.role is LEADER:
         written = tuple(replace(entry, at_ms=0.0) for entry in written)
-    yield f"left me.log.after({start.new_index - 1}, {start.entry_count}) =", written
+    yield NEW_ENTRIES, NewEntries(start.new_index - 1, written)
     if start.refused:
         follower, next_index = start.refused
         yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
     if start.is_stale:
         yield (
-            "left me.next_index =",
+            left("next_index"),
             {peer: progress.next_index for peer, progress in me.progress.items()},
         )
     yield "sent", sorted(me.outbox[start.sent :], key=lambda envelope: envelope[0])
@@ -291,39 +296,39 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
 
 def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
     """The state of Figure 2 that matters in this role, and that of the enabled extensions."""
-    log = me.log
     config = me.config
     leader_state = me.leader_state
     for name in ("role", "current_term", "voted_for", "commit_index", "snapshot"):
-        yield name, getattr(me, name)
-    yield "log.base_index", log.base_index
-    yield "log.last_index", log.last_index
-    yield "log.last_term", log.last_term
-    yield "log.configuration", log.configuration
+        yield left(name), getattr(me, name)
+    for name in LOG_FIELDS:
+        yield left(name), attrgetter(name)(me)
     if me.role is CANDIDATE:
-        yield "votes", sorted(me.votes)
+        yield left("votes"), sorted(me.votes)
     if me.role is FOLLOWER:
-        yield "leader_id", me.leader_id
+        yield left("leader_id"), me.leader_id
     if config.pre_vote:
-        yield "pre_votes", sorted(me.pre_votes)
+        yield left("pre_votes"), sorted(me.pre_votes)
     if config.leader_guard or config.pre_vote:
-        yield "leader_heard_ms", me.leader_heard_ms
-    yield "reads", list(me.reads)
+        yield left("leader_heard_ms"), me.leader_heard_ms
+    yield left("reads"), list(me.reads)
     if leader_state:
-        yield "match_index", {peer: progress.match_index for peer, progress in me.progress.items()}
         yield (
-            "followers with next_index > match_index",
+            left("match_index"),
+            {peer: progress.match_index for peer, progress in me.progress.items()},
+        )
+        yield (
+            NEXT_ABOVE_MATCH,
             [
                 peer
                 for peer, progress in me.progress.items()
                 if progress.next_index > progress.match_index
             ],
         )
-        for name in ("reads", "early_reads", "lease_until_ms", "transfer", "transferred", "change"):
-            yield f"leader_state.{name}", getattr(leader_state, name)
+        for name in LEADER_FIELDS:
+            yield left(name), attrgetter(name)(me)
         # both count who has answered which round
         if config.check_quorum or config.reads is not ReadMode.LOG:
-            yield "leader_state.answered", leader_state.answered
+            yield left("leader_state.answered"), leader_state.answered
 
 
 _STATE_EVENTS = (

@@ -13,10 +13,12 @@ from raftcore.checks.format import describe_entry
 from raftcore.checks.violation import ComparedValue
 from raftcore.consensus.leader_state import PendingRead
 from raftcore.statemachine.command_text import format_command
-from raftcore.user_code.difference_text import (
+from raftcore.user_code.difference_text import MAX_VALUES
+from raftcore.user_code.effects import (
     DECREASED,
+    FIELD_OF_EFFECT,
     LOWERED,
-    MAX_VALUES,
+    NEW_ENTRIES,
     NEXT_ABOVE_MATCH,
     TIMER,
     Effects,
@@ -54,6 +56,8 @@ def compared_values(
     for effect in causes or differing:
         if effect == "sent":
             yield from _sent_rows(actual[effect], expected[effect])
+        elif effect == NEW_ENTRIES:
+            yield from _rows("entries", actual[effect].entries, expected[effect].entries)
         else:
             yield from _rows(_row_name(effect), actual[effect], expected[effect])
 
@@ -67,9 +71,7 @@ def given_values(request: Any) -> Iterator[tuple[str, str]]:
 
 
 def _row_name(effect: str) -> str:
-    if effect.startswith("left me.log.after"):
-        return "entries"
-    return _ROW_NAMES.get(effect) or effect.removeprefix("left me.").removesuffix(" =")
+    return _ROW_NAMES.get(effect) or FIELD_OF_EFFECT[effect]
 
 
 def _rows(name: str, wrong: Any, right: Any) -> Iterator[ComparedValue]:

@@ -1,13 +1,22 @@
 """Says in words what a custom rule did, and what Raft does instead."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from enum import Enum
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import asdict, fields
 
 from raftcore.consensus.leader_state import PendingRead
+from raftcore.user_code.effects import (
+    DECREASED,
+    FIELD_OF_EFFECT,
+    LOWERED,
+    NEW_ENTRIES,
+    NEXT_ABOVE_MATCH,
+    TIMER,
+    Effects,
+)
 from raftcore.user_code.errors import safe_repr
 from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.messages import (
@@ -18,16 +27,8 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 
-Effects: TypeAlias = Mapping[str, Any]
-"""The effects of a call, by descriptions such as "returned". comparison.py lists them."""
-
 MAX_VALUES = 10
 """How many entries of a message are shown. More would not fit in a sentence."""
-
-TIMER = "reset the election timer:"
-LOWERED = "lowered nextIndex:"
-DECREASED = "lowered commitIndex or matchIndex:"
-NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
 
 
 def difference_text(request: Any, expected: Effects, actual: Effects, effect: str) -> str:
@@ -52,10 +53,12 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
         )
     if effect == "wrote the log from index":
         return f"wrote the log from index {wrong} on; Raft writes it from index {right} on"
-    if effect.startswith("left me.log.after"):
-        place = effect.removeprefix("left me.log.after(").partition(",")[0]
-        show = value_text if _terms(wrong) == _terms(right) else _terms
-        return f"left {show(wrong)} after index {place} of the log; Raft leaves {show(right)}"
+    if effect == NEW_ENTRIES:
+        show = value_text if _terms(wrong.entries) == _terms(right.entries) else _terms
+        return (
+            f"left {show(wrong.entries)} after index {right.after_index} of the log; "
+            f"Raft leaves {show(right.entries)}"
+        )
     if isinstance(right, dict) and isinstance(wrong, dict):
         differing = [name for name in right if wrong.get(name) != right[name]]
         right = {name: right[name] for name in differing}
@@ -63,7 +66,7 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
     if effect == NEXT_ABOVE_MATCH:
         names = ", ".join(sorted(set(right) ^ set(wrong)))
         return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
-    verb = "leaves " if effect.startswith("left") else ""
+    verb = "leaves " if effect in FIELD_OF_EFFECT else ""
     return f"{effect} {value_text(wrong)}; Raft {verb}{value_text(right)}"
 
 

@@ -29,7 +29,7 @@ from raftcore.user_code.inferred_events import (
     emit_lost_votes,
     reported_state,
 )
-from raftcore.user_code.state_writes import StateWrites
+from raftcore.user_code.state_writes import InvalidWrite, StateWrites
 from raftcore.user_code.type_checks import type_check
 from raftcore.vocabulary.basic_types import LEADER, Address, Index
 from raftcore.vocabulary.events import AnyEvent
@@ -102,10 +102,12 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
             raise failure
         check_result(answer)
         known = arguments[0].entries if name == "answer_append_entries" else ()
-        flaw = writes.flaw(me, known) or _flaw_of_reserved_fields(me, applied)
+        if write := writes.first_invalid(me, known) or _write_to_reserved_field(me, applied):
+            failure = rule_error(f"{rule_title(name, rule)} {write.flaw}", rule)
+            failure.field = write.field
+            raise failure
         if me.events is not events or len(events) < emitted:
-            flaw = flaw or "removed events from me.events; add events with me.emit(event)"
-        if flaw:
+            flaw = "removed events from me.events; add events with me.emit(event)"
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
         answer = complete(me, name, arguments, answer, before)
         emit_lost_votes(me, before, emitted, votes)
@@ -136,8 +138,8 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], N
     return check_result
 
 
-def _flaw_of_reserved_fields(me: NodeState, applied: Index) -> str:
-    """The flaw if the rule assigned what only the state's methods or the server may change."""
+def _write_to_reserved_field(me: NodeState, applied: Index) -> InvalidWrite | None:
+    """The write, if the rule assigned what only the state's methods or the server may change."""
     is_leader = me.role is LEADER
     has_leader_state = me.leader_state is not None
     if is_leader != has_leader_state:
@@ -145,13 +147,11 @@ def _flaw_of_reserved_fields(me: NodeState, applied: Index) -> str:
             "leadership begins with me.become_leader(), and ends with me.step_down() or "
             "me.become_follower(term)"
         )
-        return f"wrote me.role = {member_name(me.role)}; {advice}"
+        return InvalidWrite(f"wrote me.role = {member_name(me.role)}; {advice}", "role")
     if me.last_applied != applied and me.installed_snapshot is None:
-        return (
-            "wrote me.last_applied; set me.commit_index instead, and the server will apply the "
-            "entries"
-        )
-    return ""
+        advice = "set me.commit_index instead, and the server will apply the entries"
+        return InvalidWrite(f"wrote me.last_applied; {advice}", "last_applied")
+    return None
 
 
 def _flaws_emitted(me: NodeState, emitted: int, sent: int) -> Iterator[str]:

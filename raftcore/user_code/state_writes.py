@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from operator import attrgetter
-from typing import Any
+from typing import Any, NamedTuple
 
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.progress import Progress
@@ -42,6 +42,13 @@ _writable_values = attrgetter(*_WRITABLE_FIELDS)
 LOG_ADVICE = "wrote into me.log.entries; use me.log.append, me.log.merge or me.log.replace_from"
 
 
+class InvalidWrite(NamedTuple):
+    """What a rule wrote, such as "wrote me.votes = None; it must be …", and to which field."""
+
+    flaw: str
+    field: str
+
+
 class StateWrites:
     """Remembers the state before a rule runs, to find and check what the rule writes.
 
@@ -68,8 +75,8 @@ class StateWrites:
         if self._changed_from and log.entries is self._entries:  # otherwise the log was reset
             log.changed_from = min(self._written_from or self._changed_from, self._changed_from)
 
-    def flaw(self, me: NodeState, known: tuple[Entry, ...]) -> str:
-        """The first invalid write, such as "wrote me.votes = None; it must be …", or "".
+    def first_invalid(self, me: NodeState, known: tuple[Entry, ...]) -> InvalidWrite | None:
+        """The first invalid write, or None.
 
         known: entries received from another server, which are valid already.
         """
@@ -77,7 +84,8 @@ class StateWrites:
             READ_ONLY_FIELDS, self._read_only, _read_only_values(me), strict=True
         ):
             if was is not now:
-                return f"wrote me.{name} = {safe_repr(now)}; rules must not write it"
+                flaw = f"wrote me.{name} = {safe_repr(now)}; rules must not write it"
+                return InvalidWrite(flaw, name)
         for name, was, now in zip(
             _WRITABLE_FIELDS, self._writable, _writable_values(me), strict=True
         ):
@@ -85,15 +93,17 @@ class StateWrites:
             if not may_have_changed:
                 continue
             if flaw := _flaw_of_field(me, name, was, now):
-                return flaw
+                return InvalidWrite(flaw, name)
         if me.deadline_ms != self._deadline_ms and me.deadline_ms < me.now_ms:
-            return (
+            flaw = (
                 f"wrote me.deadline_ms = {me.deadline_ms:,g}; it must not be earlier than now, "
                 f"{me.now_ms:,g} ms"
             )
+            return InvalidWrite(flaw, "deadline_ms")
         if type(me.log.entries) not in (list, type(self._entries)):
-            return LOG_ADVICE
-        return _flaw_of_log(me, self._written_from, known)
+            return InvalidWrite(LOG_ADVICE, "log")
+        flaw = _flaw_of_log(me, self._written_from, known)
+        return InvalidWrite(flaw, "log") if flaw else None
 
 
 def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:

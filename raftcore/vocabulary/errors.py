@@ -130,9 +130,11 @@ class RuleError(RaftLabError, TypeError):
         finding: The fuzzer's label for an error that occurs only in some runs, such as
             "ZeroDivisionError in mine". Empty if it must be fixed before any run can be checked.
         place: The line at which the rule raised or was stopped, or "" if unknown.
+        field: The field of the state to which the rule wrote an invalid value, or "".
         servers: The server whose node made the mistake, if any.
     """
 
     finding = ""
     place = ""
+    field = ""
     servers: tuple[str, ...] = ()

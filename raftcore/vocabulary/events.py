@@ -557,7 +557,7 @@ class Invoked(Event, frozen=True, gc=False, tag=True):
     command: Command
 
 
-class Completed(Event, frozen=True, gc=False, tag=True):
+class Completed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """A client's command ended.
 
     Attributes:
@@ -566,6 +566,7 @@ class Completed(Event, frozen=True, gc=False, tag=True):
         index: The command's log index, or for a read outside the log, the last applied index.
         attempts: How many times the client sent the command.
         latency_ms: The time since the client started the command, excluding time in its queue.
+        raised: Whether a custom command raised an exception other than `Refused`, or was missing.
     """
 
     client: ClientId
@@ -576,6 +577,7 @@ class Completed(Event, frozen=True, gc=False, tag=True):
     index: Index
     attempts: int
     latency_ms: float
+    raised: bool = False
 
 
 class ClientPrinted(Event, frozen=True, gc=False, tag=True):

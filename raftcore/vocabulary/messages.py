@@ -187,7 +187,11 @@ class ClientReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
         return self.reason in _UNKNOWN
 
 
-_FAILURES = {Reason.REFUSED, *(kind.verb.failure for kind in VERBS.values() if kind.verb.failure)}
+_FAILURES = {
+    Reason.REFUSED,
+    Reason.RAISED,
+    *(kind.verb.failure for kind in VERBS.values() if kind.verb.failure),
+}
 _UNKNOWN = frozenset({Reason.SESSION_EXPIRED, Reason.OVERTAKEN})
 
 

@@ -45,14 +45,16 @@ class Session(Struct, frozen=True, gc=False, array_like=True):
     active_at_ms: float
 
 
-class SnapshotData(Struct, frozen=True):
+class SnapshotData(Struct, frozen=True, omit_defaults=True):
     """The state machine's state after some entry (§7).
 
     sessions: by session id, the least recently active first.
+    raised: the ids of the sessions whose latest command failed for Reason.RAISED, in order.
     """
 
     kv_store: dict[str, str]
     sessions: dict[Index, Session]
+    raised: tuple[Index, ...] = ()
 
 
 def is_snapshot_data(data: bytes) -> bool:

@@ -22,6 +22,7 @@ class Reason(StrEnum):
     MISMATCH = "the key holds something else"
     TOO_LARGE = "the value would be too large"
     REFUSED = "the command refused or failed"
+    RAISED = "the command raised an exception or is missing"
 
     LOST = "lost"
     LINK_CUT = "link cut"

@@ -117,6 +117,21 @@ def test_only_a_refusal_raises_refused():
         client.append("x", "a")
 
 
+@pytest.mark.parametrize(
+    "text",
+    ["BID raised nothing: offer more", "BID raised ValueError", "this server has no command BID"],
+)
+def test_a_refusal_is_refused_whatever_its_text(text: str):
+    def bid(store):
+        raise Refused(text)
+
+    cluster = Cluster(size=3, commands=[bid])
+    with pytest.raises(Refused, match=text):
+        cluster.client().call("bid")
+    with pytest.raises(Refused, match=text):
+        cluster.submit("BID").result()
+
+
 def test_a_command_that_the_leader_lacks_is_not_a_refusal():
     cluster = Cluster(size=3, commands={"S1": [divide]})
     cluster.crash("S1")

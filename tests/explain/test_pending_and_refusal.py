@@ -102,7 +102,7 @@ def test_every_refusal_has_a_sentence() -> None:
         Reason.TRANSFERRING: "Thesis 3.10",
         Reason.SESSION_EXPIRED: "Thesis 6.3",
         Reason.MISMATCH: "§8",
-        Reason.REFUSED: "§8",
+        Reason.RAISED: "§8",
     }
     drops = dict.fromkeys((Reason.LOST, Reason.LINK_CUT, Reason.SERVER_DOWN), "§5.5")
     for kind, sections in (
@@ -455,7 +455,13 @@ def sentences(view: ClusterView) -> list[str]:
     return said
 
 
-SELDOM = {Reason.SERVER_FULL, Reason.TOO_MANY_REQUESTS, Reason.OVERTAKEN, Reason.TOO_LARGE}
+SELDOM = {
+    Reason.SERVER_FULL,
+    Reason.TOO_MANY_REQUESTS,
+    Reason.OVERTAKEN,
+    Reason.TOO_LARGE,
+    Reason.REFUSED,
+}
 """Reasons that need 10,000 messages, a client with two commands at once, or a long value."""
 
 
@@ -466,6 +472,7 @@ SELDOM = {Reason.SERVER_FULL, Reason.TOO_MANY_REQUESTS, Reason.OVERTAKEN, Reason
         (Reason.OVERTAKEN, "later command"),
         (Reason.MISMATCH, "does not hold the expected value"),
         (Reason.TOO_LARGE, "exceed the size limit"),
+        (Reason.REFUSED, "refused"),
     ],
 )
 def test_why_a_server_refuses_a_request_or_a_command_fails(reason: Reason, words: str) -> None:

@@ -135,9 +135,9 @@ def test_custom_command_sees_the_index_and_time_of_its_entry() -> None:
     assert machine.apply_all(7, [Entry(1, Call("NOW", ()), at_ms=5.0)]) == [Result(True, "7 5.0")]
 
 
-def test_unknown_custom_command_is_refused() -> None:
+def test_unknown_custom_command_fails() -> None:
     (result,) = machine_with().apply_all(1, [Entry(1, Call("NOW", ()))])
-    assert (result.ok, result.reason) == (False, Reason.REFUSED)
+    assert (result.ok, result.reason) == (False, Reason.RAISED)
 
 
 def test_invariants_are_checked_only_after_changes() -> None:
@@ -394,3 +394,16 @@ def test_custom_rule_may_apply_commands_without_a_session() -> None:
     machine.answer_repeated = lambda _session, _entry: None
     (result,) = machine.apply_all(1, [Entry(1, Set("x", "1"), "C1", 1, 7)])
     assert (result, machine.read("x")) == (Result(True, None, "x", "1"), "1")
+
+
+@pytest.mark.parametrize("raised, reason", [(True, Reason.RAISED), (False, Reason.REFUSED)])
+def test_a_retry_after_a_snapshot_fails_for_the_same_reason(raised: bool, reason: Reason):
+    machine = machine_with(OpenSession())
+    machine.commands = {"BID": lambda *_: CallOutcome(False, "no", raised=raised)}
+    entry = Entry(1, Call("BID", ()), session_id=1, sequence_num=1)
+    [first] = machine.apply_all(2, [entry])
+    restored = StateMachine(TIMEOUT_MS)
+    restored.restore(machine.snapshot_data())
+    [retry] = restored.apply_all(3, [entry])
+    assert retry.repeated
+    assert first.reason is retry.reason is reason

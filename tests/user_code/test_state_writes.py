@@ -30,7 +30,8 @@ def flaw_of(state: State, write: Write, known: tuple[Entry, ...] = ()) -> str:
     writes = StateWrites(me)
     write(me)
     writes.stop()
-    return writes.flaw(me, known)
+    write = writes.first_invalid(me, known)
+    return write.flaw if write else ""
 
 
 SNAPSHOT = Snapshot(3, 2, THREE, b"\x82\xa8kv_store\x80\xa8sessions\x80")
@@ -145,7 +146,7 @@ def test_log_is_saved_from_the_first_change_in_the_step(
         me.log.replace_from(by_rule, (Entry(2),))
     writes.stop()
     assert me.log.changed_from == expected
-    assert writes.flaw(me, ()) == ""
+    assert writes.first_invalid(me, ()) is None
 
 
 def test_new_log_has_its_own_changes() -> None:

@@ -201,14 +201,14 @@ def answer_text(done: events.Completed, server: ServerId | None = None) -> str:
         return f"{ok}, the key is absent" if isinstance(done.command, Get) else ok
     failed = f"failed on {server}" if server else "failed"
     if isinstance(done.command, Call):
-        return failed + call_failure_text(done.value).removeprefix("failed")
+        return failed + call_failure_suffix(done.value)
     failed += reason_suffix(failure_reason(done.command))
     return failed if done.value is None else f"{failed}: {value}"
 
 
-def call_failure_text(why: str | None) -> str:
-    """The outcome of a custom command that refused or raised an exception."""
-    return f"failed: {clip(why, LONGEST_FAILURE)}" if why else "failed"
+def call_failure_suffix(why: str | None) -> str:
+    """What follows "failed" for a custom command that refused or raised an exception."""
+    return f": {clip(why, LONGEST_FAILURE)}" if why else ""
 
 
 def timing_text(timing: Config | actions.SetConfig) -> str:

@@ -14,7 +14,7 @@ from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.wording import counted, describe_configuration
 from widgets.text.commands import (
     action_text,
-    call_failure_text,
+    call_failure_suffix,
     command_text,
     commands_text,
     outcome_text,
@@ -64,7 +64,7 @@ def _change_text(key: str, value: str | None) -> str:
 def called(event: events.Called) -> str:
     ran = f"{event.server} ran the command of entry {event.index}"
     if not event.ok:
-        return f"{ran}, which {call_failure_text(event.value)}"
+        return f"{ran}, which failed{call_failure_suffix(event.value)}"
     named = ", ".join(_change_text(key, value) for key, value in event.changes[:4])
     rest = f" and {len(event.changes) - 4} more" if len(event.changes) > 4 else ""
     answer = "" if event.value is None else f"; it returned {clip(event.value, 40)}"

@@ -36,10 +36,15 @@ def why_no_change(me: NodeState, wanted: Configuration) -> str:
         return CHANGE_IN_PROGRESS
     # otherwise two leaders could change it at once (raft-dev, 2015)
     if not has_committed_in_its_term(me):
-        return f"{me.id} has not committed an entry of its own term yet; let some time pass"
+        return no_commit_yet(me.id)
     if wanted == me.configuration:
         return "the cluster already has these voters and learners"
     return ""
+
+
+def no_commit_yet(leader: ServerId) -> str:
+    """The objection of a leader that has not committed an entry of its own term."""
+    return f"{leader} has not committed an entry of its own term yet; let some time pass"
 
 
 def start_change(me: NodeState, wanted: Configuration) -> None:

@@ -29,7 +29,8 @@ GROUPS = ("group", "groups")
 FOR_UPLOAD = (*ALL_IDS, *NAMES, "integration id", "section")
 """The columns by which a platform recognises its students."""
 
-NOT_STUDENTS = ("", "Points Possible", "Student, Test", "Test Student")
+NOT_STUDENTS = ("Points Possible", "Student, Test", "Test Student")
+"""The names in the rows that Canvas adds to its list of students."""
 
 
 def read_roster(path: Path) -> list[tuple[str, Row]]:
@@ -52,7 +53,8 @@ def read_roster(path: Path) -> list[tuple[str, Row]]:
     for row in rows:
         name = cells(row, NAMES)
         student = row[id_column]
-        if name in NOT_STUDENTS and (name or not student):
+        is_blank = not name and not student
+        if is_blank or name in NOT_STUDENTS:
             continue
         if not student:
             raise ConfigError(f"{name} has no {id_column!r} in {path.name}; fill it in")

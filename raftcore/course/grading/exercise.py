@@ -9,7 +9,7 @@ from msgspec.structs import force_setattr, replace
 from raftcore._support.reprs import short_repr, summary
 from raftcore.course.grading.suitable_rules import SUITABLE, UNSUITABLE
 from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
-from raftcore.user_code.difference_text import Effects
+from raftcore.user_code.effects import Effects
 from raftcore.vocabulary.config import FIGURE_2, Config, check_config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly

@@ -6,7 +6,6 @@ exercise covers some of those calls or effects. Then a cluster with the function
 Figures 7 and 8. Last, it has to keep all invariants in random runs.
 """
 
-import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
@@ -43,7 +42,7 @@ from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
 from raftcore.user_code.comparison import REFERENCE_RULE, differences, is_same
-from raftcore.user_code.difference_text import DECREASED, NEXT_ABOVE_MATCH, Effects
+from raftcore.user_code.effects import DECREASED, NEXT_ABOVE_MATCH, Effects, left
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
 FIGURES = "Play the paper's Figures 7 and 8 on all servers"
@@ -255,8 +254,8 @@ class Comparison:
         if "raised" in actual:
             error = self._solution.own_words(actual["raised"])
             # an invalid write is detected after the call, so its error has no line yet
-            wrote = re.search(r" wrote (?:into )?(me\.\w+)", error)
-            line = self._solution.deciding_line(call, f"left {wrote[1]} =") if wrote else ""
+            field = actual["raised"].field if isinstance(actual["raised"], RuleError) else ""
+            line = self._solution.deciding_line(call, left(field)) if field else ""
             return f"{error}. {line}".strip()
         if effect not in actual:  # only a server in the right role has it
             effect = next(other for other in differences(call.expected, actual) if other in actual)

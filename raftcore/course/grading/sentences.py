@@ -6,7 +6,8 @@ from typing import Any
 
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Criterion, RecordedCall
-from raftcore.user_code.difference_text import Effects, difference_text
+from raftcore.user_code.difference_text import difference_text
+from raftcore.user_code.effects import Effects
 from raftcore.vocabulary.wording import join_with_and
 
 

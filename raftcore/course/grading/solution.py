@@ -16,7 +16,7 @@ from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise, RecordedCall
 from raftcore.course.grading.solution_line import deciding_line, runs_code
 from raftcore.user_code.comparison import RuleCall
-from raftcore.user_code.difference_text import Effects
+from raftcore.user_code.effects import Effects
 from raftcore.user_code.errors import rule_title
 from raftcore.user_code.guard import guarded
 from raftcore.user_code.rulebook import RAFT, Rulebook

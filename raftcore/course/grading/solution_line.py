@@ -8,15 +8,15 @@ from types import CodeType, FrameType
 from typing import Any
 
 from raftcore.user_code.comparison import monotonic_indexes
-from raftcore.user_code.difference_text import DECREASED, NEXT_ABOVE_MATCH
+from raftcore.user_code.effects import DECREASED, FIELD_OF_EFFECT, NEXT_ABOVE_MATCH, left
 
 NOTHING = object()
 
 _READERS: dict[str, Callable[[Any], Any]] = {
     DECREASED: monotonic_indexes,
     NEXT_ABOVE_MATCH: lambda me: [progress.next_index for progress in me.progress.values()],
-    "left me.next_index =": lambda me: [progress.next_index for progress in me.progress.values()],
-    "left me.match_index =": lambda me: [progress.match_index for progress in me.progress.values()],
+    left("next_index"): lambda me: [progress.next_index for progress in me.progress.values()],
+    left("match_index"): lambda me: [progress.match_index for progress in me.progress.values()],
 }
 """How to read the effects that name no field of the state."""
 
@@ -72,9 +72,8 @@ def _traced(call: Callable[[], object], trace: Callable[[FrameType, str, Any], A
 
 def _reader(effect: str) -> Callable[[FrameType], Any]:
     """A function that reads, from the rule's frame, the state field that an effect names."""
-    name = effect.removeprefix("left me.").removesuffix(" =")
-    is_field = name != effect and name.replace(".", "").isidentifier()
-    read = _READERS.get(effect) or (attrgetter(name) if is_field else None)
+    field = FIELD_OF_EFFECT.get(effect)
+    read = _READERS.get(effect) or (attrgetter(field) if field else None)
     if read is None:
         return _read_nothing
 

@@ -85,6 +85,7 @@ class RuleErrorData(Struct, frozen=True):
     sentence: str
     finding: str = ""
     place: str = ""
+    field: str = ""
 
 
 class SandboxAnswer(Struct, Generic[Returned], frozen=True):

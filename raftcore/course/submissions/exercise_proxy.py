@@ -130,6 +130,7 @@ def _proxy(name: str, statement: Statement, connection: Connection) -> Callable[
         if failure := answer.failure:
             error = ForwardedError(_text(failure.sentence))
             error.finding, error.place = _text(failure.finding), _text(failure.place)
+            error.field = _text(failure.field)
             raise error
         return answer.returned
 

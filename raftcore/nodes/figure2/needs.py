@@ -57,7 +57,10 @@ def can_check(rule: str, unknown: Fields) -> bool:
 
 def checked_rules(unknown: Fields) -> tuple[str, ...]:
     """The names of the rules of safety that can be checked without the unknown fields."""
-    sees_acceptance = Fields.ENTRIES not in unknown and Fields.LOG | Fields.SUCCESS not in unknown
-    if Fields.VOTE_GRANTED in unknown and not sees_acceptance:
+    sees_votes = Fields.VOTE_GRANTED not in unknown
+    sees_entries = Fields.ENTRIES not in unknown
+    # either the saved log or the reply shows whether a follower has accepted entries
+    sees_acceptance = Fields.LOG not in unknown or Fields.SUCCESS not in unknown
+    if not sees_votes and not (sees_entries and sees_acceptance):
         return ()  # even the rules about terms need a request whose result is visible
     return tuple(rule for rule in OBSERVABLE_RULES if can_check(rule, unknown))

@@ -2,7 +2,7 @@
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
 from raftcore.course.grading.variations import from_the_start, with_first_entry
-from raftcore.user_code.difference_text import DECREASED, TIMER
+from raftcore.user_code.effects import DECREASED, TIMER
 
 
 def is_stale(call: RecordedCall) -> bool:

@@ -9,7 +9,7 @@ from raftcore.course.grading.exercise import (
     RecordedCall,
 )
 from raftcore.course.grading.variations import after_crash, in_one_chunk, with_new_member
-from raftcore.user_code.difference_text import TIMER
+from raftcore.user_code.effects import TIMER
 from raftcore.user_code.rulebook import RAFT
 
 

@@ -1,7 +1,7 @@
 """Exercise 01: a server answers a candidate (§5.2, §5.4.1)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
-from raftcore.user_code.difference_text import TIMER
+from raftcore.user_code.effects import TIMER
 
 
 def is_stale(call: RecordedCall) -> bool:

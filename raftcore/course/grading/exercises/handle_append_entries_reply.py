@@ -1,7 +1,7 @@
 """Exercise 05: a leader learns what a follower has stored (§5.3)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
-from raftcore.user_code.difference_text import LOWERED
+from raftcore.user_code.effects import LOWERED
 
 
 def is_stale(call: RecordedCall) -> bool:

@@ -1,4 +1,7 @@
-"""Questions for lab 10: what goes wrong with a mistake in a server."""
+"""Questions for lab 10: what goes wrong with a mistake in a server.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

@@ -1,4 +1,7 @@
-"""Questions for lab 09: what clients can rely on."""
+"""Questions for lab 09: what clients can rely on.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

@@ -1,4 +1,7 @@
-"""Questions for lab 01: elections."""
+"""Questions for lab 01: elections.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from collections.abc import Callable, Mapping
 from random import Random

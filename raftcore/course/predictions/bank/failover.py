@@ -1,4 +1,7 @@
-"""Questions for lab 03: failover, and what clients see of it."""
+"""Questions for lab 03: failover, and what clients see of it.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

@@ -1,4 +1,7 @@
-"""Questions for lab 08: membership changes."""
+"""Questions for lab 08: membership changes.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

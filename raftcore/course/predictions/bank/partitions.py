@@ -1,4 +1,7 @@
-"""Questions for lab 04: partitions."""
+"""Questions for lab 04: partitions.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

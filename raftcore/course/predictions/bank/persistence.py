@@ -1,4 +1,7 @@
-"""Questions for lab 06: what is on disk, and what a crash loses."""
+"""Questions for lab 06: what is on disk, and what a crash loses.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

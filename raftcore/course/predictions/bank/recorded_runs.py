@@ -1,4 +1,7 @@
-"""Questions for lab 11: what the tables of a run will say."""
+"""Questions for lab 11: what the tables of a run will say.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

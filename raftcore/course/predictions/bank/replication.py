@@ -1,4 +1,7 @@
-"""Questions for lab 02: replication and commitment."""
+"""Questions for lab 02: replication and commitment.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

@@ -1,4 +1,7 @@
-"""Questions for lab 05: which logs can win, and what can be lost."""
+"""Questions for lab 05: which logs can win, and what can be lost.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from collections.abc import Mapping
 from functools import partial

@@ -1,4 +1,7 @@
-"""Questions for lab 07: snapshots and compacted logs."""
+"""Questions for lab 07: snapshots and compacted logs.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from random import Random
 

@@ -1,4 +1,7 @@
-"""Questions for lab 12: election timeouts."""
+"""Questions for lab 12: election timeouts.
+
+Each question's docstring is false on purpose: it is the misconception that the question addresses.
+"""
 
 from itertools import count
 from math import inf

@@ -1,0 +1,54 @@
+"""The effects of a rule's call that are compared with those of Raft's own rule.
+
+An effect's name is only a key. What it says about the state is looked up, never parsed.
+"""
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple, TypeAlias
+
+from raftcore.consensus.state import STATE_FIELDS
+from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.messages import Entry
+
+Effects: TypeAlias = Mapping[str, Any]
+"""The effects of a call, by names such as "returned". comparison.py lists them."""
+
+TIMER = "reset the election timer:"
+LOWERED = "lowered nextIndex:"
+DECREASED = "lowered commitIndex or matchIndex:"
+NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
+NEW_ENTRIES = "left in the log:"
+
+
+class NewEntries(NamedTuple):
+    """The value of NEW_ENTRIES: what the log holds where the rule may write."""
+
+    after_index: Index
+    entries: tuple[Entry, ...]
+
+
+def left(field: str) -> str:
+    """The name of the effect whose value is this field of the state after the call."""
+    return f"left me.{field} ="
+
+
+LOG_FIELDS = ("log.base_index", "log.last_index", "log.last_term", "log.configuration")
+LEADER_FIELDS = (
+    "leader_state.reads",
+    "leader_state.early_reads",
+    "leader_state.lease_until_ms",
+    "leader_state.transfer",
+    "leader_state.transferred",
+    "leader_state.change",
+)
+_FIELDS = (
+    *STATE_FIELDS,
+    *LOG_FIELDS,
+    *LEADER_FIELDS,
+    "leader_state.answered",
+    "match_index",
+    "next_index",
+)
+
+FIELD_OF_EFFECT: Mapping[str, str] = {left(field): field for field in _FIELDS}
+"""The field that each effect reports, if its value is a field of the state."""

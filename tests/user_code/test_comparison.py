@@ -22,13 +22,16 @@ from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.random_run import RandomRun
 from raftcore.server import Server
 from raftcore.user_code import state_copy
-from raftcore.user_code.comparison import REFERENCE_RULE
+from raftcore.user_code.comparison import REFERENCE_RULE, difference_table
+from raftcore.user_code.difference_text import difference_text
+from raftcore.user_code.effects import NEW_ENTRIES, NewEntries
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.messages import (
     AppendEntries,
     AppendEntriesReply,
+    Entry,
     RequestVote,
     RequestVoteReply,
 )
@@ -262,3 +265,12 @@ def test_the_copy_of_a_state_shares_the_entries_of_a_long_log(
     copied.votes.add("S9")
     assert me.log.entries == before
     assert "S9" not in me.votes
+
+
+def test_different_entries_are_named_with_their_place_in_the_log():
+    expected = {NEW_ENTRIES: NewEntries(7, (Entry(2), Entry(3)))}
+    actual = {NEW_ENTRIES: NewEntries(7, (Entry(2),))}
+    sentence = difference_text(None, expected, actual, NEW_ENTRIES)
+    assert sentence == Mentions("terms 2 after index 7 … Raft … terms 2 3")
+    [row] = difference_table(expected, actual)
+    assert "entries" in repr(row)

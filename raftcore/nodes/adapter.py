@@ -2,6 +2,10 @@
 
 The adapter handles everything except consensus: it redirects clients, answers stale reads, and
 keeps the timers. All other reads go through the log.
+
+In each step, a stimulus becomes the node's `Input`, and the node's `Output` is copied into a
+`Mirror`: the lab's picture of the node's state, called `me` here. The mirror collects the records,
+messages and events that make up the `Ready`.
 """
 
 from collections import deque
@@ -60,8 +64,13 @@ MAX_OFFERS = 32
 class Attachment(NamedTuple):
     """How a server gets its node.
 
-    title: what views and errors call it. launch: starts one. steps: collects each step, or None.
-    max_steps: in one simulated second; 0 for any number. filter: changes each output.
+    Attributes:
+        title: The node's name in views and error messages.
+        launch: Starts a new instance of the node.
+        steps: If given, the input and output of each step are appended to this list.
+        max_steps: The most steps that the node may take in a simulated second; 0 for no limit.
+        filter: If given, rewrites each output before the lab sees it. Grading uses this, for
+            example to add saves that the node has left out.
     """
 
     title: str
@@ -104,7 +113,11 @@ class NodeAdapter:
         self._node: RunningNode | None = None
         self._error: RuleError | None = None
         self._offers: deque[Snapshot] = deque(maxlen=MAX_OFFERS)
-        self._reported_commit = self._given_to_store = self.state.commit_index
+        """The store's snapshots that were offered to the node, oldest first."""
+        self._reported_commit = self.state.commit_index
+        """The node's own commit index. The mirror's lags behind it during `_waits_for_own_disk`."""
+        self._given_to_store = self.state.commit_index
+        """The last index that a `Ready` has passed to the store, as an entry or in a snapshot."""
         self._names_leader = False
         """Whether the node's latest report had a leader_id, which the protocol leaves optional."""
 
@@ -167,7 +180,9 @@ class NodeAdapter:
             case SnapshotReady():
                 self._offer_snapshot(stimulus)
             case lab.ClientReply() | ProposeConfChange() | ProposeTransfer() | lab.Opaque():
-                pass  # a cluster with nodes refuses these actions, and mixing with opaque ones
+                # A cluster with nodes refuses membership changes and transfers, and does not mix
+                # opaque nodes with others.
+                pass
             case _:
                 self._note_vote(stimulus)
                 self._receive(stimulus)
@@ -192,6 +207,7 @@ class NodeAdapter:
             self._call(protocol.OnMessage(now_ms, sender_of(received), received), message)
 
     def _fire_timer(self, forced: bool) -> None:
+        """Fire the earliest timer, or the election timer if a TimeOut action has `forced` it."""
         me = self.state
         if forced and me.role is LEADER:  # it has won while the action waited for the disk
             return
@@ -266,8 +282,8 @@ class NodeAdapter:
             raise
 
     def _may_explain(self, given: Input, error: RuleError) -> bool:
-        """Whether the step's input may have to do with its error."""
-        # the student has not written that timer
+        """Whether the step's input may explain the error, so that the message should quote it."""
+        # the clock timer belongs to go/lockstep, and would mean nothing to the student
         is_clock = type(given) is protocol.OnTimer and given.name == CLOCK
         return not is_clock and error.finding not in (RUNAWAY, EMPTY_SNAPSHOT)
 
@@ -281,11 +297,11 @@ class NodeAdapter:
     def _process(self, given: Input, output: protocol.AnyOutput, request: lab.Rpc | None) -> None:
         assert isinstance(output, Output)
         self._check.begin(given, request)
-        self._take_over(given, output, request)
+        self._mirror_output(given, output, request)
         self._check.finish(output)
 
-    def _take_over(self, given: Input, output: Output, request: lab.Rpc | None) -> None:
-        """Emit the changes of one step in the order in which Raft makes them."""
+    def _mirror_output(self, given: Input, output: Output, request: lab.Rpc | None) -> None:
+        """Copy one step's output into the mirror, in the order in which Raft makes the changes."""
         me = self.state
         state = output.state
         steps_down = me.role is LEADER and state.role is not LEADER
@@ -318,7 +334,12 @@ class NodeAdapter:
             self._send(send.target, send.message, request if send.target == source else None)
 
     def _unnamed_leader(self, output: Output, request: lab.Rpc | None) -> ServerId | None:
-        """The leader of its term that a follower has answered, if it reports no leader_id."""
+        """Infer the leader of a follower that reports no leader_id.
+
+        It is the sender of a leader's request of this term, if the follower has just answered one.
+        Otherwise the leader stays the same, unless the role or the term has changed, or the node
+        named a leader in its previous report and has now stopped doing so.
+        """
         me = self.state
         state = output.state
         if state.role is not FOLLOWER:
@@ -332,7 +353,10 @@ class NodeAdapter:
         return me.leader_id if is_unchanged and not has_withdrawn_name else None
 
     def _is_offered(self, saved: Snapshot, request: lab.Rpc | None) -> bool:
-        """Whether a snapshot comes from the store. The leader's may be equal to one that does."""
+        """Whether the node saves a snapshot of its own store, and not one from the leader.
+
+        The two may be equal, so this also looks at the message that the node has just received.
+        """
         index = saved.last_included_index
         is_received = type(request) is ext.InstallSnapshot and request.last_included_index == index
         return saved in self._offers and not is_received
@@ -373,7 +397,10 @@ class NodeAdapter:
                 self._note_pre_vote(me.id, term)
 
     def _waits_for_own_disk(self) -> bool:
-        """Whether a sole voter reports a commit that does not count until its disk has synced."""
+        """Whether the only voter reports a commit of entries that its disk has not synced yet.
+
+        No other server has those entries, so the lab holds back the commit until the sync.
+        """
         me = self.state
         return (
             len(me.configuration.voters) == 1
@@ -382,6 +409,7 @@ class NodeAdapter:
         )
 
     def _ready(self) -> Ready:
+        """Take what the mirror has collected, and the applied entries that the store lacks."""
         me = self.state
         if me.installed_snapshot:
             self._given_to_store = me.snapshot_index

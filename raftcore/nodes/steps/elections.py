@@ -12,10 +12,14 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
 
 ONLY_GRANTED = "Count only granted votes"
+"""The advice for a node that counts a refusal as a vote."""
 
 
 class ElectionCheck:
-    """Follows the votes that one node has given and received."""
+    """Follows the votes that one node has given and received.
+
+    `me` is the node's state after the step, and `step.before` is its state before the step.
+    """
 
     def __init__(self, step: CheckedStep, findings: Findings) -> None:
         self.me = step.me
@@ -32,16 +36,19 @@ class ElectionCheck:
         self._votes = {self.me.id}
         """The servers that have voted for it, if it is a candidate in this term."""
         self._invalid_votes: dict[str, list[str]] = {}
-        """The replies that it must not count, oldest first, by the advice for their kind."""
+        """Descriptions of the replies that it must not count, oldest first. They are grouped by
+        what is wrong with them: each key is the advice for a node that counts such a reply."""
 
     def check_vote_is_reset(self) -> None:
         """Check that the node does not carry its vote over into a new term."""
         me = self.me
         before = self.step.before
-        is_own = me.voted_for == me.id and getattr(self.step.message, "term", 0) < me.current_term
-        granted = [to for to, sent in self.step.sent if getattr(sent, "vote_granted", False)]
-        is_new = is_own or me.voted_for in (None, self.step.source, *granted)
-        if me.voted_for != before.voted_for or is_new:
+        # An unchanged votedFor is fine if the node may have voted for the same server again.
+        raised_term_itself = getattr(self.step.message, "term", 0) < me.current_term
+        started_election = me.voted_for == me.id and raised_term_itself
+        granted_to = [to for to, sent in self.step.sent if getattr(sent, "vote_granted", False)]
+        may_be_new = started_election or me.voted_for in (None, self.step.source, *granted_to)
+        if me.voted_for != before.voted_for or may_be_new:
             self._vote_term = me.current_term
         else:
             self.findings.depart(
@@ -51,20 +58,22 @@ class ElectionCheck:
             )
 
     def check_request_vote(self, request: RequestVote, reply: Message | None) -> None:
+        """Check that the node grants or refuses its vote as Figure 2 says."""
         me = self.me
         before = self.step.before
-        is_behind = me.log.is_ahead_of(request.last_log_index, request.last_log_term)
-        is_free = before.term < request.term or self._vote_term < request.term
-        had_voted = before.voted_for == self.step.source and not is_free
+        sender_is_behind = me.log.is_ahead_of(request.last_log_index, request.last_log_term)
+        old_vote_expired = before.term < request.term or self._vote_term < request.term
+        had_voted_for_sender = before.voted_for == self.step.source and not old_vote_expired
+        may_vote = old_vote_expired or had_voted_for_sender or before.voted_for is None
         if getattr(reply, "vote_granted", False):
-            if is_behind and not had_voted:
+            if sender_is_behind and not had_voted_for_sender:
                 self.findings.violate(
                     SafetyRule.ELECTION_RESTRICTION,
                     f"granted {self.step.input_text}, but {self.step.log_end_text}. Vote only for "
                     "a log that is at least as up-to-date: compare the last terms, and then the "
                     "lengths",
                 )
-        elif not is_behind and (is_free or had_voted or before.voted_for is None):
+        elif not sender_is_behind and may_vote:
             verb = "refused" if reply else "did not give"
             refused = f"{verb} {self.step.source} its vote in term {request.term}"
             if me.voted_for and self._vote_term < request.term:
@@ -91,13 +100,13 @@ class ElectionCheck:
         if me.current_term != self.step.before.term:
             return
         votes = self._votes
-        advice = self._count(reply) if type(reply) is RequestVoteReply else ""
+        advice = self._record_reply(reply) if type(reply) is RequestVoteReply else ""
         has_majority = self._is_majority(len(votes))
         if has_majority:  # it may lead and step down within one later step
             self.led_term = me.current_term
         counted = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
         if me.role is LEADER and not has_majority:
-            # without such replies, the invariant Elected by Majority says all that is known
+            # If no invalid replies explain this, leave it to the invariant Elected by Majority.
             if miscounted := self._miscounted_text(advice):
                 self.findings.violate(
                     SafetyRule.COUNT_VOTES,
@@ -116,9 +125,11 @@ class ElectionCheck:
         return 2 * count > len(self.peers) + 1
 
     def _miscounted_text(self, advice: str) -> str:
-        """The replies that would complete its majority if it had counted them; "" if none would.
+        """Describe the invalid replies that would complete its majority; "" if none would.
 
-        advice: that for the reply which has just made it leader, or "" if that reply was valid.
+        Args:
+            advice: What `_record_reply` returned for the reply that made the node leader.
+                It is "" if that reply was valid.
         """
         votes = len(self._votes)
         if advice and self._is_majority(votes + len(self._invalid_votes[advice])):
@@ -129,7 +140,7 @@ class ElectionCheck:
             return ""
         return f"It had also received {', and '.join(texts[-1] for texts in granted)}"
 
-    def _count(self, reply: RequestVoteReply) -> str:
+    def _record_reply(self, reply: RequestVoteReply) -> str:
         """Record a reply. If it must not count, return the advice for a node that counts it."""
         received = self.step.input_text
         if not reply.vote_granted:

@@ -100,21 +100,24 @@ class _Changes:
     """
 
     def __init__(self, rows: EventRows) -> None:
-        own = rows.where(*STATE_EVENTS)
-        # An event of the leader can change `member` of other servers. Those changes follow its own.
-        others = np.array(list(_membership_changes(rows)), dtype=np.int64).reshape(-1, 3)
-        positions, servers, is_member = others.T
-        positions = np.concatenate([own, positions])
+        event_positions = rows.where(*STATE_EVENTS)
+        event_servers = rows.codes("server")[event_positions]
+        # One event can change `member` of several servers, so each such change gets an extra row.
+        # The stable sort puts those after the event's own row, which is the one that `set` finds.
+        member_rows = np.array(list(_membership_changes(rows)), dtype=np.int64).reshape(-1, 3)
+        member_positions, member_servers, is_member = member_rows.T
+        positions = np.concatenate([event_positions, member_positions])
         order = np.argsort(positions, kind="stable")
         self.positions = positions[order]
-        self.servers = np.concatenate([rows.codes("server")[own], servers])[order]
+        self.servers = np.concatenate([event_servers, member_servers])[order]
         self.state = {name: np.zeros(len(self.positions), dtype=np.int64) for name in STATE}
         self.known = {name: np.zeros(len(self.positions), dtype=bool) for name in STATE}
-        self.known["member"] = order >= len(own)
-        self.state["member"][self.known["member"]] = is_member
+        is_member_row = order >= len(event_positions)
+        self.known["member"] = is_member_row
+        self.state["member"][is_member_row] = is_member
 
     def set(self, positions: Array | list[int], **state: Any) -> None:
-        """Set fields at these positions."""
+        """Set fields in the rows of the events at these positions in the trace."""
         places = np.searchsorted(self.positions, positions)
         for name, value in state.items():
             self.state[name][places] = value
@@ -123,7 +126,7 @@ class _Changes:
     def fill(self) -> None:
         """Fill in the previous value where a field was not set."""
         count = len(self.positions)
-        order = np.argsort(self.servers, kind="stable")
+        order = np.argsort(self.servers, kind="stable")  # by server, and then by time
         servers = self.servers[order]
         first = np.ones(count, dtype=bool)  # whether a row is the first of its server
         first[1:] = servers[1:] != servers[:-1]
@@ -141,15 +144,18 @@ class _Changes:
 
 
 def servers_frame(rows: EventRows) -> pd.DataFrame:
+    """The table of servers: a row for each interval in which a server's state stays the same."""
     changes = _Changes(rows)
+    # Events share these columns (COLUMN_OF in event_columns.py). For example, `index` is the first
+    # index of EntriesAppended, `entries` is a count, and `what` is the role of RoleChanged.
     index = rows.numbers("index")
     entries = rows.numbers("entries")
     term = rows.numbers("term")
-    roles = np.array(
+    role_of_word = np.array(
         [ROLES.index(word) if word in ROLES else -1 for word in rows.words("what")], dtype=np.int64
     )
     at = rows.where(ev.RoleChanged)
-    changes.set(at, role=roles[rows.codes("what")[at]] if len(at) else 0, term=term[at])
+    changes.set(at, role=role_of_word[rows.codes("what")[at]] if len(at) else 0, term=term[at])
     at = rows.where(ev.Started)
     changes.set(at, term=term[at], last_index=entries[at])
     at = rows.where(ev.Committed)
@@ -164,8 +170,10 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
     changes.set(at, snapshot_index=index[at])
     changes.set(rows.where(ev.Paused), paused=1)
     changes.set(rows.where(ev.Resumed), paused=0)
-    down = {"paused": 0, "role": ROLES.index(FOLLOWER.value)}
-    changes.set(rows.where(ev.Crashed, ev.Halted), alive=0, commit_index=0, last_applied=0, **down)
+    as_at_start = {"paused": 0, "role": ROLES.index(FOLLOWER.value)}
+    changes.set(
+        rows.where(ev.Crashed, ev.Halted), alive=0, commit_index=0, last_applied=0, **as_at_start
+    )
     changes.set(rows.where(ev.Created), alive=1, term=0, last_index=0, snapshot_index=0)
     for position, event in rows.events(ev.Restarted):
         base = event.snapshot_index
@@ -178,7 +186,7 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
             last_applied=base,
             last_index=last_index,
             snapshot_index=base,
-            **down,
+            **as_at_start,
         )
     for position, event in rows.events(ev.SnapshotInstalled):
         included = event.last_included_index
@@ -191,31 +199,34 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
         if not event.kept:
             changes.set([position], last_index=included)
     changes.fill()
-    return _frame(rows, changes)
+    return _intervals_frame(rows, changes)
 
 
-def _frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
+def _intervals_frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
+    """Turn the changes into intervals, each of which ends at its server's next change."""
     changed = np.flatnonzero(changes.changed)
     at = changes.positions[changed]
     from_ms = pd.Series(rows.numbers("at_ms")[at])
     to_ms = from_ms.groupby(changes.servers[changed]).shift(-1).to_numpy()
+    # of a server's changes at the same time, only the last one is shown
     has_duration = from_ms.to_numpy() != to_ms
     at = at[has_duration]
     shown = changed[has_duration]
     data: dict[str, Any] = {name: values[shown] for name, values in changes.state.items()}
     data |= {name: data[name].astype(bool) for name in ("alive", "paused", "member")}
+    # An opaque node does not report its log or commit index, and of its role only whether it leads.
     opaque = [
         rows.words("server").index(event.server)
         for _, event in rows.events(ev.NodeStarted)
         if event.known < Facts.FIGURE_2
     ]
-    is_reported = ~np.isin(changes.servers[shown], opaque)
+    reports_state = ~np.isin(changes.servers[shown], opaque)
     is_leader = data["role"] == ROLES.index(LEADER.value)
-    roles = np.where(is_reported | is_leader, data["role"], -1)
+    roles = np.where(reports_state | is_leader, data["role"], -1)
     data["role"] = CategoryValues(np.where(data["alive"], roles, ROLES.index("down")), ROLES)
-    data["commit_index"] = NullableIntegers(data["commit_index"], data["alive"] & is_reported)
+    data["commit_index"] = NullableIntegers(data["commit_index"], data["alive"] & reports_state)
     data["last_applied"] = NullableIntegers(data["last_applied"], data["alive"])
-    data["last_index"] = NullableIntegers(data["last_index"], is_reported)
+    data["last_index"] = NullableIntegers(data["last_index"], reports_state)
     data["server"] = CategoryValues(changes.servers[shown], rows.words("server"))
     data |= interval_columns(rows.numbers("at_ms")[at], to_ms[has_duration], rows.now_ms)
     return to_frame(SERVERS, data)

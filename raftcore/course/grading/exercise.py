@@ -39,11 +39,13 @@ PLAIN_FAULTS = FaultMix(
 class RecordedCall(Struct, frozen=True, eq=False):
     """A call of Raft's own rule in a random run.
 
-    me: the rule's first argument, which is usually a copy of the server's state.
-    request: its second argument, such as a message, or None.
-    expected: its outcome.
-    seed: of the run.
-    useful: the effects that the given function does not have.
+    Attributes:
+        me: The rule's first argument, which is usually a copy of the server's state.
+        request: Its second argument, such as a message, or None.
+        expected: The effects of Raft's own rule, with which a solution's effects are compared.
+        seed: The seed of the run.
+        useful: The names of the effects that the starter code gets wrong in this call. A solution
+            earns no points until it gets such an effect right in some call.
     """
 
     me: Any
@@ -60,22 +62,28 @@ class RecordedCall(Struct, frozen=True, eq=False):
 class Criterion(Struct, frozen=True):
     """One step or special case of a rule, for which an exercise gives points.
 
+    A solution is graded by repeating recorded calls of Raft's own rule, and comparing the effects,
+    such as the reply and the changes to the server's state. A criterion without `effects` is a
+    case of the rule, and each call belongs to the first case that applies. A criterion with
+    `effects` checks only those, in every call to which it applies.
+
     Attributes:
         name: The title in the report.
         because: Why Raft does this, as the end of a sentence. The placeholders {me…} and {request…}
             refer to the rule's first and second argument.
         section: The relevant section of the paper or the thesis.
         points: What the criterion is worth.
-        applies: Tells whether a recorded call tests it, from the rule's arguments in `call.me` and
-            `call.request`. A call counts for the first criterion that applies. It is left out if a
-            later one applies too and is not met, since that one may have decided the call.
-        effects: If not empty, only these effects are compared, in every call to which the criterion
-            applies, and they count for no other criterion.
+        applies: Tells whether a recorded call tests the criterion, from the rule's arguments in
+            `call.me` and `call.request`. If the solution fails a later case that also applies to
+            a call, that call is left out here, since the later mistake may explain its result.
+        effects: The names of the effects to compare. In the calls to which this criterion applies,
+            they count for no other criterion.
         aspect: If given, picks from a call's effects the part that the criterion is about. A
             difference elsewhere in its `effects` does not count.
-        stand_in: For a case that the paper's steps leave open, a rule that is right in it. If the
-            criterion is not met, clusters use that rule there, so only its own points are lost.
-            They do not if the solution leaves a matchIndex too high there, which is always unsafe.
+        stand_in: A rule that handles this case correctly, for a case that the paper's steps leave
+            open. If the solution fails the criterion, the test clusters call the stand-in in this
+            case, so the mistake costs only this criterion's points. The stand-in is not used if
+            the solution leaves a matchIndex too high, which is always unsafe.
     """
 
     name: str

@@ -114,11 +114,12 @@ class LivePlot(View):
         self._chosen_indexes = chosen_indexes(indexes)
         measure = commit_indexes if what == "commit_index" else what
         is_plain = not find_spec("plotly")
-        self._live = (
+        self._plotter = (
             PlainLines(measure)
             if callable(measure) and is_plain
             else _plotly(what, self._chosen_keys, self._chosen_indexes)
         )
+        """Turns frames into the figure: with plotly, or as plain lines where it is missing."""
         self._figure_lock = RLock()
         """Held while the figure changes. The player never waits for it."""
         self._what = what
@@ -128,8 +129,10 @@ class LivePlot(View):
         self._lines_picture = LinesPicture(what if callable(what) else commit_indexes)
         self._zoom: Span | None = None
         self._width_px: int | None = None
-        """The width that was reported last. A narrower window then reports its own again."""
+        """The width that a browser window reported last. All windows share one figure, so a window
+        that is narrower than this reports its width again, and the narrowest one wins."""
         self._is_stale = True
+        """Whether the next tick must send the figure again."""
         self._pacer_token: object = None
         """Identifies the current pacer. A pacer stops when this is no longer its own token."""
         super().__init__(run, layout=layout)
@@ -144,7 +147,7 @@ class LivePlot(View):
             plot.figure.update_layout(height=400).add_hline(y=3)
         """
         self._catch_up()
-        return self._live.figure
+        return self._plotter.figure
 
     @property
     def data(self) -> "pd.DataFrame":
@@ -162,7 +165,7 @@ class LivePlot(View):
         """
         self._catch_up()
         with self._figure_lock:
-            return self._live.table()
+            return self._plotter.table()
 
     def _script(self) -> str:
         if not find_spec("plotly"):
@@ -180,9 +183,9 @@ class LivePlot(View):
 
     def _draw(self, frame: Frame) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
-        problem = self._live.update(frame, self._zoom, self._width_px, self._height_px())
+        problem = self._plotter.update(frame, self._zoom, self._width_px, self._height_px())
         self._drawn = frame
-        self._samples = self._live.samples
+        self._samples = self._plotter.samples
         if self._samples:
             self._lines_picture.update(frame, self._samples)
         self._static_output.show(frame)
@@ -222,7 +225,7 @@ class LivePlot(View):
         self._static_output.end("")
         self._latest_frame = None
         self._drawn = None
-        self._live.forget()
+        self._plotter.forget()
         self._lines_picture.forget()
 
     def end(self, _reason: str) -> None:
@@ -252,6 +255,7 @@ class LivePlot(View):
         self._is_stale = True
 
     def handle_locally(self, command: UiCommand) -> bool:
+        """Remember the zoom or the width that the browser reports."""
         match command:
             case {
                 "type": "ZoomPlot",
@@ -260,11 +264,12 @@ class LivePlot(View):
                 self._zoom = from_ms, to_ms
             case {"type": "ResizePlot", "width_px": int(width_px)}:
                 self._width_px = width_px
-            case _:
+            case _:  # a ZoomPlot without a span: the person has reset the zoom
                 self._zoom = None
         return True
 
     def _tick(self, token: object, _woken: bool) -> float | None:
+        """Send the figure if it is stale. Returns the seconds to the next tick, or None to stop."""
         self._rejoin()
         if token is not self._pacer_token:
             return None
@@ -278,7 +283,7 @@ class LivePlot(View):
             width_px = self._width_px
             try:
                 problem = self._draw(frame)
-                figure = self._live.to_json()
+                figure = self._plotter.to_json()
             except Exception as error:  # noqa: BLE001
                 # a cell may change the figure in any way, and at any time
                 figure = self.state.get("figure", "")

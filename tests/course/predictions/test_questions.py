@@ -2,7 +2,10 @@
 every wrong one.
 """
 
+import os
 import re
+import subprocess
+import sys
 from collections.abc import Mapping
 
 import pytest
@@ -43,6 +46,30 @@ def test_a_question_has_one_right_answer_for_every_seed(text: str) -> None:
         "another seed makes another question"
     )
     assert Prediction(text, seed=1).answer == asked[1].answer
+
+
+PRINT_ANSWERS = """
+from raftcore.course.predictions import Prediction
+
+for text in (
+    "Which of these logs is impossible in Raft?",
+    "Which log can't exist beside that of S1?",
+):
+    for seed in range(4):
+        print(Prediction(text, seed=seed).answer)
+"""
+
+
+@pytest.mark.slow
+def test_logs_to_choose_from_have_the_same_order_in_every_process() -> None:
+    """With another hash seed, sets of strings have another order."""
+    first, second = (
+        subprocess.check_output(
+            [sys.executable, "-c", PRINT_ANSWERS], env=os.environ | {"PYTHONHASHSEED": hash_seed}
+        )
+        for hash_seed in ("0", "1")
+    )
+    assert first == second
 
 
 def test_the_answer_to_a_wrong_one_fits_it() -> None:

@@ -362,7 +362,7 @@ def impossible_log(run: Cluster) -> Answer:
         right=wrong,
         why={
             log: f"In {log}, the terms never decrease. A log may repeat or skip a term."
-            for log in options
+            for log in sorted(options)
         },
         reason=(
             "A leader appends entries of its own term, which is at least as late as any in its "
@@ -395,7 +395,7 @@ def unmatched_log(run: Cluster) -> Answer:
         right=wrong,
         why={
             log: f"{log} is possible: the logs are equal before any term that they share."
-            for log in options
+            for log in sorted(options)
         },
         reason=(
             "One leader appends all entries of a term, after its own log. So all logs with an "

@@ -82,9 +82,12 @@ class RuleFailure(Violation, frozen=True):
 
     property: its short name, as in RuleError.finding.
     line: where a node raised or panicked, or "". Failures at different lines are not the same.
+    problem, timed_out: as in RuleError.
     """
 
     line: str = ""
+    problem: str = ""
+    timed_out: bool = False
 
     def headline(self) -> str:
         return self.property

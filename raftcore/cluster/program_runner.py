@@ -18,7 +18,7 @@ from raftcore.cluster.program_client import OnAnswer, ProgramClient
 from raftcore.cluster.program_state import Line, ProgramState
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.world import SimWorld
-from raftcore.user_code.application import describe_error
+from raftcore.user_code.application import describe_error, kind_and_place
 from raftcore.user_code.client_programs import program_title
 from raftcore.user_code.errors import error_at
 from raftcore.user_code.printing import PrintRecorder
@@ -151,7 +151,6 @@ class ProgramRunner:
             self._begin(outcome)
             return
         self._state.ended_ms = self._world.now_ms
-        self._state.has_raised = outcome is not None
         if outcome and self._world.emit:
             self._world.emit(outcome)
 
@@ -167,6 +166,7 @@ class ProgramRunner:
             return None
         except Exception as error:  # noqa: BLE001  it is reported as a violation
             self._check_awaited()
+            self._state.raised = kind_and_place(error)
             sentence = _describe_failure(error)
             return ProgramFailed(self._world.now_ms, self._client, self._program, sentence)
         if self._wait is None or awaited is not self._wait:

@@ -23,6 +23,7 @@ class ProgramState(Struct):
         sleep: The length and the line of its sleep, unless it awaits `command`.
         longest_sleep_ms: The length of its longest sleep so far.
         ended_ms: When it returned or raised an exception. A stopped program has done neither.
+        raised: The name of that exception and its line, or None.
         callers: The lines that led to the one that sent `command`, innermost first.
     """
 
@@ -32,7 +33,7 @@ class ProgramState(Struct):
     sleep: tuple[float, Line] | None = None
     longest_sleep_ms: float = 0.0
     ended_ms: float | None = None
-    has_raised: bool = False
+    raised: tuple[str, str] | None = None
     callers: tuple[tuple[str, int], ...] = ()
 
     @property

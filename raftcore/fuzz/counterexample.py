@@ -162,7 +162,7 @@ class Counterexample(Struct, frozen=True):
         name = self.violation.property
         if name == NONDETERMINISTIC:  # its sentence says that the run can't be repeated
             return []
-        if is_endless(name):  # a replay would run into the limit again
+        if is_endless(self.violation):  # a replay would run into the limit again
             return self._listed(planned_steps(self.scenario))
         try:
             cluster = self.cluster()
@@ -170,18 +170,28 @@ class Counterexample(Struct, frozen=True):
             return [f"The replay could not start: {error}"]
         with cluster:
             story = [*self._listed(steps_of(cluster.trace)), describe_store(cluster.view)]
-            again = [one.sentence for one in cluster.violations if one.property == name]
+            again = [one for one in cluster.violations if one.property == name]
+            repeats = any(self._is_same(one, cluster) for one in again)
         # a replay makes only the checks that happen during a run
         checked = {*ALL_PROPERTIES, *custom_properties(self.rules)}
         checked -= {*FINAL_PROPERTIES, TERMINATION}
-        if name not in checked or self.violation.sentence.startswith(tuple(again)):
+        if name not in checked or repeats:
             return story
         if again:
-            return [f"This failure does not repeat exactly. In a replay, {again[0]}", *story]
+            other = again[0].sentence
+            return [f"This failure does not repeat exactly. In a replay, {other}", *story]
         return [
             "This failure does not repeat: a replay had no such violation.",
             "Look for a global variable, a clock or random numbers in your code.",
         ]
+
+    def _is_same(self, replayed: Violation, cluster: Cluster) -> bool:
+        """Whether a replay's violation is this one, to which a hunt may have added a message."""
+        if replayed.sentence == self.violation.sentence:
+            return True
+        if diagnosis := self.rules.node_diagnosis():
+            replayed = diagnosis.with_last_message(cluster.trace, replayed)
+        return replayed.sentence == self.violation.sentence
 
 
 def _refused_by_raft(scenario: Scenario, rules: Rulebook) -> Refused:

@@ -1,6 +1,5 @@
 """A failed random run, and the signature by which a replay is recognised as the same failure."""
 
-import re
 import traceback
 from collections.abc import Iterator
 from typing import TypeGuard
@@ -8,18 +7,14 @@ from typing import TypeGuard
 from msgspec import Struct
 
 from raftcore.checks.causes import Cause
-from raftcore.checks.invariants.commands import CLIENT_PROGRAMS
 from raftcore.checks.violation import RuleFailure, Violation
 from raftcore.cluster.cluster import Cluster
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import TimeOut
 from raftcore.vocabulary.basic_types import CANDIDATE, ServerId
-from raftcore.vocabulary.errors import NEVER_RETURNS, RUNAWAY, RuleError
+from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.events import Event, PreVoteStarted, RoleChanged, TimerSet
 from raftcore.vocabulary.scenario import Scenario
-
-_EXCEPTION_AND_LINE = re.compile(r"raised \w+|\(line \d+, in \w+\)")
-"""What tells the failures of client programs apart. Their clients and messages may differ."""
 
 
 class Failure(Struct, frozen=True):
@@ -31,7 +26,8 @@ class Failure(Struct, frozen=True):
             ended.
         full_scenario: `scenario`, followed by the actions of the failed liveness check, if any.
         evidence_kinds: The types of the events that show the violation, the kind of
-            NotConverged, or the names of the programs that did not finish.
+            NotConverged, the names of the programs that did not finish, or the exception and the
+            line at which a program failed.
         expired_timers: The election timers that ran out by themselves, as actions for the shrinker.
         cause: What probably led to a node's failure.
         setup_count: The number of setup commands that succeeded before any other client began.
@@ -61,19 +57,24 @@ class Failure(Struct, frozen=True):
 
         Two failures with the same signature count as the same failure.
         """
-        if self.violation.property == CLIENT_PROGRAMS:
-            return self.kind, tuple(_EXCEPTION_AND_LINE.findall(self.violation.sentence))
         return self.kind, self.evidence_kinds
 
     @property
     def is_timeout(self) -> bool:
         """Whether a rule hung or caused an endless run, so that each replay runs to a limit."""
-        return isinstance(self.violation, RuleFailure) and is_endless(self.violation.property)
+        return is_endless(self.violation)
 
 
-def is_endless(finding: str) -> bool:
-    """Whether a RuleError's finding means that the run was stopped at a limit."""
-    return finding.endswith((NEVER_RETURNS, RUNAWAY))
+def has_timed_out(violation: Violation) -> bool:
+    """Whether a rule or a node was stopped because it did not return in time."""
+    return isinstance(violation, RuleFailure) and violation.timed_out
+
+
+def is_endless(found: Violation | RuleError) -> bool:
+    """Whether the run was stopped at a limit of time or of messages."""
+    if isinstance(found, RuleError):
+        return found.timed_out or found.finding == RUNAWAY
+    return has_timed_out(found) or found.property == RUNAWAY
 
 
 def expired_timers(trace: Trace) -> Iterator[TimeOut]:
@@ -98,9 +99,18 @@ def violation_of_exception(cluster: Cluster, error: Exception) -> Violation:
     """Convert a rule's exception to a violation, named after its type and innermost function."""
     if isinstance(error, RuleError):
         # a loop is stopped at any of its lines
-        has_line = error.servers and not is_endless(error.finding)
-        line = error.place.partition(", called from ")[0] if has_line else ""
-        return RuleFailure(error.finding, cluster.now_ms, str(error), error.servers, (), line=line)
+        has_line = error.servers and not is_endless(error)
+        line = error.line if has_line else ""
+        return RuleFailure(
+            error.finding,
+            cluster.now_ms,
+            str(error),
+            error.servers,
+            (),
+            line=line,
+            problem=error.problem,
+            timed_out=error.timed_out,
+        )
     frame = traceback.extract_tb(error.__traceback__)[-1]
     name = f"{type(error).__name__} in {frame.name}"
     return Violation(

@@ -318,7 +318,7 @@ def _shortest(
 
 def _length(found: Counterexample) -> int:
     """The number of actions. The commands of client programs count too."""
-    if found.rules.programs and not is_endless(found.violation.property):
+    if found.rules.programs and not is_endless(found.violation):
         with found.cluster() as cluster:
             return count_steps(cluster, found.violation.at_ms)
     return len(found.scenario.actions)

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 from raftcore._support.console import unattended
 from raftcore.checks.coverage import SITUATIONS
 from raftcore.checks.invariants.clients import ClientIntegrity
+from raftcore.checks.invariants.commands import CLIENT_PROGRAMS
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.checks.liveness.convergence import (
     ANSWERED,
@@ -58,6 +59,7 @@ from raftcore.vocabulary.actions import StartWorkload, client_names
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, RuleError, ServerNotFound
+from raftcore.vocabulary.events import ProgramFailed
 from raftcore.vocabulary.scenario import Scenario
 
 LINEARIZABILITY = "Linearizability"
@@ -352,7 +354,7 @@ def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> 
         violation.property == wanted for violation in cluster.violations
     ):
         return False
-    return is_endless(error.finding) or not cluster.violations
+    return is_endless(error) or not cluster.violations
 
 
 def _is_failure(found: str, wanted: str | None, cluster: Cluster) -> bool:
@@ -478,9 +480,21 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
     )
 
 
+def _raised_by_program(cluster: Cluster, found: Violation) -> tuple[str, ...]:
+    """What tells the failures of client programs apart. Their clients and messages may differ."""
+    event = cluster.trace[found.evidence[-1]]
+    assert isinstance(event, ProgramFailed)
+    for program in simulation_of(cluster).world.programs:
+        if program.client == event.client and program.raised:
+            return program.raised
+    return ()  # another workload has replaced it
+
+
 def _evidence_kinds(cluster: Cluster, found: Violation, final: FinalChecks) -> tuple[str, ...]:
     if final.unfinished and found.property == TERMINATION:
         return final.unfinished.names
+    if found.property == CLIENT_PROGRAMS:
+        return _raised_by_program(cluster, found)
     not_live = final.not_live
     if not_live and found.property == not_live.property:
         return (not_live.kind,)

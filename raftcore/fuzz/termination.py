@@ -78,7 +78,7 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
     """
     cluster.run_for(0)  # as in a replay, the check sees all that happens at this time
     programs = programs_of(cluster)
-    if any(program.has_raised for program in programs):
+    if any(program.raised for program in programs):
         return TerminationResult(False)
     if not any(program.is_unfinished for program in programs):
         return TerminationResult(True)
@@ -105,7 +105,7 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
             copy.run_to(healed_ms)
             late = _run_programs(copy, needed_ms, healed_ms + waited_ms)
             programs = programs_of(copy)
-            if any(program.has_raised for program in programs):
+            if any(program.raised for program in programs):
                 cluster.run_to(max(cluster.now_ms, copy.now_ms))  # so that the hunt reports it
         if not late:
             return TerminationResult(True)
@@ -186,7 +186,7 @@ def _time_programs(
                 and simulation.world.workload_commands <= MAX_COMMANDS
             ),
         )
-    endless = {one.name for one in programs if one.is_unfinished or one.has_raised}
+    endless = {one.name for one in programs if one.is_unfinished or one.raised}
     needed_ms: dict[str, float] = {}
     for one in programs:
         if one.name not in endless and one.ended_ms is not None:
@@ -207,7 +207,7 @@ def _run_programs(cluster: Cluster, names: Collection[str], until_ms: float) -> 
     """
     while True:
         programs = programs_of(cluster)
-        if any(program.has_raised for program in programs):
+        if any(program.raised for program in programs):
             return []
         late = [one for one in programs if one.is_unfinished and one.name in names]
         if not late or cluster.now_ms >= until_ms:

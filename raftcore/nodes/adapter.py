@@ -273,6 +273,7 @@ class NodeAdapter:
             self._process(given, output, request)
         except RuleError as error:
             node.close()
+            error.problem = str(error)
             sentence = f"{me.id}: {error}"
             if self._may_explain(given, error):
                 sentence += f". Its input was {short_repr(node.describe(given), MAX_QUOTED, str)}"

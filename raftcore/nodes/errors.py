@@ -5,7 +5,7 @@ import msgspec
 from raftcore._support.source_lines import definition_place
 from raftcore.nodes.protocol import AnyOutput, Output, State, without_progress
 from raftcore.nodes.wire import validated_copy
-from raftcore.vocabulary.errors import RuleError
+from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
 
 INVALID_OUTPUT = "Invalid output"
 """The name of this problem in hunts."""
@@ -18,6 +18,13 @@ def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:
     """Build a RuleError that a hunt can shrink. `finding` names it, independent of the server."""
     error = RuleError(sentence)
     error.finding = finding
+    return error
+
+
+def timeout_error(sentence: str, title: str) -> RuleError:
+    """Build the RuleError for the program with this title, which was stopped before it answered."""
+    error = node_error(sentence, f"{title} {NEVER_RETURNS}")
+    error.timed_out = True
     return error
 
 

@@ -15,13 +15,13 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error
+from raftcore.nodes.errors import EMPTY_SNAPSHOT, node_error, timeout_error
 from raftcore.nodes.figure2.trial import Recognition, recognise
 from raftcore.nodes.go_program import SOURCE, GoProgram, read_sources
 from raftcore.nodes.message_format import quoted
 from raftcore.nodes.program import ProgramProcess
 from raftcore.nodes.protocol import AnyOutput, Input, OnMessage, OnSnapshot, OpaqueOutput
-from raftcore.vocabulary.errors import NEVER_RETURNS, ConfigError, RuleError
+from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.messages import Opaque
 from raftcore.vocabulary.public import public_class
 
@@ -168,18 +168,20 @@ class _MitProcess(ProgramProcess):
 
     def _timeout_error(self, answer: bytearray) -> RuleError:
         self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits
-        place = next(iter(self._stacks(self._last_printed())), "an unknown line")
+        stacks = self._stacks(self._last_printed())
+        place = _calls(stacks[0]) if stacks else "an unknown line"
         self._drop_printed_from("SIGQUIT: quit")
-        return node_error(
+        return timeout_error(
             f"{self.title} has run for {self._timeout_s:g} s without waiting, at {place}. "
             "Simulated time passes only while all goroutines wait, so each loop must sleep, or "
             "wait for a channel or a sync.Cond",
-            f"{self.title} {NEVER_RETURNS}",
+            self.title,
         )
 
     def _exit_error(self) -> RuleError:
         printed = self._last_printed()
         place = ""
+        line = ""
         if panic := re.search(r"(?:panic|fatal error): (.*)", printed):
             if panic[1].startswith(_SERVICE_PANICS):
                 self._drop_printed_from(panic[0])
@@ -189,18 +191,21 @@ class _MitProcess(ProgramProcess):
             if panic[1].startswith("deadlock: "):
                 problem = f"is in a {_with_own_paths(panic[1], self._raft)}"
                 if stacks:
-                    problem += f". Goroutines wait at {'; at '.join(sorted(set(stacks)))}"
+                    places = sorted({_calls(stack) for stack in stacks})
+                    problem += f". Goroutines wait at {'; at '.join(places)}"
                 # it names many lines, which full paths would make hard to read
                 problem = problem.replace(f" {self._raft.package.parent}{os.sep}", " ")
                 self._drop_printed_from(panic[0])
             elif stacks:
-                place = stacks[0]
+                place = _calls(stacks[0])
+                line = stacks[0][0]
                 problem += f", at {place}"
         else:  # as after log.Fatal
             last_line = printed.strip().rpartition("\n")[2]
             problem = f"exited after it printed `{last_line}`" if last_line else "exited"
         error = node_error(f"{self.title} {problem}", f"{self.title} exits")
         error.place = place
+        error.line = line
         return error
 
     def _service_error(self, problem: str) -> RuleError:
@@ -221,7 +226,7 @@ class _MitProcess(ProgramProcess):
         """Keep a stack dump that the lab has caused out of the student's printed output."""
         self._printed, _, _ = self._printed.partition(start.encode())
 
-    def _stacks(self, printed: str) -> list[str]:
+    def _stacks(self, printed: str) -> list[list[str]]:
         """For each goroutine in the student's code, its innermost files and lines there."""
         paths = self._raft.own_paths
         stacks = [
@@ -232,7 +237,12 @@ class _MitProcess(ProgramProcess):
             ]
             for stack in printed.split("\n\n")
         ]
-        return [", called from ".join(stack[:2]) for stack in stacks if stack]
+        return [stack for stack in stacks if stack]
+
+
+def _calls(stack: list[str]) -> str:
+    """The innermost line of a goroutine, and its caller."""
+    return ", called from ".join(stack[:2])
 
 
 def _with_own_paths(text: str, raft: MitRaft) -> str:

@@ -25,10 +25,10 @@ import msgspec
 from raftcore._support.console import MAX_PRINTED
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.stopwatch import Stopwatch
-from raftcore.nodes.errors import node_error
+from raftcore.nodes.errors import node_error, timeout_error
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.nodes.wire import output_from_json, to_json
-from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, ConfigError, RuleError
+from raftcore.vocabulary.errors import UNREADABLE, ConfigError, RuleError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float
 
@@ -230,10 +230,10 @@ class ProgramProcess:
 
     def _timeout_error(self, answer: bytearray) -> RuleError:
         wrote = f"wrote {_quoted(answer)} without a newline" if answer else "wrote nothing"
-        return node_error(
+        return timeout_error(
             f"{self.title} {wrote} in {self._timeout_s:g} s, where one line was expected; it must "
             "not wait or loop, and must flush its standard output",
-            f"{self.title} {NEVER_RETURNS}",
+            self.title,
         )
 
     def _read_printed(self) -> None:

@@ -375,14 +375,21 @@ def describe_error(error: Exception) -> str:
 
     This becomes part of the trace, so it names no file or cell: running a cell again renames it.
     """
-    if isinstance(error, RecursionError):  # its text and line depend on the caller's stack
-        return "raised RecursionError"
-    kind = "KeyError" if isinstance(error, MissingKeyError) else type(error).__name__
-    message = _message(error)
+    kind, place = kind_and_place(error)
+    # the text of a RecursionError depends on the caller's stack
+    message = "" if isinstance(error, RecursionError) else _message(error)
     raised = f"raised {kind}: {message}" if message else f"raised {kind}"
+    return f"{raised} ({place})" if place else raised
+
+
+def kind_and_place(error: Exception) -> tuple[str, str]:
+    """The name of an exception, and the user's line that raised it or ""."""
+    if isinstance(error, RecursionError):  # its line depends on the caller's stack
+        return "RecursionError", ""
+    kind = "KeyError" if isinstance(error, MissingKeyError) else type(error).__name__
     assert error.__traceback__
     frame = user_frame(error.__traceback__)
     code = frame.tb_frame.f_code
     if not is_user_code(code.co_filename):
-        return raised
-    return f"{raised} (line {frame.tb_lineno}, in {code.co_name})"
+        return kind, ""
+    return kind, f"line {frame.tb_lineno}, in {code.co_name}"

@@ -60,6 +60,7 @@ def error_at(sentence: str, place: str) -> RuleError:
     """An error with this sentence and this place, which may be ""."""
     failure = RuleError(f"{sentence} ({place})" if place else sentence)
     failure.place = place
+    failure.line = place
     return failure
 
 
@@ -121,9 +122,13 @@ def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> R
     if isinstance(error, AttributeError) and text.startswith(FROZEN):
         class_name = text.removeprefix(FROZEN).strip("'")
         raised = f"changed a field of {class_name}, which is read-only"
-    place = _calls(inner, frame) if is_node else line_of(code.co_filename, frame.tb_lineno)
+    line = line_of(code.co_filename, frame.tb_lineno)
+    place = _calls(inner, frame) if is_node else line
     failure = error_at(f"{name} {raised}", place)
+    if place:
+        failure.line = line
     failure.finding = f"{kind} in {code.co_name}"
+    failure.raised = kind
     was_stopped = not isinstance(error, Exception)  # by a timeout, for example
     if isinstance(error, MemoryError | RecursionError) or was_stopped:
         clear_frames(trace)  # their variables may hold what filled the memory

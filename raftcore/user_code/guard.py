@@ -30,7 +30,7 @@ from raftcore.user_code.inferred_events import (
     reported_state,
 )
 from raftcore.user_code.state_writes import InvalidWrite, StateWrites
-from raftcore.user_code.type_checks import type_check
+from raftcore.user_code.type_checks import WrongValue, type_check
 from raftcore.vocabulary.basic_types import LEADER, Address, Index
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.extension_messages import InstallSnapshot
@@ -126,13 +126,15 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], N
     check = type_check(kind)
 
     def check_result(answer: Any) -> None:
-        flaw = check(answer)
-        if not flaw:
+        mismatch = check(answer)
+        if not mismatch:
             return
         if kind is NoneType:
             wanted = "it must return nothing and write its decision to the state"
+        elif isinstance(mismatch, WrongValue):
+            wanted = f"it must return {mismatch.expected}"
         else:
-            wanted = flaw.replace("it must be", "it must return", 1)
+            wanted = str(mismatch)
         raise rule_error(f"{rule_title(name, rule)} returned {safe_repr(answer)}; {wanted}", rule)
 
     return check_result
@@ -157,11 +159,10 @@ def _write_to_reserved_field(me: NodeState, applied: Index) -> InvalidWrite | No
 def _flaws_emitted(me: NodeState, emitted: int, sent: int) -> Iterator[str]:
     """What is wrong with the events and messages of this rule."""
     for event in me.events[emitted:]:
-        flaw = _check_event(event)
-        if not flaw and event.at_ms != me.now_ms:
-            flaw = "its at_ms must be me.now_ms"
-        if flaw:
-            yield f"produced {safe_repr(event)}; {flaw}"
+        if mismatch := _check_event(event):
+            yield f"produced {safe_repr(event)}; {mismatch}"
+        elif event.at_ms != me.now_ms:
+            yield f"produced {safe_repr(event)}; its at_ms must be me.now_ms"
     for envelope in me.outbox[sent:]:
         if type(envelope) is not tuple or len(envelope) != 2:
             yield f"put {safe_repr(envelope)} into me.outbox; use me.send(target, message)"
@@ -180,10 +181,11 @@ def _flaw_of_message(me: NodeState, target: Address, message: Any) -> str:
     )
     if is_from_own_log:  # these entries were checked when they were written
         message = replace(message, entries=())
-    flaw = _check_message(message)
-    if not flaw and type(message) is InstallSnapshot:
+    if mismatch := _check_message(message):
+        return str(mismatch)
+    if type(message) is InstallSnapshot:
         return _flaw_of_chunk(me, target, message)
-    return flaw
+    return ""
 
 
 def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> str:

@@ -8,7 +8,7 @@ from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import STATE_FIELDS, NodeState
 from raftcore.user_code.errors import safe_repr
-from raftcore.user_code.type_checks import type_check
+from raftcore.user_code.type_checks import WrongField, type_check
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot, is_snapshot_data
@@ -110,19 +110,19 @@ def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:
     kind = FIELD_TYPES.get(name) or type(was)
     if isinstance(now, LeaderState):  # a custom rule may use a subclass
         kind = type(now)
-    flaw = type_check(kind)(now)
+    mismatch = type_check(kind)(now)
     if name == "progress" and type(now) is dict:
         for follower, progress in now.items():
             if problem := _flaw_of_follower(progress, me.log.last_index):
                 return f"wrote into me.progress[{safe_repr(follower)}]: {problem}"
-        return flaw
-    if not flaw and isinstance(now, Snapshot):
+        return str(mismatch) if mismatch else ""
+    if not mismatch and isinstance(now, Snapshot):
         return _flaw_of_snapshot(name, now, me.log.last_index)
-    if not flaw:
+    if not mismatch:
         return ""
-    if flaw.startswith("its "):  # one of the value's fields is wrong
-        return f"wrote into me.{name}: {flaw}"
-    return f"wrote me.{name} = {safe_repr(now)}; {flaw}"
+    if isinstance(mismatch, WrongField):
+        return f"wrote into me.{name}: {mismatch}"
+    return f"wrote me.{name} = {safe_repr(now)}; {mismatch}"
 
 
 def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
@@ -146,9 +146,8 @@ def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
 
 
 def _flaw_of_follower(progress: Any, last_index: Index) -> str:
-    flaw = _check_progress(progress)
-    if flaw:
-        return flaw
+    if mismatch := _check_progress(progress):
+        return str(mismatch)
     if progress.next_index > last_index + 1:
         return (
             f"its next_index is {progress.next_index}, but me.log ends at {last_index}; a reply "

@@ -72,6 +72,7 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
         f"{safe_repr(error, show=str)} ({where})"
     )
     failure.finding = f"{kind} in {code.co_name}"
+    failure.raised = kind
     return failure.with_traceback(shortened_traceback(frame))
 
 

@@ -98,6 +98,7 @@ class TimedCall:
         error = error_at(sentence, running_place(frames, code))
         name = code.co_name if code and is_user_code(code.co_filename) else self._title
         error.finding = f"{name} {NEVER_RETURNS}"
+        error.timed_out = True
         return error
 
 

@@ -17,10 +17,59 @@ from raftcore.user_code.errors import safe_repr
 from raftcore.vocabulary.basic_types import is_client_name, is_server_name
 from raftcore.vocabulary.config import MAX_COUNT
 
-TypeCheck: TypeAlias = Callable[[Any], str]
-"""Returns what is wrong with a value, such as "it must be an int" or "its term is None, and must be
-an int"; "" if nothing is.
-"""
+
+class WrongValue(Struct, frozen=True):
+    """A value that is not what it must be. expected: a description, such as "an int"."""
+
+    expected: str
+
+    @property
+    def demand(self) -> str:
+        return f"must be {self.expected}"
+
+    def __str__(self) -> str:
+        return f"it {self.demand}"
+
+
+class Negative(Struct, frozen=True):
+    """An integer below zero."""
+
+    @property
+    def demand(self) -> str:
+        return "must not be negative"
+
+    def __str__(self) -> str:
+        return f"it {self.demand}"
+
+
+class WrongField(Struct, frozen=True):
+    """A struct of the right type with an invalid field. shown: the field's value as text."""
+
+    name: str
+    shown: str
+    mismatch: "Mismatch"
+
+    def __str__(self) -> str:
+        inner = self.mismatch
+        clause = inner.demand if isinstance(inner, WrongValue | Negative) else inner
+        return f"its {self.name} is {self.shown}, and {clause}"
+
+
+class WrongItem(Struct, frozen=True):
+    """A container of the right type with an invalid item. shown: the item as text."""
+
+    shown: str
+    mismatch: "Mismatch"
+
+    def __str__(self) -> str:
+        return f"the item {self.shown} is invalid: {self.mismatch}"
+
+
+Mismatch: TypeAlias = WrongValue | Negative | WrongField | WrongItem
+"""What is wrong with a value. Its text is a clause, such as "it must be an int"."""
+
+TypeCheck: TypeAlias = Callable[[Any], Mismatch | None]
+"""Returns what is wrong with a value, or None if nothing is."""
 
 
 MAX_INT = MAX_COUNT // 2
@@ -33,12 +82,12 @@ Raft adds to it, and files hold numbers up to MAX_COUNT.
 @cache
 def _build_check(kind: Any) -> TypeCheck:
     if kind is Any:
-        return lambda _: ""
+        return lambda _: None
     origin = get_origin(kind)
     if origin in (Union, UnionType):
         return _union_check(kind)
     if origin is Literal:
-        return lambda value: "" if value in get_args(kind) else _must_be(kind)
+        return lambda value: None if value in get_args(kind) else _must_be(kind)
     if origin is not None:
         return _container_check(kind, origin)
     if kind is float:
@@ -50,10 +99,10 @@ type_check: Callable[[Any], TypeCheck] = _build_check  # mypy does not know that
 """Returns the check for a type."""
 
 
-def _check_number(value: Any) -> str:
+def _check_number(value: Any) -> Mismatch | None:
     if type(value) is int:
         return _check_int(value)
-    return "" if type(value) is float and not isnan(value) else "it must be a number"
+    return None if type(value) is float and not isnan(value) else WrongValue("a number")
 
 
 def _exact_check(kind: type) -> TypeCheck:
@@ -62,35 +111,37 @@ def _exact_check(kind: type) -> TypeCheck:
     return lambda value: check_part(value) if type(value) is kind else mismatch
 
 
-def _accept(_value: Any) -> str:
-    return ""
+def _accept(_value: Any) -> Mismatch | None:
+    return None
 
 
-def _check_int(value: int) -> str:
+def _check_int(value: int) -> Mismatch | None:
     if value < 0:
-        return "it must not be negative"
-    return "" if value <= MAX_INT else f"it must be at most {MAX_INT:,}"
+        return Negative()
+    return None if value <= MAX_INT else WrongValue(f"at most {MAX_INT:,}")
 
 
-def _check_signed_int(value: Any) -> str:
+def _check_signed_int(value: Any) -> Mismatch | None:
     return _check_int(abs(value)) if type(value) is int else _must_be(int)
 
 
-def _check_server_name(value: Any) -> str:
-    return "" if value is None or is_server_name(value) else "it must be a server's name: S1, S2 …"
+def _check_server_name(value: Any) -> Mismatch | None:
+    return (
+        None if value is None or is_server_name(value) else WrongValue("a server's name: S1, S2 …")
+    )
 
 
-def _check_client_name(value: Any) -> str:
-    return "" if value == "" or is_client_name(value) else "it must be a client's name: C1, C2 …"
+def _check_client_name(value: Any) -> Mismatch | None:
+    return None if value == "" or is_client_name(value) else WrongValue("a client's name: C1, C2 …")
 
 
-def _check_str(value: str) -> str:
+def _check_str(value: str) -> Mismatch | None:
     if not value.isascii():
         try:
             value.encode()
         except UnicodeEncodeError as error:
-            return f"it must be text: its character {error.start + 1} is half of a surrogate pair"
-    return ""
+            return WrongValue(f"text: its character {error.start + 1} is half of a surrogate pair")
+    return None
 
 
 _TYPE_CHECKS: dict[type, TypeCheck] = {int: _check_int, str: _check_str}
@@ -112,11 +163,11 @@ def _union_check(kind: Any) -> TypeCheck:
         known[int] = known[float]
     others = [type_check(option) for option in options if not isinstance(option, type)]
 
-    def check(value: Any) -> str:
+    def check(value: Any) -> Mismatch | None:
         check_part = known.get(type(value))
         if check_part:
             return check_part(value)
-        return "" if any(not other(value) for other in others) else mismatch
+        return None if any(not other(value) for other in others) else mismatch
 
     return check
 
@@ -130,13 +181,13 @@ def _container_check(kind: Any, origin: type) -> TypeCheck:
     check_part = type_check(parts[0] if origin is tuple else parts[-1])  # of a dict, its values
     checked_items = _CHECKED_ITEMS.get(origin, iter)
 
-    def check(value: Any) -> str:
+    def check(value: Any) -> Mismatch | None:
         if type(value) is not origin:
             return mismatch
         for item in checked_items(value):
             if flaw := check_part(item):
-                return f"the item {safe_repr(item)} is invalid: {flaw}"
-        return ""
+                return WrongItem(safe_repr(item), flaw)
+        return None
 
     return check
 
@@ -145,13 +196,13 @@ def _tuple_check(kind: Any) -> TypeCheck:
     part_checks = [type_check(part) for part in get_args(kind)]
     mismatch = _must_be(kind)
 
-    def check(value: Any) -> str:
+    def check(value: Any) -> Mismatch | None:
         if type(value) is not tuple or len(value) != len(part_checks):
             return mismatch
         for check_part, part in zip(part_checks, value, strict=True):
             if check_part(part):
                 return mismatch
-        return ""
+        return None
 
     return check
 
@@ -171,7 +222,7 @@ def _struct_check(kind: type[Struct]) -> TypeCheck:
     part_checks: list[tuple[str, TypeCheck]] = []
     mismatch = _must_be(kind)
 
-    def check(value: Any) -> str:
+    def check(value: Any) -> Mismatch | None:
         if type(value) is not kind:
             return mismatch
         if not part_checks:  # not earlier: a struct may contain its own type
@@ -188,14 +239,14 @@ def _struct_check(kind: type[Struct]) -> TypeCheck:
         for name, check_part in part_checks:
             if flaw := check_part(getattr(value, name)):
                 shown = safe_repr(getattr(value, name))
-                return f"its {name} is {shown}, and {flaw.removeprefix('it ')}"
-        return ""
+                return WrongField(name, shown, flaw)
+        return None
 
     return check
 
 
-def _must_be(kind: Any) -> str:
-    return f"it must be {describe_type(kind)}"
+def _must_be(kind: Any) -> WrongValue:
+    return WrongValue(describe_type(kind))
 
 
 def describe_type(kind: Any) -> str:

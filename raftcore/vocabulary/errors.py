@@ -130,11 +130,19 @@ class RuleError(RaftLabError, TypeError):
         finding: The fuzzer's label for an error that occurs only in some runs, such as
             "ZeroDivisionError in mine". Empty if it must be fixed before any run can be checked.
         place: The line at which the rule raised or was stopped, or "" if unknown.
+        line: The same, without the calls that led to it in a node.
         field: The field of the state to which the rule wrote an invalid value, or "".
         servers: The server whose node made the mistake, if any.
+        problem: A node's mistake without its server and its input, or "".
+        raised: The class name of the exception that the code raised, or "".
+        timed_out: Whether the code was stopped because it did not return in time.
     """
 
     finding = ""
     place = ""
+    line = ""
     field = ""
     servers: tuple[str, ...] = ()
+    problem = ""
+    raised = ""
+    timed_out = False

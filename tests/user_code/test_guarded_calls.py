@@ -67,5 +67,7 @@ def test_an_invalid_vote_is_reported_although_a_change_of_role_has_removed_it() 
 
 
 def test_only_a_sequence_number_may_be_negative() -> None:
-    assert type_check(Entry)(Entry(1, sequence_num=-1)) == ""
-    assert type_check(Entry)(Entry(1, session_id=-1)) == Mentions("session_id is -1 … negative")
+    assert type_check(Entry)(Entry(1, sequence_num=-1)) is None
+    assert str(type_check(Entry)(Entry(1, session_id=-1))) == Mentions(
+        "session_id is -1 … negative"
+    )

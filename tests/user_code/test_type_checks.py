@@ -99,22 +99,22 @@ REFUSED: list[tuple[Any, Any, str]] = [
 
 @pytest.mark.parametrize("kind,value", ACCEPTED, ids=str)
 def test_valid_value_passes(kind: Any, value: object) -> None:
-    assert type_check(kind)(value) == ""
+    assert type_check(kind)(value) is None
 
 
 @pytest.mark.parametrize("kind,value,flaw", REFUSED, ids=str)
 def test_invalid_value_is_described(kind: Any, value: object, flaw: str) -> None:
-    assert type_check(kind)(value) == Mentions(flaw)
+    assert str(type_check(kind)(value)) == Mentions(flaw)
 
 
 def test_struct_fields_are_checked() -> None:
-    assert type_check(_Leaf)(_Leaf(1)) == ""
-    assert type_check(_Leaf)(_Leaf(True)) == Mentions("term is True … an int")
+    assert type_check(_Leaf)(_Leaf(1)) is None
+    assert str(type_check(_Leaf)(_Leaf(True))) == Mentions("term is True … an int")
 
 
 def test_only_first_and_last_items_of_a_list_are_checked() -> None:
     """A log may be long, and rules write at its ends."""
-    assert type_check(list[int])([1, "in the middle", 3]) == ""
+    assert type_check(list[int])([1, "in the middle", 3]) is None
 
 
 def test_article_fits_the_type_name() -> None:

@@ -34,7 +34,7 @@ from raftcore.course.grading.recorded_calls import (
     recorded_config,
     recorded_faults,
 )
-from raftcore.course.grading.report import WITH_STAND_INS, Grade, Report, Result
+from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.grading.sentences import explain
 from raftcore.course.grading.solution import Endless, Solution, Ungradable
 from raftcore.fuzz import Counterexample
@@ -86,11 +86,13 @@ def grade_solution(exercise: Exercise, tested: Solution, seed: int) -> Report:
         else:
             wrong_play = first_wrong_play(exercise, in_clusters)
             runs = run_clusters(exercise, in_clusters, (seed + 1) * 1_000)
-        note = "" if in_clusters is tested else WITH_STAND_INS
+        has_stand_ins = in_clusters is not tested
         results = (
             *comparison.results(),
-            _stage_result(FIGURES, FIGURE_POINTS, wrong_play, f"{len(PLAYS)} plays{note}"),
-            _stage_result(CLUSTERS, CLUSTER_POINTS, runs.mistake, f"{runs.count} runs{note}"),
+            _stage_result(FIGURES, FIGURE_POINTS, wrong_play, f"{len(PLAYS)} plays", has_stand_ins),
+            _stage_result(
+                CLUSTERS, CLUSTER_POINTS, runs.mistake, f"{runs.count} runs", has_stand_ins
+            ),
         )
         first_mistake = comparison.first_difference or wrong_play or runs.mistake
     except Endless as error:
@@ -338,11 +340,13 @@ def _decision(effects: Effects) -> tuple[object, ...]:
     return type(answer), *(value for value in values if isinstance(value, bool))
 
 
-def _stage_result(name: str, points: int, mistake: str, tested: str) -> Result:
+def _stage_result(name: str, points: int, mistake: str, tested: str, has_stand_ins: bool) -> Result:
     """All points of a stage with what was `tested`, or none with the `mistake`."""
     if mistake:
         return Result(name, "", 0, points, mistake)
-    return Result(name, "", points, points, tested)
+    if has_stand_ins:
+        tested += ", in which the lab handled the cases that the paper's steps leave open"
+    return Result(name, "", points, points, tested, has_stand_ins=has_stand_ins)
 
 
 @unattended()

@@ -13,14 +13,12 @@ from raftcore.fuzz import Counterexample
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.public import public_class
 
-WITH_STAND_INS = ", in which the lab handled the cases that the paper's steps leave open"
-"""Ends the text of a result for which clusters did not run the function in every case."""
-
 
 class Result(Struct, frozen=True):
     """The points for one criterion. text: what was tested, or what is wrong, in a sentence.
 
     cause: in the project, a short name of what is wrong, without servers and times; otherwise "".
+    has_stand_ins: whether it passed in clusters that did not run the function in every case.
     """
 
     name: str
@@ -29,6 +27,7 @@ class Result(Struct, frozen=True):
     max_points: int
     text: str
     cause: str = ""
+    has_stand_ins: bool = False
 
 
 class Grade(Struct, frozen=True):
@@ -63,8 +62,7 @@ class Grade(Struct, frozen=True):
                 f"{result.name}{f' ({result.section})' * bool(result.section)}"
             )
             has_lost_points = result.points < result.max_points
-            is_qualified = result.text.endswith(WITH_STAND_INS)
-            if (has_lost_points or is_qualified) and result.text != self.first_difference:
+            if (has_lost_points or result.has_stand_ins) and result.text != self.first_difference:
                 lines.append(f"        {result.text}")
         if self.not_reached:
             lines += ["", f"Never reached with your code: {', '.join(self.not_reached)}."]

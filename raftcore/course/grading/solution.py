@@ -21,7 +21,7 @@ from raftcore.user_code.errors import rule_title
 from raftcore.user_code.guard import guarded
 from raftcore.user_code.rulebook import RAFT, Rulebook
 from raftcore.user_code.timeout import with_timeout
-from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
+from raftcore.vocabulary.errors import RuleError
 
 TIMEOUT_S = 4.0
 """Processor time after which a call counts as endless.
@@ -46,12 +46,12 @@ class Endless(Ungradable):
     """
 
 
-def _endless(finding: str) -> str:
-    """Describe the limit that a RuleError's finding reports, or return "" if there is none."""
-    if finding.endswith(NEVER_RETURNS):
+def _endless(error: RuleError) -> str:
+    """Describe the limit that the function has reached, or return "" if there is none."""
+    if error.timed_out:
         return "does not return"
     return {"RecursionError": "recurses endlessly", "MemoryError": "runs out of memory"}.get(
-        finding.partition(" ")[0], ""
+        error.raised, ""
     )
 
 
@@ -96,7 +96,7 @@ class Solution:
                 raise
         if error := raised.get("raised"):
             effects.pop("returned", None)
-            if what := _endless(error.finding):
+            if what := _endless(error):
                 raise Endless(f"Your function {what}{f' ({error.place})' * bool(error.place)}")
         return effects | raised
 

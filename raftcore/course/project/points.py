@@ -11,6 +11,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from raftcore._support.console import unattended
+from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import Cluster
 from raftcore.conformance import ScenarioResult, check_node
 from raftcore.conformance.scenarios import SCENARIOS
@@ -21,12 +22,12 @@ from raftcore.course.project.output_filters import add_missing_saves, hide_progr
 from raftcore.course.project.parts import PARTS, SAFETY, weights_of
 from raftcore.course.project.tested_rules import TESTED_RULES
 from raftcore.fuzz import Counterexample, silent
-from raftcore.fuzz.failure import is_endless
+from raftcore.fuzz.failure import has_timed_out, is_endless
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.fuzz.runner import LIVENESS
 from raftcore.nodes.mirror import WRONG_APPLY, WRONG_SAVE
 from raftcore.user_code.node_plugin import NodeType
-from raftcore.vocabulary.errors import NEVER_RETURNS, RUNAWAY, RuleError
+from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.step_rules import SafetyRule
 
@@ -71,7 +72,8 @@ def grade_part(
     try:
         Cluster(3, rules=rules).close()
         [simplest] = run_scenarios(rules, PARTS[part].scenarios[:1], seed, (), 1)
-        if _property(simplest).endswith(NEVER_RETURNS):  # the others would wait for the timeout too
+        if simplest.found and has_timed_out(simplest.found.violation):
+            # the others would wait for the timeout too
             return Report(no_points(part, simplest.sentence, points), lambda: simplest.found)
         results = [simplest, *run_scenarios(rules, PARTS[part].scenarios[1:], seed, (), cores)]
         unsafe = [result for result in results if _property(result) in UNSAFE]
@@ -119,8 +121,7 @@ def _scenario_rows(
         text = result.sentence
         cause = _cause(result)
         kind = _property(result) if _property(result) in NAMED else ""
-        error = text.partition(": ")[2].partition(". Its input")[0]  # without server and time
-        like = first_with.setdefault(kind or error or text, name)
+        like = first_with.setdefault(kind or _problem(result) or text, name)
         if result.failed and like != name:
             text = f"{kind or 'The same error'}, as in {like}."
             cause = ""
@@ -154,13 +155,23 @@ def _property(result: ScenarioResult) -> str:
     return result.found.violation.property if result.found else ""
 
 
+def _problem(result: ScenarioResult) -> str:
+    """The node's mistake without its server, its input and the time, or ""."""
+    violation = result.found.violation if result.found else None
+    return violation.problem if isinstance(violation, RuleFailure) else ""
+
+
+def _is_endless(result: ScenarioResult) -> bool:
+    return result.found is not None and is_endless(result.found.violation)
+
+
 def _cause(result: ScenarioResult) -> str:
     return result.found.diagnosis.name if result.found else ""
 
 
 def _with_progress(failed: ScenarioResult) -> ScenarioResult:
     """The same failure with the reported nextIndex and matchIndex, which help to explain it."""
-    if is_endless(_property(failed)):
+    if _is_endless(failed):
         return failed
     rules = replace(failed.rules, node_filter=None)
     [again] = run_scenarios(rules, [failed.name], failed.seed, (SafetyRule.MATCH_INDEX,), 1)
@@ -172,7 +183,7 @@ def _shrunk(node: NodeType, failed: ScenarioResult) -> Counterexample | None:
 
     An endless loop stays as it was too, since each replay would wait for the timeout.
     """
-    if is_endless(_property(failed)) or _property(failed) in EXPECTATIONS:
+    if _is_endless(failed) or _property(failed) in EXPECTATIONS:
         return failed.found
     [again] = check_node(
         node, failed.name, failed.seed, ignore=SafetyRule.MATCH_INDEX, cores=1, on_progress=silent

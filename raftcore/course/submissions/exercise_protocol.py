@@ -86,6 +86,8 @@ class RuleErrorData(Struct, frozen=True):
     finding: str = ""
     place: str = ""
     field: str = ""
+    raised: str = ""
+    timed_out: bool = False
 
 
 class SandboxAnswer(Struct, Generic[Returned], frozen=True):

@@ -131,6 +131,8 @@ def _proxy(name: str, statement: Statement, connection: Connection) -> Callable[
             error = ForwardedError(_text(failure.sentence))
             error.finding, error.place = _text(failure.finding), _text(failure.place)
             error.field = _text(failure.field)
+            error.raised = _text(failure.raised)
+            error.timed_out = failure.timed_out
             raise error
         return answer.returned
 

@@ -63,7 +63,12 @@ class ExerciseWorker:
         except RuleError as error:
             sentence = str(error).replace(self._solution.title, self._title)
             failure = RuleErrorData(
-                sentence.encode(errors="replace").decode(), error.finding, error.place, error.field
+                sentence.encode(errors="replace").decode(),
+                error.finding,
+                error.place,
+                error.field,
+                error.raised,
+                error.timed_out,
             )
         if not isinstance(me, NodeState):
             return SandboxAnswer(returned, None, failure)

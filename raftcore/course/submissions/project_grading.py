@@ -19,7 +19,8 @@ from raftcore.course.submissions.project_program import SubmittedProgram
 from raftcore.course.submissions.resemblance import remarks
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup
-from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
+from raftcore.fuzz.failure import has_timed_out
+from raftcore.vocabulary.errors import RuleError
 
 SERVER_S = 20
 """Processor time of a server from its start to its crash. It is more than that of one step in
@@ -81,7 +82,7 @@ def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: SandboxG
     try:
         if not report.counterexample:
             return outcome
-        if report.counterexample.violation.property.endswith(NEVER_RETURNS):
+        if has_timed_out(report.counterexample.violation):
             return replace(outcome, remarks=("There is no replay, since it would hang too.",))
         report.to_html(page)
         attempt.check()  # otherwise the page could show the grader's failure as the student's

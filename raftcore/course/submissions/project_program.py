@@ -13,11 +13,11 @@ import msgspec
 
 from raftcore.course.submissions.project_runner import Loaded, Mistake
 from raftcore.course.submissions.sandbox_process import SandboxGroup, SandboxProcess
-from raftcore.nodes.errors import node_error
+from raftcore.nodes.errors import node_error, timeout_error
 from raftcore.nodes.program import Program
 from raftcore.nodes.protocol import AnyOutput, Input
 from raftcore.nodes.python_node import PythonNode
-from raftcore.vocabulary.errors import NEVER_RETURNS, UNREADABLE, RuleError
+from raftcore.vocabulary.errors import UNREADABLE, RuleError
 
 OUTPUT_BYTES = 32 << 20
 """All answers of a server from its start to its crash. The trace keeps what they say."""
@@ -65,17 +65,18 @@ class SubmittedProcess(SandboxProcess):
         answer = super().exchange(line)
         self._answered_bytes += len(answer)
         if self._answered_bytes > OUTPUT_BYTES:
-            raise node_error(
+            raise timeout_error(
                 f"{self.title} has written more than {OUTPUT_BYTES >> 20} MB of answers",
-                f"{self.title} {NEVER_RETURNS}",
+                self.title,
             )
         if answer.startswith(b'{"type":"Mistake"'):
             mistake = self._decode(answer, Mistake)
             # it may name only an exception, since the checks excuse some violations
             if re.fullmatch(r"\w{0,50}(Error|Exception) in [\w<>]{1,100}", mistake.finding):
                 raise node_error(mistake.sentence, mistake.finding)
-            finding = NEVER_RETURNS if mistake.is_endless else "fails"
-            raise node_error(mistake.sentence, f"{self.title} {finding}")
+            if mistake.is_endless:
+                raise timeout_error(mistake.sentence, self.title)
+            raise node_error(mistake.sentence, f"{self.title} fails")
         return answer
 
     def _decode(self, line: bytes, kind: type[_Line]) -> _Line:

@@ -8,9 +8,9 @@ import os
 from pathlib import Path
 
 from raftcore._support.stopwatch import Stopwatch
-from raftcore.nodes.errors import node_error
+from raftcore.nodes.errors import timeout_error
 from raftcore.nodes.program import ProgramProcess
-from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
+from raftcore.vocabulary.errors import RuleError
 
 WHOLE_S = 600.0
 """Real time for one exercise or one part of the project, with its replay."""
@@ -53,7 +53,7 @@ class SandboxGroup:
         if not self.failure and self._watch.seconds > WHOLE_S:
             self.failure = OUT_OF_TIME
         if self.failure:
-            raise node_error(self.failure, f"the grader {NEVER_RETURNS}")
+            raise timeout_error(self.failure, "the grader")
 
 
 class SandboxProcess(ProgramProcess):
@@ -79,16 +79,16 @@ class SandboxProcess(ProgramProcess):
             limit_s = self._attempt.processor_s
             used_s = _ended_children_s() - before_s
             if self._process.returncode == OVER_LIMIT or used_s > 0.9 * limit_s:
-                raise node_error(
+                raise timeout_error(
                     f"{self.title} has used up its {limit_s} s of processor time",
-                    f"{self.title} {NEVER_RETURNS}",
+                    self.title,
                 ) from None
-            if error.finding.endswith(NEVER_RETURNS) and _is_asleep(self._process.pid):
-                raise node_error(
+            if error.timed_out and _is_asleep(self._process.pid):
+                raise timeout_error(
                     f"{self.title} sleeps or waits instead of answering; set a timer and return",
-                    f"{self.title} {NEVER_RETURNS}",
+                    self.title,
                 ) from None
-            if error.finding.endswith(NEVER_RETURNS):
+            if error.timed_out:
                 self._attempt.failure = OUT_OF_TIME
             elif self._process.returncode in KILLED:
                 self._attempt.failure = WAS_KILLED

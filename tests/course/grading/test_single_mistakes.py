@@ -14,7 +14,6 @@ from raftcore.course import EXERCISES, Criterion
 from raftcore.course.grading import Report, grade
 from raftcore.course.grading.exercise import RecordedCall
 from raftcore.course.grading.grade import Comparison, grade_solution
-from raftcore.course.grading.report import WITH_STAND_INS
 from raftcore.course.grading.solution import Solution
 
 pytestmark = pytest.mark.slow
@@ -244,7 +243,7 @@ def test_the_paper_is_enough_for_nine_tenths_of_the_points(number: str) -> None:
 def test_the_printed_report_says_when_clusters_did_not_run_the_function_in_every_case() -> None:
     report = report_with("07", "applies commands of an expired session")
     for stage in report.criteria[-2:]:
-        assert stage.text.endswith(WITH_STAND_INS)
+        assert stage.has_stand_ins
         assert stage.text in str(report)
 
 

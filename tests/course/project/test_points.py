@@ -271,3 +271,17 @@ def test_a_node_that_does_not_start_gets_no_points_and_its_line():
 def test_an_unknown_part_is_refused_with_the_names_of_the_parts():
     with pytest.raises(ConfigError, match=r"'random' is not a part .* elections, replication"):
         grade_project(PlainRaft, "random")
+
+
+@pytest.mark.slow
+def test_errors_that_differ_only_in_server_and_input_are_told_once():
+    class Raises(PlainRaft):
+        def on_message(self, source, message):
+            raise ValueError("no luck")
+
+    rows = grade_project(Raises, "elections", cores=1).criteria
+    first, *others = (row for row in rows if row.name in SCENARIOS)
+    assert "no luck" in first.text
+    repeated = [row for row in others if first.name in row.text]
+    assert repeated
+    assert not any("no luck" in row.text for row in others)

@@ -2,10 +2,14 @@
 
 from typing import Any
 
+from helpers.node_mistakes import VotesTwice
+
 from raftcore import Cluster
+from raftcore.fuzz import hunt, silent
 from raftcore.fuzz.failure import has_timed_out, is_endless, violation_of_exception
 from raftcore.fuzz.runner import run_and_check
 from raftcore.nodes.errors import node_error, timeout_error
+from raftcore.user_code.rulebook import Rulebook
 
 
 def test_only_a_timeout_counts_as_one() -> None:
@@ -37,3 +41,10 @@ def test_the_message_of_a_program_does_not_change_its_signature() -> None:
     plain = signature_of_program("no", ValueError)
     assert signature_of_program("raised KeyError (line 3, in other)", ValueError) == plain
     assert signature_of_program("no", KeyError) != plain
+
+
+def test_a_violation_repeats_although_the_hunt_has_added_the_last_message() -> None:
+    found = hunt(Rulebook(node=VotesTwice), seeds=2, cores=1, on_progress=silent)
+    assert found
+    assert "had last received" in found.violation.sentence
+    assert "does not repeat" not in str(found)

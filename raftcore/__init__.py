@@ -28,6 +28,8 @@ from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config
 from raftcore.vocabulary.errors import (
+    ClientNotFound,
+    CommandError,
     CommandFailedError,
     ConditionNotReached,
     ConfigError,
@@ -39,6 +41,7 @@ from raftcore.vocabulary.errors import (
     RuleError,
     ServerNotFound,
     UnknownOutcomeError,
+    UnknownRulesError,
 )
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -66,7 +69,9 @@ __all__ = [
     "RECIPES",
     "AppendEntries",
     "AppendEntriesReply",
+    "ClientNotFound",
     "Cluster",
+    "CommandError",
     "CommandFailedError",
     "ConditionNotReached",
     "Config",
@@ -89,6 +94,7 @@ __all__ = [
     "ServerNotFound",
     "Store",
     "UnknownOutcomeError",
+    "UnknownRulesError",
     "by_hand",
     "diff",
 ]

@@ -29,11 +29,12 @@ from raftcore.study.networks import (
 from raftcore.study.parameters import draws, grid
 from raftcore.study.published import compare
 from raftcore.vocabulary.public import public_module
-from raftcore.workers import LocalProcesses
+from raftcore.workers import LocalProcesses, WorkerLostError
 
 __all__ = [
     "MIT_NETWORK",
     "LocalProcesses",
+    "WorkerLostError",
     "availability",
     "campaign",
     "client_latency",

@@ -2,6 +2,7 @@
 use or name all of it.
 """
 
+import ast
 import inspect
 import json
 import re
@@ -14,7 +15,7 @@ from typing import Any
 import pytest
 from helpers.needs import needs_posix
 from helpers.paths import ROOT
-from helpers.public_modules import PUBLIC
+from helpers.public_modules import OURS, PUBLIC, public_definitions, public_values
 
 from raftcore._support.lab_files import LABS
 
@@ -102,6 +103,41 @@ def test_each_public_name_is_used_in_a_lab_or_named_in_a_guide():
     assert [f"{module}.{name}" for module, name in public if name not in known] == []
 
 
+def our_errors() -> set[str]:
+    """The names of the exception classes in all of our modules."""
+    classes = [
+        node
+        for package in OURS
+        for path in (ROOT / package).rglob("*.py")
+        for node in ast.parse(path.read_text(encoding="utf-8")).body
+        if isinstance(node, ast.ClassDef)
+    ]
+    bases = defaultdict(list)
+    for node in classes:  # two classes may have the same name
+        bases[node.name].extend(map(ast.unparse, node.bases))
+
+    def is_error(name: str) -> bool:
+        if name not in bases:  # another project's class
+            return name.endswith(("Error", "Exception", "Warning"))
+        return any(is_error(base) for base in bases[name] if base != name)
+
+    return set(filter(is_error, bases))
+
+
+@needs_posix("raftcore.live")
+def test_each_error_that_users_read_about_can_be_imported():
+    texts = {str(path.relative_to(ROOT)): text_of(path) for path in FILES}
+    texts |= {name: import_module(name).__doc__ or "" for name in PUBLIC}
+    texts |= {name: inspect.getdoc(value) or "" for name, value in public_definitions().items()}
+    errors = our_errors()
+    assert {"Refused", "ServerNotFound", "Endless"} <= errors
+
+    private = errors - {path.rpartition(".")[2] for path in public_values()}
+    private.discard("Endless")  # the documents use it as an ordinary word
+    found = {place: private.intersection(re.findall(r"\w+", text)) for place, text in texts.items()}
+    assert {place: names for place, names in found.items() if names} == {}
+
+
 def routines(value: Any) -> Iterator[Any]:
     """The function itself, or the public functions and methods of a module or class."""
     if inspect.isfunction(value):
@@ -109,7 +145,7 @@ def routines(value: Any) -> Iterator[Any]:
     elif inspect.isclass(value) or inspect.ismodule(value):
         for name, member in inspect.getmembers_static(value):
             is_public = name == "__init__" or not name.startswith("_")
-            home = value.__name__ if inspect.ismodule(value) else ("raftcore", "widgets")
+            home = value.__name__ if inspect.ismodule(value) else OURS
             if is_public and str(getattr(member, "__module__", "")).startswith(home):
                 yield from routines(getattr(member, "__func__", member))
 

@@ -5,6 +5,7 @@ taller page. The text is set in Inter, which must be installed (on Debian: fonts
 """
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -57,6 +58,29 @@ ANIMATION = [
 ]
 """What happens between one frame of the animation and the next."""
 FRAME_MS = 90
+SETTINGS = {
+    "service/api/image": "api:2.4.1",
+    "service/api/port": 8080,
+    "service/api/replicas": 3,
+    "service/web/image": "web:1.9.0",
+    "service/web/port": 443,
+    "service/web/replicas": 2,
+    "service/worker/image": "worker:0.7.3",
+    "service/worker/replicas": 8,
+    "database/host": "db1.internal",
+    "database/port": 5432,
+    "database/pool_size": 20,
+    "cache/host": "cache.internal",
+    "cache/ttl_seconds": 300,
+    "feature/dark_mode": True,
+    "feature/new_checkout": False,
+    "limits/upload_mb": 25,
+    "limits/requests": 1200,
+    "lock/migration": "worker-3",
+    "log/level": "info",
+    "region": "eu-west",
+}
+"""Keys and values as a real application would store them."""
 FONTS = """<fontconfig>
   <include>/etc/fonts/fonts.conf</include>
   <alias binding="strong"><family>system-ui</family><prefer><family>Inter</family></prefer></alias>
@@ -140,6 +164,24 @@ def photograph_partition(page: Page) -> None:
     page.locator(".rl-lab").screenshot(path=PICTURES / "lab_dark.png")
 
 
+def photograph_real_data(page: Page) -> None:
+    """Twenty keys, and a crashed follower that has missed a deployment."""
+    code = f"""
+lab.close()
+cluster = Cluster(seed=2)
+client = cluster.client()
+for key, value in {SETTINGS!r}.items():
+    client.set(key, value)
+cluster.run_for(100)
+cluster.crash("S5")
+client.set("service/api/replicas", 5)
+client.set("service/api/image", "api:2.5.0")
+cluster.run_for(100)
+lab = Lab(cluster, playing=False).dock()"""
+    execute(page, code, 5_000)
+    page.locator(".rl-lab").screenshot(path=PICTURES / "real_data.png")
+
+
 def photograph_dashboard(page: Page) -> None:
     """The dashboard of lab 15, after a crash and during a partition."""
     page.set_viewport_size({"width": 1366, "height": 1000})
@@ -148,11 +190,15 @@ def photograph_dashboard(page: Page) -> None:
     run_cell(page, "crash_or_restart")
     dashboard = page.locator(".widget-vbox").first
     page.locator(".rl-live-plot").nth(2).wait_for(timeout=60_000)
-    execute(page, "bar.playing = False; cluster.run_to(600)")
+    execute(page, "bar.playing = False; cluster.run_for(300)")
     dashboard.evaluate("(dashboard) => dashboard.scrollIntoView()")
     for name in ("Submit", "Submit", "Crash", "Submit", "Crash", "Partition", "Submit", "Submit"):
         dashboard.locator(".widget-button", has_text=name).click()
         execute(page, "cluster.run_for(450)")
+    # On a busy machine the plots lag behind the playback bar, whose clock comes first.
+    now = dashboard.get_by_text(re.compile(r"^[\d,]+\sms$")).first.inner_text()
+    for plot in dashboard.locator(".rl-live-plot").all():
+        plot.get_by_text(now).first.wait_for()
     dashboard.screenshot(path=PICTURES / "dashboard.png")
 
 
@@ -211,6 +257,7 @@ def main() -> None:
         animate(page)
         photograph_partition(page)
         use_theme(page, LIGHT)
+        photograph_real_data(page)
         photograph_mit(page)
         photograph_dashboard(page)
         photograph_story(browser)

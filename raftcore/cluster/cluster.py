@@ -532,7 +532,7 @@ class Cluster(ActionMethods, RunHandle):
             )
 
     def as_test(self) -> str:
-        """Return a pytest test that repeats this run and asserts its leader, log and answers."""
+        """Return a pytest test that repeats the run and asserts leader, log, store and answers."""
         with self._lock:
             self._simulation.complete_moment()  # a test can't stop between two events of one moment
             return as_test(

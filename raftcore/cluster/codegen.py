@@ -239,8 +239,11 @@ def _argument(field: str, value: Any, rule_names: RuleNames) -> str:
 MOST_ANSWERS = 8
 """How many of the latest answers to clients a test asserts."""
 
-LONGEST_STORE = 200
-"""In characters. For a larger store, a test asserts only the number of keys."""
+LONGEST_COMPARISON = 200
+"""In characters. A larger store is asserted key by key, and a larger key and value are left out."""
+
+MOST_KEYS = 30
+"""How many keys of a larger store a test asserts."""
 
 
 def _outcome(view: ClusterView) -> str:
@@ -284,11 +287,21 @@ def _log_assertions(server: ServerState) -> Iterator[str]:
     log = server.log
     if log and server.snapshot_index < index <= log[-1].index:
         yield f"assert {name}.log[{index}].term == {log[index].term}"
-    store = repr(server.kv_store)
-    if len(store) <= LONGEST_STORE:
-        yield f"assert {name}.kv_store == {store}"
-    else:
-        yield f"assert len({name}.kv_store) == {len(server.kv_store)}"
+    yield from _store_assertions(f"{name}.kv_store", server.kv_store)
+
+
+def _store_assertions(name: str, store: Mapping[str, object]) -> Iterator[str]:
+    """What a store holds. `name` is the code that gives the store."""
+    if len(repr(store)) <= LONGEST_COMPARISON:
+        yield f"assert {name} == {store!r}"
+        return
+    yield f"assert len({name}) == {len(store)}"
+    comparisons = [f"{name}[{key!r}] == {value!r}" for key, value in store.items()]
+    asserted = [text for text in comparisons if len(text) <= LONGEST_COMPARISON][:MOST_KEYS]
+    for comparison in asserted:
+        yield f"assert {comparison}"
+    if len(asserted) < len(store):
+        yield f"# This test asserts only {len(asserted)} of these {len(store)} values."
 
 
 def _latest_operations(scenario: Scenario, view: ClusterView) -> dict[int, Completed | None]:

@@ -189,9 +189,23 @@ def test_generated_test_of_a_run_without_a_leader_asserts_what_is_committed() ->
 def test_assertions_do_not_grow_with_the_run() -> None:
     cluster = Cluster(3, seed=7)
     cluster.run_until(lambda cluster: cluster.leader)
-    for number in range(100):
-        cluster.client("C1").set(f"key {number}", 'a "quoted"\n\x00 value' * 3)
-    assert len(assertions(cluster)) < 1_500
+    sizes = []
+    for first in (100, 200):
+        for number in range(first, first + 100):
+            cluster.client("C1").set(f"key {number}", 'a "quoted"\n\x00 value' * 3)
+        sizes.append(len(assertions(cluster)))
+    assert sizes[1] < sizes[0] + 20  # some numbers have one more digit
+    assert "30 of these 200" in cluster.as_test()
+
+
+def test_generated_test_asserts_each_value_of_twenty_keys() -> None:
+    cluster = Cluster(3, seed=7)
+    values = {f"shop/shelf {number}": [number, f"item {number}"] for number in range(20)}
+    for key, value in values.items():
+        cluster.client("C1").set(key, value)
+    text = assertions(cluster)
+    for key, value in values.items():
+        assert f".kv_store[{key!r}] == {value!r}" in text
 
 
 def test_generated_code_names_the_rules_to_define() -> None:

@@ -246,10 +246,10 @@ class SetLink(TimedAction, frozen=True, tag=True):
         verb = "change"
         if isinstance(self.up, bool):
             verb = "restore" if self.up else "cut"
-        return f"{verb} link {self.source} → {self.target}"
+        return f"{verb} the link from {self.source} to {self.target}"
 
     def past_label(self) -> str:
-        return f"link {self.source} → {self.target} changed"
+        return f"link from {self.source} to {self.target} changed"
 
 
 class MessageAction(TimedAction, frozen=True, tag=True):

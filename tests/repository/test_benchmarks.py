@@ -1,8 +1,10 @@
 """The benchmarks report medians, measure the tree that they name, and publish only full runs."""
 
+import shutil
 from pathlib import Path
 
 import pytest
+from helpers.paths import ROOT, SHARED
 
 from tools.bench.__main__ import PAGE, is_full_run, parse_arguments, with_results
 from tools.bench.figures import Figure, table
@@ -27,6 +29,26 @@ def test_a_row_has_the_median_and_the_range_of_its_runs() -> None:
 def test_another_commit_is_compared_by_its_median(other: tuple[float, ...], cells: str) -> None:
     rows = table(undos(9, 1, 2), {"main": undos(*other)}).splitlines()
     assert rows[2:] == [f"| Undo | 2 ms (1–9) | {cells} |"]
+
+
+def test_a_figure_that_another_commit_lacks_is_not_compared() -> None:
+    rows = table(undos(2), {"main": []}).splitlines()
+    assert rows[2:] == ["| Undo | 2 ms (2–2) | not measured |  |"]
+
+
+def test_another_tree_gets_the_same_data(tmp_path: Path) -> None:
+    probe = """
+from helpers.paths import SHARED
+
+def figures():
+    yield str(SHARED.resolve()), 0, ""
+"""
+    (tmp_path / "probe.py").write_text(probe, encoding="utf-8")
+    (tmp_path / "pyproject.toml").touch()
+    (tmp_path / "tests/helpers").mkdir(parents=True)
+    shutil.copy(ROOT / "tests/helpers/paths.py", tmp_path / "tests/helpers")
+    (figure,) = run_once("probe:figures", tmp_path)
+    assert Path(figure.name) == SHARED.resolve()
 
 
 def test_a_benchmark_and_its_subprocesses_import_the_given_tree(tmp_path: Path) -> None:

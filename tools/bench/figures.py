@@ -33,7 +33,10 @@ def table(here: Sequence[Figure], others: Mapping[str, Sequence[Figure]]) -> str
         row = [name, _summary(values, unit)]
         for figures in others.values():
             other_values = _values(figures, name)
-            row += [_summary(other_values, unit), _ratio(values, other_values)]
+            if other_values:
+                row += [_summary(other_values, unit), _ratio(values, other_values)]
+            else:
+                row += ["not measured", ""]
         rows.append(row)
     return "\n".join(f"| {' | '.join(row)} |" for row in rows)
 

@@ -45,12 +45,14 @@ def run_once(benchmark: str, tree: Path) -> list[Figure]:
     """Call "module:function" with the tree's packages and test helpers. Exits if it fails."""
     # Kernels and live servers inherit this path.
     path = os.pathsep.join(map(str, [tree, tree / "tests", ROOT]))
+    # The copy of another commit has no data next to it.
+    data = Path(os.environ.get("RAFT_LAB_DATA", ROOT / "../shared/data")).resolve()
     with TemporaryDirectory() as folder:
         output = Path(folder, "figures.json")
         done = subprocess.run(
             [sys.executable, "-m", "tools.bench.runner", benchmark, output],
             cwd=tree,
-            env=os.environ | {"PYTHONPATH": path},
+            env=os.environ | {"PYTHONPATH": path, "RAFT_LAB_DATA": str(data)},
             check=False,
         )
         if done.returncode:

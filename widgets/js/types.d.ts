@@ -850,7 +850,8 @@ interface RingState {
 /** The title of a run that is shown beside another one.
 
 Attributes:
-    end: Where a recording ends, if that end is shown; otherwise "". */
+    end: The time of the run's end, if it is shown and the run is a recording or is behind the
+        other one; otherwise "". */
 interface RunTitleState {
   shown: boolean;
   run: number;

@@ -76,6 +76,7 @@ class LabState(Struct, frozen=True, kw_only=True):
         clipboard: The latest text to be copied.
         submitted: How many commands the user has submitted with the lab's controls.
         story: The current story or introduction.
+        shown_ms: The moment shown. A compared run that has not got that far shows its end.
         first_difference: Where the selected and the compared run first differ.
         why: The user's open question, with its answer.
     """
@@ -93,6 +94,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     branches: tuple[BranchInfo, ...] = ()
     selected_run: int = 1
     compared_run: int | None = None
+    shown_ms: float = 0.0
     first_difference: Difference | None = None
     why: AnsweredQuestion | None = None
 

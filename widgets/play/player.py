@@ -610,6 +610,7 @@ class Player:
             branches=tuple(branch.info for branch in head.branches),
             selected_run=moments[0].branch.number,
             compared_run=moments[1].branch.number if len(moments) > 1 else None,
+            shown_ms=moments[0].at_ms,
             first_difference=head.first_difference(moments),
             why=self.why,
         )

@@ -174,3 +174,17 @@ def test_a_title_has_the_run_and_whether_its_end_is_shown():
     )
     assert (past["name"], past["end"], past["selected"]) == ("run 1", "", False)
     assert recording["end"] == Mentions("ends … 0 ms")
+
+
+def test_a_compared_run_that_is_behind_the_clock_says_its_own_time(cluster: Cluster):
+    fork = cluster.fork()
+    with Lab(cluster, playing=False) as lab:
+        lab.compare(fork)
+        lab._player.flush()
+        halves = next(box for box in lab.children if "rl-lab-runs" in box._dom_classes)
+        _ring, _, title, *_ = halves.children[-1].children
+        assert title.state["end"] == ""
+        cluster.run_for(500)
+        wait_until(lambda: title.state["end"] == Mentions("2,000 ms"))
+        fork.run_for(500)
+        wait_until(lambda: title.state["end"] == "")

@@ -15,12 +15,22 @@ class RunTitle(View):
     def view_state(self, frame: Frame) -> RunTitleState:
         if frame.lab.compared_run is None:  # constant, so that nothing is sent
             return {"shown": False, "run": frame.run, "name": "", "end": "", "selected": False}
-        has_ended = not (frame.past or frame.can_continue)
         chosen = frame.run == frame.lab.selected_run
         return {
             "shown": True,
             "run": frame.run,
             "name": frame.run_name,
-            "end": f"ends at {frame.view.at_ms:,.0f} ms" if has_ended else "",
+            "end": _end_text(frame),
             "selected": chosen,
         }
+
+
+def _end_text(frame: Frame) -> str:
+    if frame.past:
+        return ""
+    end_ms = round(frame.view.at_ms)
+    if not frame.can_continue:
+        return f"ends at {end_ms:,} ms"
+    # Code can advance one cluster alone, and the lab's clock shows only the selected run's time.
+    is_behind = end_ms < round(frame.lab.shown_ms)
+    return f"still at {end_ms:,} ms" if is_behind else ""

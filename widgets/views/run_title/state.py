@@ -7,7 +7,8 @@ class RunTitleState(TypedDict):
     """The title of a run that is shown beside another one.
 
     Attributes:
-        end: Where a recording ends, if that end is shown; otherwise "".
+        end: The time of the run's end, if it is shown and the run is a recording or is behind the
+            other one; otherwise "".
     """
 
     shown: bool

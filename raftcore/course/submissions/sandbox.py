@@ -131,8 +131,10 @@ class Sandbox(Struct, frozen=True):
         processor time is limited.
         """
         variables = [f"{name}={value}" for name, value in (environment or {}).items()]
+        warn_s = self.limits.processor_s  # with SIGXCPU, which tells why the process ended
+        kill_s = warn_s + 1
         if not self.bwrap:
-            limit = f'ulimit -t {self.limits.processor_s}; exec "$@"'
+            limit = f'ulimit -c 0; ulimit -S -t {warn_s}; ulimit -H -t {kill_s}; exec "$@"'
             return ["sh", "-c", limit, "sh", "env", *variables, *map(str, words)]
         limits = self.limits
         hidden = _hidden_folders()
@@ -145,7 +147,7 @@ class Sandbox(Struct, frozen=True):
             *(word for place in readable for word in ("--ro-bind", *[str(place.absolute())] * 2)),
             *(word for path in (*hidden, "/dev", "/") for word in ("--remount-ro", path)),
             *(*FIRST_PROCESS, "prlimit", "--core=0"),
-            f"--cpu={limits.processor_s}:{limits.processor_s + 1}",  # SIGXCPU, then SIGKILL
+            f"--cpu={warn_s}:{kill_s}",
             *(f"--as={limits.memory_bytes}", f"--nproc={limits.processes}", "--nofile=256"),
             f"--fsize={limits.disk_bytes}",
             *("env", "PATH=/usr/bin:/bin", "HOME=/tmp", *variables, *map(str, words)),

@@ -21,8 +21,8 @@ WAITING = 3.0
 KILLED = (-9, 128 + 9)
 """The exit codes after SIGKILL: of a process itself, and of a shell that has waited for it."""
 
-OVER_LIMIT = 128 + 24
-"""The exit code after SIGXCPU. Linux samples the time for that limit at clock ticks, so on a busy
+OVER_LIMIT = (-24, 128 + 24)
+"""Likewise after SIGXCPU. Linux samples the time for that limit at clock ticks, so on a busy
 machine the measured time can be well below it. Go ignores the signal, and is killed later.
 """
 
@@ -78,7 +78,7 @@ class SandboxProcess(ProgramProcess):
         except RuleError as error:
             limit_s = self._attempt.processor_s
             used_s = _ended_children_s() - before_s
-            if self._process.returncode == OVER_LIMIT or used_s > 0.9 * limit_s:
+            if self._process.returncode in OVER_LIMIT or used_s > 0.9 * limit_s:
                 raise timeout_error(
                     f"{self.title} has used up its {limit_s} s of processor time",
                     self.title,

@@ -16,6 +16,7 @@ from helpers.sandboxes import real_sandbox
 from raftcore.course.submissions import sandbox as module
 from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.course.submissions.sandbox_process import OVER_LIMIT
 
 LIBC = "import ctypes; libc = ctypes.CDLL(None)\n"
 
@@ -157,6 +158,15 @@ def test_processor_time_is_limited_even_if_the_signal_is_ignored():
     ignore = "import signal, time\nsignal.signal(signal.SIGXCPU, signal.SIG_IGN)"
     done = run(f"{ignore}\nwhile time.process_time() < 5: pass", processor_s=1)
     assert done.returncode == 128 + 9
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_isolated", [True, False])
+def test_the_exit_code_tells_the_limit_of_processor_time_from_a_kill(is_isolated):
+    sandbox = real_sandbox() if is_isolated else Sandbox(None)
+    code = "import time\nwhile time.process_time() < 5: pass"
+    command = sandbox.with_limits(processor_s=1).interpreter(["-c", code])
+    assert subprocess.run(command, timeout=120, check=False).returncode in OVER_LIMIT
 
 
 def test_memory_is_limited_and_the_limit_stays():

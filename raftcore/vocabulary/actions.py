@@ -13,11 +13,13 @@ Each struct validates its own fields (`checked_fields`) and has its own wording:
 docs/develop/how_to_add.md lists the steps to add an action.
 """
 
+import inspect
 import re
+from abc import abstractmethod
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from itertools import chain, cycle
-from typing import Any, Literal, TypeAlias, get_args
+from typing import Any, ClassVar, Literal, TypeAlias, get_args
 
 from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import fields, replace
@@ -63,7 +65,13 @@ class TimedAction(Struct, frozen=True, tag=True, forbid_unknown_fields=True):
     Files with unknown fields are refused, because those might affect the run.
     """
 
+    __all__: ClassVar[tuple[str, ...]] = ("at_ms",)
+
     at_ms: float
+
+    def __init_subclass__(cls) -> None:
+        # Only the fields are public. The methods are for the lab's own checks and texts.
+        cls.__all__ = (*cls.__all__, *inspect.get_annotations(cls))
 
     def __post_init__(self) -> None:
         store_plain_names(self)
@@ -266,9 +274,9 @@ class MessageAction(TimedAction, frozen=True, tag=True):
             )
         return {"message": message}
 
+    @abstractmethod
     def describe(self, message: str = "a message") -> str:
         """What happens to the message, which the sentence calls `message`."""
-        raise NotImplementedError
 
 
 class DropMessage(MessageAction, frozen=True, tag=True):
@@ -543,6 +551,8 @@ class CreateServer(ServerAction, frozen=True, tag=True):
 
 class ChangeMembership(TimedAction, frozen=True, tag=True):
     """Ask the leader to change to these voters and learners (§6)."""
+
+    __all__ = ("at_ms", "configuration")
 
     voters: tuple[ServerId, ...]
     learners: tuple[ServerId, ...] = ()

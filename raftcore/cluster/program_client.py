@@ -6,6 +6,7 @@ from functools import partial
 from random import Random
 from typing import Any, TypeAlias
 
+from raftcore._support.console import uncaptured
 from raftcore._support.reprs import summary
 from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
 from raftcore.cluster.world import SimWorld
@@ -63,7 +64,10 @@ class ProgramClient:
     @property
     def name(self) -> ClientId:
         """Deprecated: use `id`, which every kind of client has."""
-        warnings.warn("client.name is deprecated; use client.id", DeprecationWarning, stacklevel=2)
+        # Python shows a warning only once, so recording it would make equal runs differ.
+        with uncaptured():
+            message = "client.name is deprecated; use client.id"
+            warnings.warn(message, DeprecationWarning, stacklevel=2)
         return self._id
 
     @property

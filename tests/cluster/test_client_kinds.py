@@ -1,5 +1,7 @@
 """The three kinds of client are alike. tests/live runs the same programs with real servers."""
 
+import sys
+import warnings
 from inspect import getattr_static, signature
 
 import pytest
@@ -56,6 +58,21 @@ def test_the_name_of_a_program_client_still_works():
             assert client.name == client.id
 
     run_as_workload(program)
+
+
+def test_the_warning_about_the_name_is_shown_but_does_not_change_the_run(capsys):
+    async def program(client):
+        print(client.name)
+
+    cluster = Cluster(size=3)
+    with warnings.catch_warnings(action="always"):
+        # as outside pytest, which collects warnings instead of showing them
+        warnings.showwarning = lambda message, *_: print(message, file=sys.stderr)
+        cluster.start_workload(program, clients=1)
+        cluster.run_until_finished()
+
+    assert "client.id" in capsys.readouterr().err
+    assert list(cluster.recording.printed["text"]) == ["C101"]
 
 
 @simulated_kinds

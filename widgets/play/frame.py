@@ -98,6 +98,14 @@ class LabState(Struct, frozen=True, kw_only=True):
     first_difference: Difference | None = None
     why: AnsweredQuestion | None = None
 
+    def lagging_end_ms(self, run: int) -> int | None:
+        """The rounded time at which this run ends, if that is before the moment shown.
+
+        Code can advance the selected cluster alone, and the compared one is then behind.
+        """
+        end_ms = round(next(one.end_ms for one in self.branches if one.number == run))
+        return end_ms if end_ms < round(self.shown_ms) else None
+
 
 class Frame(Struct, frozen=True, kw_only=True):
     """A run at one moment, with the changes since the previous frame.

@@ -34,6 +34,7 @@ def drawn(head: Playhead) -> dict:
         "branches": lines,
         "selected_run": head.main.branch.number,
         "compared_run": beside,
+        "shown_ms": head.shown_ms,
         "first_difference": head.first_difference(head.moments),
     }
     return ForkTree().view_state(Frame(view=head.view, lab=LabState(**said)))
@@ -188,3 +189,13 @@ def test_a_compared_run_that_is_behind_the_clock_says_its_own_time(cluster: Clus
         wait_until(lambda: title.state["end"] == Mentions("2,000 ms"))
         fork.run_for(500)
         wait_until(lambda: title.state["end"] == "")
+
+
+def test_runs_are_said_to_agree_only_as_far_as_the_compared_one_goes(cluster: Cluster):
+    head = Playhead(cluster)
+    head.compare(cluster.fork())
+    cluster.run_for(1)
+    cluster.crash("S1")
+    assert drawn(head)["first_difference"]["text"] == Mentions("not differ … 2,000 ms")
+    head.advance(10)
+    assert drawn(head)["first_difference"]["at_ms"] == 2_001

@@ -33,8 +33,10 @@ class ForkTree(View):
                 "first_difference": None,
             }
         difference = None
-        if lab.compared_run:
+        if lab.compared_run and lab.first_difference:
             difference = difference_state(lab.first_difference, frame.view)
+        elif lab.compared_run:
+            difference = _no_difference_state(lab.lagging_end_ms(lab.compared_run))
         return {
             "now_ms": frame.view.at_ms,
             "selected": lab.selected_run,
@@ -62,9 +64,14 @@ def branch_state(branch: BranchInfo) -> BranchState:
     }
 
 
-def difference_state(difference: Difference | None, view: ClusterView) -> DifferenceState:
-    if difference is None:
+def _no_difference_state(lagging_end_ms: int | None) -> DifferenceState:
+    if lagging_end_ms is None:
         return {"at_ms": None, "text": "The two runs do not differ so far."}
+    text = f"The runs do not differ before {lagging_end_ms:,} ms, where the right one ends."
+    return {"at_ms": None, "text": text}
+
+
+def difference_state(difference: Difference, view: ClusterView) -> DifferenceState:
     text = f"The runs first differ at {difference.at_ms:,.0f} ms"
     cause = _cause_text(difference, view)
     if 0 < len(cause) <= MAX_CAUSE_LENGTH:

@@ -26,11 +26,7 @@ class RunTitle(View):
 
 
 def _end_text(frame: Frame) -> str:
-    if frame.past:
-        return ""
-    end_ms = round(frame.view.at_ms)
-    if not frame.can_continue:
-        return f"ends at {end_ms:,} ms"
-    # Code can advance one cluster alone, and the lab's clock shows only the selected run's time.
-    is_behind = end_ms < round(frame.lab.shown_ms)
-    return f"still at {end_ms:,} ms" if is_behind else ""
+    if not (frame.past or frame.can_continue):
+        return f"ends at {frame.view.at_ms:,.0f} ms"
+    end_ms = frame.lab.lagging_end_ms(frame.run)
+    return "" if end_ms is None else f"still at {end_ms:,} ms"

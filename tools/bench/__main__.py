@@ -13,6 +13,7 @@ from tools.bench.runner import ROOT, export_commit, git, run_once
 
 BENCHMARKS = {
     "browser": "tools.bench.jupyterlab:browser",
+    "large-browser": "tools.bench.jupyterlab:large_browser",
     "frame": "tools.bench.lab:frame",
     "frame-by-size": "tools.bench.lab:frame_by_size",
     "undo": "tools.bench.lab:undo",

@@ -1,4 +1,4 @@
-"""A docked lab in a real JupyterLab, in the browser and the window of the tests."""
+"""A docked lab in a real JupyterLab, in the tests' browser, in two sizes of window."""
 
 import time
 from collections.abc import Iterator
@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 
 from browser.jupyter_server import FLAGS, WINDOW, find_browser, run_jupyter
 from browser.notebook_page import PUT_CELLS, open_notebook, put, run_all, write_notebook
-from playwright.sync_api import CDPSession, Page, sync_playwright
+from playwright.sync_api import CDPSession, Page, ViewportSize, sync_playwright
 
 from tools.bench.figures import Figure
 
@@ -19,6 +19,7 @@ SETTLE_S = 4
 SPAN_MS = 5_000
 CLICKS = 40
 THROTTLING = 4
+LARGE_WINDOW: ViewportSize = {"width": 1920, "height": 950}
 
 IMPORTS = """
 import time
@@ -93,25 +94,37 @@ EVALUATE = """async (code) => {
 
 def browser() -> Iterator[Figure]:
     """How soon a lab appears, how smoothly it moves, and how fast it reacts."""
-    with _notebook() as page:
-        yield _first_picture(page)
-        yield from _five_servers(page)
-        yield from _nine_servers(page)
+    with _notebook(WINDOW) as page:
+        yield from _measure(page)
+
+
+def large_browser() -> Iterator[Figure]:
+    """The same on a large screen, where the views show more data."""
+    size = "{width} x {height}".format_map(LARGE_WINDOW)
+    with _notebook(LARGE_WINDOW) as page:
+        for name, value, unit in _measure(page):
+            yield Figure(f"at {size}, {name}", value, unit)
+
+
+def _measure(page: Page) -> Iterator[Figure]:
+    yield _first_picture(page)
+    yield from _five_servers(page)
+    yield from _nine_servers(page)
 
 
 @contextmanager
-def _notebook() -> Iterator[Page]:
+def _notebook(window: ViewportSize) -> Iterator[Page]:
     """A notebook whose kernel has imported the lab."""
     program = find_browser()
     if program is None:
-        raise FileNotFoundError("the benchmark 'browser' needs Chromium or Google Chrome")
+        raise FileNotFoundError("the browser benchmarks need Chromium or Google Chrome")
     with ExitStack() as stack:
         home = Path(stack.enter_context(TemporaryDirectory()))
         jupyter = stack.enter_context(run_jupyter(home))
         playwright = stack.enter_context(sync_playwright())
         chromium = playwright.chromium.launch(executable_path=program, args=FLAGS)
         stack.callback(chromium.close)
-        page = chromium.new_page(base_url=jupyter.url, viewport=WINDOW)
+        page = chromium.new_page(base_url=jupyter.url, viewport=window)
         open_notebook(page, write_notebook(jupyter.folder, "bench.ipynb", IMPORTS))
         run_all(page)
         yield page

@@ -118,7 +118,7 @@ PLANTED = [
     ("store", "[data-key=city] [data-value]", "node.textContent = 'Rome'"),
     ("store", "[data-key=city] [data-has]", "delete node.dataset.has"),
     ("store", "[data-key=city] [role=button]", "node.textContent = 'c…y'"),
-    ("log", f"{ENTRY} i", "node.textContent = '7'"),
+    ("log", f"{ENTRY} > div", "node.textContent = '7'"),
     ("log", "[data-line='8'] b", "node.textContent = 'ale'"),
     ("log", "[data-column='8'] span", "node.textContent = '7'"),
     ("log", ENTRY, "node.style.visibility = 'hidden'"),

@@ -27,6 +27,29 @@ lab.pause()
 """
 WIDGETS = Path(__file__).parents[2] / "widgets"
 INVALIDATIONS = "disabled-by-default-devtools.timeline.invalidationTracking"
+# A callback that is requested by another one runs only after the page has been painted.
+NOTE_LATE_VIEWS = """(lab) => {
+    const request = window.requestAnimationFrame;
+    const observer = new MutationObserver(() => {});
+    observer.observe(lab, { subtree: true, childList: true, characterData: true });
+    const views = { prompt: [], late: [] };
+    let isInFrame = false;
+    window.requestAnimationFrame = (callback) => {
+        const names = isInFrame ? views.late : views.prompt;
+        return request((now) => {
+            isInFrame = true;
+            callback(now);
+            isInFrame = false;
+            for (const { target } of observer.takeRecords())
+                names.push(target.parentElement?.closest(".rl-view")?.classList[1]);
+        });
+    };
+    return () => {
+        window.requestAnimationFrame = request;
+        observer.disconnect();
+        return views;
+    };
+}"""
 
 
 def write_and_wait(page: Page, number: int) -> None:
@@ -54,3 +77,18 @@ def test_a_frame_does_not_restyle_the_elements_around_the_lab(notebook: Page, br
     ]
     assert restyled  # the trace works; which cells it names depends on the number of frames
     assert [name for name in restyled if "jupyterlab-sidecar" in name] == []
+
+
+def test_a_write_is_drawn_without_a_second_paint_and_with_few_elements(notebook: Page):
+    opened(notebook, LAB)
+    write_and_wait(notebook, 100)
+    stop = notebook.locator(".rl-lab").evaluate_handle(NOTE_LATE_VIEWS)
+    try:
+        write_and_wait(notebook, 101)
+    finally:
+        views = stop.evaluate("stop => stop()")
+    assert set(views["late"]) <= {"rl-ring"}  # only the ring is animated
+    assert "rl-kv" in views["prompt"]
+
+    cells = notebook.locator(".rl-log td[data-index]")
+    assert cells.locator("*").count() == cells.count() > 0

@@ -240,7 +240,7 @@ class ReplayController {
   /** @param {KeysRequest} request */
   showKeys(request) {
     this.keysRequest = request;
-    this.drawStores();
+    queueMicrotask(() => this.drawStores()); // the view asks while it draws
   }
 
   drawStores() {

@@ -179,7 +179,7 @@ function readLogCell(box, heads) {
   const columns = columnsOf(box, heads);
   if (box.dataset.snapshot) return { columns, snapshot: Number(box.dataset.snapshot) };
   if (box.dataset.end) return { columns, end: box.textContent };
-  const [term, start, end] = [...box.children].map((part) => part.textContent);
+  const [term, start = "", end = ""] = [...box.childNodes].map((part) => part.textContent);
   return { columns, term, command: start + end, isUncommitted: box.matches(".rl-open") };
 }
 

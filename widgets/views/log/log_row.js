@@ -1,6 +1,6 @@
 // One server's row of the logs: its name and state, its snapshot and its entries.
 
-import { html, reconcile, setAttributes, termClass } from "../../js/nodes.js";
+import { html, reconcile, setAttributes, setChildren, termClass } from "../../js/nodes.js";
 import { ENTRY, LOG } from "../../text/views.js";
 
 /** @import { Column, LogLayout } from "./log_layout.js" */
@@ -64,7 +64,7 @@ function makeCell(cell) {
   if (cell === "name") return html("th", { scope: "row" }, html("b"), " ", html("small"));
   if (cell === "notes") return html("td", { class: "rl-notes" }, html("small"), " ", html("small"));
   if (typeof cell === "string") return html("td", {}, html("div"));
-  return html("td", { "data-index": cell }, html("div", {}, html("i"), html("span"), html("b")));
+  return html("td", { "data-index": cell }, html("div"));
 }
 
 /** @param {Element} cell @param {LogRowState} server @param {string} note */
@@ -158,9 +158,24 @@ function updateEntry(cell, index, server, layout, { highlighted, pointed }) {
     : { class: "rl-entry rl-none", title: null, label: "" };
   setAttributes(cell, marks);
   setAttributes(box, { ...attributes, ...buttonRole(box, label || false) });
-  setAttributes(box, { "data-bare": !start && !end });
-  const texts = [entry ? `${entry.term || "?"}` : "", start, end];
-  for (const [place, text] of texts.entries()) setAttributes(box.children[place], { text });
+  writeEntry(box, entry ? `${entry.term || "?"}` : "", start, end);
+}
+
+/**
+ * A long log has hundreds of cells that show only a term, so those get no elements inside.
+ * @param {Element} box @param {string} term @param {string} start @param {string} end
+ */
+function writeEntry(box, term, start, end) {
+  const isBare = !start && !end;
+  setAttributes(box, { "data-bare": isBare });
+  if (isBare) {
+    if (box.childElementCount) setChildren(box, []);
+    setAttributes(box, { text: term });
+    return;
+  }
+  if (!box.childElementCount) setChildren(box, [html("i"), html("span"), html("b")]);
+  for (const [place, text] of [term, start, end].entries())
+    setAttributes(box.children[place], { text });
 }
 
 /**

@@ -28,7 +28,6 @@ class KvTable {
   /** The latest request. The state may still answer an earlier one. @type {KeysRequest} */
   request;
   width = 0;
-  animation = 0;
   /** What each key's lines were drawn from. @type {WeakMap<Element, string>} */
   drawn = new WeakMap();
   /** @type {Map<string, number>} */
@@ -76,11 +75,7 @@ class KvTable {
   update(state) {
     this.state = state;
     if (!this.request || this.isAnswered) this.request = state.request;
-    // Drawing measures the rows. That is cheapest just before the browser lays out the page anyway.
-    this.animation ||= requestAnimationFrame(() => {
-      this.animation = 0;
-      this.draw();
-    });
+    this.draw();
   }
 
   // ---- requests
@@ -252,7 +247,6 @@ class KvTable {
   }
 
   stop() {
-    cancelAnimationFrame(this.animation);
     this.observer.disconnect();
   }
 }

@@ -20,6 +20,13 @@ cluster.take_snapshot(cluster.leader)
 lab = Lab(cluster)
 cluster.submit(Get("x", ReadMode.READ_INDEX))
 lab"""
+COMPARED_LOGS = """
+from raftcore.staging import by_hand
+from widgets import Lab
+lab = Lab(by_hand({"S1": "1 " * 200, "S2": "1 " * 100 + "2 2 2", "S3": "1"}), playing=False)
+lab.compare(by_hand({"S1": "1 " * 400, "S2": "1 " * 102, "S3": ""}))
+lab
+"""
 LONG_LOG = """
 from raftcore.staging import by_hand
 from widgets import Lab
@@ -140,6 +147,20 @@ def test_arrows_go_from_tab_to_tab_and_a_command_without_a_key_gets_advice(lab: 
     button(lab, "pause").click()
     button(lab, "play").click()
     expect(lab.get_by_role("tabpanel", name="Links")).to_be_visible()
+
+
+def test_compared_logs_follow_the_most_up_to_date_log_and_scroll_together(notebook: Page):
+    opened(notebook, COMPARED_LOGS)
+
+    def expect_in_both(index: int) -> None:
+        expect(notebook.locator(f"[data-column='{index}']")).to_have_count(2, timeout=LIMIT_MS)
+
+    expect_in_both(103)
+    expect_in_both(101)
+    notebook.locator("[data-log=S1] [data-end='200']").click()
+    expect_in_both(200)
+    button(notebook, "follow").last.click()
+    expect_in_both(103)
 
 
 def test_the_logs_scroll_by_click_wheel_and_keys(notebook: Page):

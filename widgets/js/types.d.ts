@@ -467,7 +467,7 @@ interface SnapshotState {
 Attributes:
     lacks_majority: Whether it is a leader that can't commit.
     commit: Its commit index; of a crashed server, the one that it had.
-    end_text: What the row says while its log ends left of the columns.
+    end_text: What the row says while its log ends left of the columns; "" if no log is longer.
     match, next: The latest leader's matchIndex and nextIndex for it.
     sending, sent: How the leader replicates to it, in a word and in sentences. */
 interface LogRowState {
@@ -501,6 +501,8 @@ interface CopiesState {
 
 Attributes:
     begin, end: The first and the last index over all logs.
+    newest: The end of the most up-to-date log (§5.4.1).
+    first_conflicts: The indexes at which other logs part from that one, in ascending order.
     leader: The latest leader, or "".
     is_figure: Whether fillers show their term alone.
     fate: The fate that matters most, or "".
@@ -512,6 +514,8 @@ Attributes:
 interface LogSummary {
   begin: number;
   end: number;
+  newest: number;
+  first_conflicts: number[];
   leader: string;
   fate: string;
   fate_wordings: string[];
@@ -533,6 +537,8 @@ Attributes:
 interface LogState {
   begin: number;
   end: number;
+  newest: number;
+  first_conflicts: number[];
   leader: string;
   fate: string;
   fate_wordings: string[];

@@ -17,9 +17,11 @@ from widgets.models.log_lines import LogLine, end_text, log_lines
 from widgets.models.logs import (
     LogSource,
     extent,
+    first_conflicts,
     is_figure,
     is_filler,
     log_source,
+    newest_index,
     with_saved_logs,
 )
 from widgets.models.shapes import (
@@ -51,6 +53,8 @@ CORNER_SCALE = 0.85
 FAINT_PERCENT = 12
 """The opacity of a cell that has an outline."""
 LONGEST_HOVER = 100
+COLUMNS_AHEAD = 5
+"""How many columns follow the end of the most up-to-date log, if another log is longer."""
 
 SNAPSHOT = "snapshot"
 STRUCK = (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED)
@@ -72,7 +76,9 @@ TITLES = {
 
 
 class LogLayout:
-    """As many of the `chosen` indexes as fit, from the first on; by default, the newest.
+    """As many of the `chosen` indexes as fit, from the first on.
+
+    By default, they are those around the end of the most up-to-date log.
 
     Attributes:
         indexes: Those that have a column.
@@ -85,6 +91,7 @@ class LogLayout:
         self._space = space
         self._chosen = chosen
         self._held = extent(view)
+        self._newest = newest_index(view)
         self._is_figure = is_figure(view)
         self._source = log_source(view)
         self._bar_name = "commit index" if self._source is LogSource.REPORTED else "last applied"
@@ -110,22 +117,34 @@ class LogLayout:
             wanted = range(start, max(min(self._chosen.stop, wanted.stop), start))
         term_px = self._space.measure(str(self._latest_term)) + 2 * PADDING_PX + BAR_PX
         cell_px = ceil(max(term_px, NARROWEST_CELL_EM * self._space.text_px))
-        self.indexes = self._fitting(wanted, cell_px)
+        right = self._right
+        self.indexes = self._fitting(wanted, cell_px, right)
+        if self.indexes.stop < self._held.stop:
+            right -= PADDING_PX + self._space.measure(_continuation_text(self._held.stop - 1))
+            self.indexes = self._fitting(wanted, cell_px, right)
         self._lines = log_lines(self._view, self.indexes)
         self._listable = [line for line in self._lines if not self._is_blank(line.entry)]
         left = self._grid_left(self.indexes)
         widths = self._command_widths(cell_px) if self.indexes == wanted else []
-        self.has_commands = bool(widths) and left + sum(widths) <= self._right
+        self.has_commands = bool(widths) and left + sum(widths) <= right
         if not self.has_commands:
             widths = [cell_px] * len(self.indexes)
         self._edges = list(accumulate(widths, initial=left))
 
-    def _fitting(self, wanted: range, cell_px: int) -> range:
-        count = max(int((self._right - self._grid_left(wanted)) // cell_px), 1)
-        if self._chosen or len(wanted) <= count:
+    def _fitting(self, wanted: range, cell_px: int, right: float) -> range:
+        count = max(int((right - self._grid_left(wanted)) // cell_px), 1)
+        if self._chosen or len(wanted) <= count or self._last_column(count) in wanted[:count]:
             return wanted[:count]
-        count = max(int((self._right - self._left) // cell_px), 1)
-        return wanted[1:][-count:] or wanted  # the first needs room for the snapshots before it
+        # Without the first index, the snapshots before it need no room.
+        count = max(int((right - self._left) // cell_px), 1)
+        first = max(self._last_column(count) - count + 1, wanted.start + 1)
+        return range(first, wanted.stop)[:count]
+
+    def _last_column(self, count: int) -> Index:
+        """Where `count` columns end. They include the indexes at which logs part, if those fit."""
+        conflicts = [index for index in first_conflicts(self._view) if index + count > self._newest]
+        first = min(conflicts, default=self._newest)
+        return min(first + count - 1, self._newest + COLUMNS_AHEAD, self._held.stop - 1)
 
     def _grid_left(self, indexes: range) -> float:
         """Where the first index begins: after the snapshots, if no entry comes before it."""
@@ -199,9 +218,9 @@ class LogLayout:
     def _left_out(self, listed: list[LogLine]) -> str:
         """Which indexes have no column, and which commands are not in the list."""
         if self._chosen and not self.indexes:
-            is_compacted = self._chosen.start < self._held.start
-            why = ": snapshots have replaced them" if is_compacted else ""
-            return f"No log holds entries at {_indexes_text(self._chosen)}{why}."
+            if self._chosen.start < self._held.start:
+                return f"Not shown: snapshots cover the entries up to {self._held.start - 1:,}."
+            return f"No log holds entries at {_indexes_text(self._chosen)}."
         before = range(self._held.start, self.indexes.start)
         after = range(self.indexes.stop, self._held.stop)
         parts = [_indexes_text(indexes) for indexes in (before, after) if indexes]
@@ -254,6 +273,10 @@ class LogLayout:
         for line, hover in zip(self._lines, self._hovers, strict=True):
             if server.id in line.holders:
                 yield from self._cell(server, line, top, f"{server.id}, {hover}")
+        if self.indexes and log.last_index >= self.indexes.stop:
+            x = self._edges[-1] + PADDING_PX
+            label = _continuation_text(log.last_index)
+            yield Text(x, top + self._row_px / 2, self._space.text_px, label, colour="soft")
         is_in_view = first - 1 <= server.commit_index < self.indexes.stop
         if server.alive and server.commit_index and is_in_view:
             left = self._edge_after(server.commit_index) - BAR_PX
@@ -307,7 +330,7 @@ class LogLayout:
     def _list_above(self, legend: str, top: float) -> list[tuple[LogLine, int]]:
         """The lines that fit between `top` and the notes, if those say that some are left out."""
         space = self._space
-        fewest = self._listable[:1] if self._chosen else self._listable[-1:]
+        fewest = sorted(self._listable, key=lambda line: self._priority(line.index))[:1]
         notes_px = space.line_px * len(space.notes([self._left_out(fewest), legend], 0))
         room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
         items = self._list(room)
@@ -324,13 +347,18 @@ class LogLayout:
             by_index.setdefault(line.index, []).append(line)
         is_unlimited = bool(self._chosen) and self._space.height_px is None
         items: list[tuple[LogLine, int]] = []
-        for index in sorted(by_index, reverse=not self._chosen):
+        for index in sorted(by_index, key=self._priority):
             added = [(line, self._rows_of(line)) for line in by_index[index]]
             room -= sum(rows for _, rows in added)
             if room < 0 and items and not is_unlimited:
                 break
             items += added
         return sorted(items, key=lambda item: item[0].index)
+
+    def _priority(self, index: Index) -> tuple[bool, int]:
+        """Sorts the first chosen or the newest index first, then those before it, then the rest."""
+        anchor = self.indexes.start if self._chosen else self._newest
+        return index > anchor, abs(index - anchor)
 
     def _rows_of(self, line: LogLine) -> int:
         return ceil(max(text.y for text in self._command(line, 0)) / self._space.line_px)
@@ -382,6 +410,10 @@ class LogLayout:
 
 def _term_text(entry: Entry) -> str:
     return str(entry.term or "?")
+
+
+def _continuation_text(last: Index) -> str:
+    return f"to {last} ▸"
 
 
 def _indexes_text(indexes: range) -> str:

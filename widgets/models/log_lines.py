@@ -8,11 +8,12 @@ from collections.abc import Iterable, Sequence
 from msgspec import Struct
 
 from raftcore.explain.fates import Fate, entry_fate
+from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted
-from widgets.models.logs import holds, marked_fate
+from widgets.models.logs import first_conflict, holds, marked_fate, most_up_to_date
 
 MOST_NAMED = 3
 """A note names at most this many servers, and counts them otherwise."""
@@ -97,8 +98,23 @@ def kept_until(server: ServerView) -> Index:
 def end_text(view: ClusterView, server: ServerView) -> str:
     """What a row says if its log ends left of the indexes shown."""
     term, last = server.log.end
-    longest = max(other.log.last_index for other in view.servers.values())
-    behind = f"{counted(longest - last, 'entry', 'entries')} behind"
-    if not last:
-        return f"empty: {behind}"
-    return f"ends at {last}, term {term or 'unknown'}: {behind}"
+    end = f"ends at {last}, term {term or 'unknown'}" if last else "empty"
+    lag = _lag_text(server, most_up_to_date(view))
+    return f"{end}: {lag}" if lag else end
+
+
+def _lag_text(server: ServerView, reference: LogView) -> str:
+    """How many entries of the reference the server lacks, or "" if it lacks none."""
+    log = server.log
+    conflict = first_conflict(log, reference)
+    shared = conflict - 1 if conflict else min(log.last_index, reference.last_index)
+    count = reference.last_index - shared
+    if not count:
+        return ""
+    lag = f"{counted(count, 'entry', 'entries')} behind"
+    if shared <= max(server.known_committed, log.base_index):
+        return lag
+    if log.term_at(shared) == reference.term_at(max(shared, reference.base_index)):
+        return lag
+    # The logs may part earlier, among the entries that the reference has compacted.
+    return f"at least {lag}"

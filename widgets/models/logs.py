@@ -92,6 +92,31 @@ def extent(view: ClusterView) -> range:
     return range(base + 1, end + 1)
 
 
+def most_up_to_date(view: ClusterView) -> LogView:
+    """The log with the latest last term, and of several such logs the longest (§5.4.1)."""
+    logs = [server.log for server in view.servers.values()]
+    # Only applied entries can lack their terms. They are committed, so a shorter log is behind.
+    applied = max((log.last_index for log in logs if not log.term_at(log.last_index)), default=0)
+    return max((log for log in logs if log.last_index >= applied), key=lambda log: log.end)
+
+
+def newest_index(view: ClusterView) -> Index:
+    """The index that the views follow: the end of the most up-to-date log."""
+    # With a wrong rule, that log can be a snapshot that ends before all other logs begin.
+    return max(most_up_to_date(view).last_index, extent(view).start - 1)
+
+
+def recent_indexes(view: ClusterView) -> range:
+    return range(1, newest_index(view) + 1)[-RECENT_ENTRIES:]
+
+
+def first_conflicts(view: ClusterView) -> list[Index]:
+    """The indexes at which other logs part from the most up-to-date one, in ascending order."""
+    reference = most_up_to_date(view)
+    indexes = {first_conflict(server.log, reference) for server in view.servers.values()}
+    return sorted(index for index in indexes if index)
+
+
 def first_conflict(log: LogView, other: LogView) -> Index | None:
     """The first index at which both logs hold an entry, but not the same one.
 
@@ -148,7 +173,7 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, li
     A skipped entry is mentioned only while it is one of the newest.
     """
     marks = marked_fates(view, indexes)
-    recent = extent(view)[-RECENT_ENTRIES:]
+    recent = recent_indexes(view)
     for fate in (Fate.WILL_BE_OVERWRITTEN, Fate.OPEN, Fate.SAFE, Fate.SKIPPED):
         entries = [entry for entry, marked in marks.items() if marked is fate]
         if fate is Fate.SKIPPED:

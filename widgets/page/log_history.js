@@ -15,8 +15,7 @@
 
 /** @param {LogTables} tables @param {PackedLogs} logs @param {LogWindow} asked @returns {LogState} */
 export function logState(tables, logs, asked) {
-  const last = Math.min(logs.end, Math.max(asked.last ?? logs.end, logs.begin + asked.count - 1));
-  const first = Math.max(logs.begin, last - asked.count + 1);
+  const [first, last] = windowOf(logs, asked);
   const rows = logs.servers.map((server, place) => [
     server.id,
     cellsOf(tables, server, logs.tips[place], first, last),
@@ -32,6 +31,13 @@ export function logState(tables, logs, asked) {
     entries: tables.entries,
     notes: [...logs.notes, ...skipped],
   };
+}
+
+/** The first and the last index, as in log_grid.py. @param {LogSummary} logs @param {LogWindow} asked */
+function windowOf({ begin, end, newest }, { last, count }) {
+  if (last === null) return [Math.max(begin, newest - count + 1), Math.min(end, newest + count)];
+  const highest = Math.min(end, Math.max(last, begin + count - 1));
+  return [Math.max(begin, highest - count + 1), highest];
 }
 
 /**

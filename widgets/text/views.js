@@ -44,7 +44,11 @@ export const LOG = {
   legend: "How to read the logs",
   list: "commands",
   scroll: "scroll through the logs",
-  compacted: "only in snapshots",
+  compacted: "covered by snapshots",
+  /** @param {number} last */
+  endsAt: (last) => (last ? `ends at ${last}` : "empty"),
+  /** @param {number} last */
+  continuation: (last) => `to ${last} ▸`,
   lacksMajority: "This leader can't commit: it does not reach a majority.",
   /** @param {number} index */
   snapshot: (index) => [`snapshot to ${index}`, "snapshot", `to ${index}`],

@@ -174,7 +174,7 @@ function columnsOf(node, heads) {
   return heads.filter(({ middle }) => left < middle && middle < right).map(({ index }) => index);
 }
 
-/** An entry, a snapshot, or the text of a log that ends left of the columns. */
+/** An entry, a snapshot, or the text of a log that ends outside the columns. */
 function readLogCell(box, heads) {
   const columns = columnsOf(box, heads);
   if (box.dataset.snapshot) return { columns, snapshot: Number(box.dataset.snapshot) };

@@ -68,6 +68,9 @@ def _row(
         if not re.search(rf"\b{log.last_index or 'empty'}\b", text):
             yield f"log: {server.id} ends at {log.last_index}, and says {text!r}"
         return
+    ends = [re.sub(r"\D", "", cell["end"]) for cell in cells if "end" in cell]
+    if ends != ([str(log.last_index)] if columns and log.last_index > columns[-1] else []):
+        yield f"log: {server.id} ends at {log.last_index}, and says that it continues to {ends}"
     compacted = [index for index in columns if index <= log.base_index]
     blocks = [cell for cell in cells if "snapshot" in cell]
     if blocks != ([{"columns": compacted, "snapshot": log.base_index}] if compacted else []):

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { clip } from "../../../widgets/js/text_fitter.js";
-import { LogLayout } from "../../../widgets/views/log/log_layout.js";
+import { arrange, LogLayout } from "../../../widgets/views/log/log_layout.js";
 import { LogLines } from "../../../widgets/views/log/log_lines.js";
 
 /** @type {any} A monospaced font. */
@@ -11,7 +11,7 @@ const text = {
 };
 
 /** Equal logs, all of which the kernel has sent. @returns {any} */
-function layoutOf({ cell, kind = "command", end, size = 5, width, height = 170, ...wanted }) {
+function unarranged({ cell, kind = "command", end, size = 5, width, height = 170, ...wanted }) {
   const entry = { term: 6, cell, line: cell, kind };
   const ids = Array.from({ length: size }, (_, place) => `S${place + 1}`);
   /** @type {any} Only what the layout reads. */
@@ -20,15 +20,53 @@ function layoutOf({ cell, kind = "command", end, size = 5, width, height = 170, 
     first: 1,
     last: end,
     end,
+    newest: end,
+    first_conflicts: [],
     is_figure: true,
     entries: [entry],
     notes: [],
     servers: ids.map((id) => ({ id, alive: true, place: "voter" })),
     cells: Object.fromEntries(ids.map((id) => [id, Array(end).fill(0)])),
   };
-  const defaults = { title: "Logs", showsProgress: false, cursor: end, keepsList: false };
+  const defaults = { title: "Logs", showsProgress: false };
   return new LogLayout(state, { width, height, text }, { ...defaults, ...wanted });
 }
+
+function layoutOf(options) {
+  const layout = unarranged(options);
+  arrange([layout], options.cursor ?? options.end, options.keepsList);
+  return layout;
+}
+
+test("the columns have the newest entry, and the index where logs part if that fits", () => {
+  for (let width = 160; width < 600; width += 31)
+    for (let newest = 40; newest <= 99; newest++) {
+      const layout = unarranged({ cell: ["x=", "1"], end: 99, width });
+      layout.state.first_conflicts = [2, 40];
+      arrange([layout], newest, false);
+      const indexes = layout.columns.map(({ index }) => index);
+      assert.ok(indexes.includes(newest));
+      assert.equal(indexes.includes(40), newest - 40 < indexes.length);
+      assert.equal(layout.continuationWidth === 0, indexes.includes(99));
+    }
+});
+
+test("compared runs have the same form and the same columns", () => {
+  const ends = [0, 2, 5, 12, 300];
+  for (const end of ends)
+    for (const otherEnd of ends) {
+      const selected = unarranged({ cell: ["x=", "1"], end, width: 330 });
+      const compared = unarranged({
+        cell: ["city=", "Berlin"],
+        end: otherEnd,
+        size: 9,
+        width: 300,
+      });
+      arrange([selected, compared], Math.max(1, end), false);
+      assert.deepEqual([selected.hasList, selected.columns], [compared.hasList, compared.columns]);
+      assert.ok(!end || selected.columns.some(({ index }) => index === end));
+    }
+});
 
 test("the logs fit every box, and the cursor has a column and a line", () => {
   for (const end of [1, 4, 30, 1200])
@@ -38,7 +76,7 @@ test("the logs fit every box, and the cursor has a column and a line", () => {
           const cell = ["inventory/sku-4411=", "120"];
           const layout = layoutOf({ cell, end, size, width, cursor, showsProgress: true });
           const used = layout.columns.reduce((sum, column) => sum + column.width, 0);
-          assert.ok(used <= layout.room && layout.rowHeight >= 12);
+          assert.ok(used + layout.continuationWidth <= layout.room && layout.rowHeight >= 12);
           assert.ok(layout.columns.some(({ index }) => index === cursor));
           if (layout.hasList)
             assert.ok(new LogLines(layout).around(cursor).some((it) => it.index === cursor));
@@ -141,7 +179,7 @@ test("a long value leaves half of the list, breaks between words and ends in an 
 test("the first label of an index stays clear of the title", () => {
   const layout = layoutOf({ cell: ["x=", "1"], end: 12000, width: 300 });
   const overhang = (text.measure("12000") - layout.columns[0].width) / 2;
-  assert.ok(layout.fixed.name - overhang >= layout.fixedWidths("Logs", false).name);
+  assert.ok(layout.fixed.name - overhang >= layout.fixedWidths().name);
 });
 
 test("a value that is struck through needs no room for bold letters", () => {

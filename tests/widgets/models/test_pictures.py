@@ -194,7 +194,8 @@ def test_the_shapes_of_the_logs_agree_with_the_run_and_are_legible(seed):
             wanted = [index for index in chosen if index in extent(view)]
             assert list(layout.indexes) == wanted[: max(len(layout.indexes), 1)]
         else:
-            assert layout.indexes.stop == extent(view).stop
+            _, newest = max(server.log.end for server in view.servers.values())
+            assert newest in layout.indexes or not extent(view)
 
 
 @pytest.mark.parametrize("seed", seeds(3, weekly=30))

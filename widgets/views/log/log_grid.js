@@ -3,11 +3,11 @@
 
 import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
-import { defineView } from "../../js/runtime.js";
+import { defineView, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { TextFitter } from "../../js/text_fitter.js";
 import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
-import { LogLayout, TEXT_PX } from "./log_layout.js";
+import { arrange, extentOf, LogLayout, TEXT_PX } from "./log_layout.js";
 import { LogLines } from "./log_lines.js";
 import { updateList } from "./log_list.js";
 import { fateClass, scaled, updateLogRow } from "./log_row.js";
@@ -37,8 +37,11 @@ class LogGrid {
   highlighted;
   /** @type {string[]} */
   selected = [];
-  /** @type {Box | undefined} */
+  /** @type {Box} */
   box;
+  isShown = false;
+  /** @type {LogGrid | undefined} The logs of the other run, while two are compared. */
+  partner;
 
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
@@ -62,7 +65,7 @@ class LogGrid {
     });
     this.follow = button(LOG.follow, {
       "data-do": "follow",
-      onclick: () => this.scroll.scrollTo(Infinity),
+      onclick: () => this.scroll.scrollTo(this.scroll.newest),
     });
     this.bar = html("div", { class: "rl-log-bar", hidden: true }, this.follow, this.scroll.slider);
     this.table = html("table", {}, html("thead", {}, this.head), this.body);
@@ -79,7 +82,11 @@ class LogGrid {
 
   /** @param {ResizeObserverEntry} entry */
   resize({ target, contentRect: { width, height } }) {
-    if (!width) return;
+    this.isShown = width > 0;
+    if (!this.isShown) {
+      this.partner?.draw();
+      return;
+    }
     const { fontSize, fontFamily } = getComputedStyle(target);
     const unit = Number.parseFloat(fontSize) / TEXT_PX;
     const text = new TextFitter(fontFamily, TEXT_PX);
@@ -134,6 +141,9 @@ class LogGrid {
   }
 
   listenToLab() {
+    this.root.addEventListener("rl-collect-logs", (/** @type {any} */ { detail }) => {
+      if (this.state && this.isShown) detail.push(this);
+    });
     this.root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
       const isNew = this.highlighted?.index !== detail?.entry?.index;
       this.highlighted = detail?.entry;
@@ -172,8 +182,6 @@ class LogGrid {
   update(state) {
     const { state: before, scroll } = this;
     this.state = state;
-    scroll.begin = state.begin;
-    scroll.end = state.end;
     if (before?.discontinuity !== state.discontinuity) this.keepsList = false;
     if (before && before.returns !== state.returns) {
       scroll.wanted = null;
@@ -181,7 +189,8 @@ class LogGrid {
     }
     const violated = state.violated_index;
     const isNewViolation = violated && violated !== before?.violated_index;
-    if (isNewViolation && violated < state.first) scroll.wanted = violated;
+    if (isNewViolation && (violated < state.first || violated > state.newest))
+      scroll.wanted = violated;
     setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
     this.draw();
   }
@@ -199,23 +208,48 @@ class LogGrid {
     return labAsks || storyAsks || this.selected.includes(this.state.leader);
   }
 
+  /** The grids that share their columns: this one, or those of two compared runs in order. */
+  alignedGrids() {
+    if (!this.isShown || !this.root.closest(".rl-lab-comparing")) return [this];
+    /** @type {LogGrid[]} */
+    const grids = [];
+    shareInLab(this.root, "rl-collect-logs", grids);
+    return grids;
+  }
+
   draw() {
-    const { state, box, scroll, highlighted } = this;
-    if (!state || !box) return;
-    const layout = new LogLayout(state, box, {
-      title: WORDING[state.source].title,
-      showsProgress: this.showsProgress,
-      cursor: scroll.cursor,
-      keepsList: this.keepsList,
-    });
-    this.layout = layout;
+    if (!this.state || !this.box) return;
+    const grids = this.alignedGrids();
+    const layouts = grids.map(
+      ({ state, box, showsProgress }) =>
+        new LogLayout(state, box, { title: WORDING[state.source].title, showsProgress }),
+    );
+    const { begin, end } = extentOf(layouts);
+    const position = { begin, end, newest: grids[0].state.newest, wanted: this.scroll.wanted };
+    for (const grid of grids) Object.assign(grid.scroll, position);
+    arrange(layouts, this.scroll.cursor, this.keepsList);
     // A log may also lack its commands only because the kernel has not sent enough of it yet.
-    this.keepsList = layout.hasList && layout.isWindowFull;
+    const keepsList = layouts.every((layout) => layout.hasList && layout.isWindowFull);
+    for (const [place, grid] of grids.entries()) {
+      grid.partner = grids.find((other) => other !== grid);
+      grid.keepsList = keepsList;
+      grid.scroll.isCompared = place > 0;
+      grid.drawLayout(layouts[place]);
+    }
+  }
+
+  /** @param {LogLayout} layout */
+  drawLayout(layout) {
+    const { state, scroll, highlighted } = this;
+    this.layout = layout;
     const isInView = layout.columns.some(({ index }) => index === this.pointed);
     const pointed = layout.hasList && isInView ? this.pointed : null;
     this.drawTable(layout, { highlighted, pointed });
     const lines = new LogLines(layout);
-    updateList(this.list, lines, scroll.cursor, pointed);
+    // The newest entry of a compared run may be a few columns after the cursor.
+    const listsNewest =
+      scroll.isAtNewest && layout.columns.some(({ index }) => index === state.newest);
+    updateList(this.list, lines, listsNewest ? state.newest : scroll.cursor, pointed);
     this.drawFoot(layout);
     scroll.update(lines);
     setAttributes(this.root, { "data-takes-arrows": layout.hasList });
@@ -232,7 +266,11 @@ class LogGrid {
     setAttributes(this.title, { text: WORDING[layout.state.source].title });
     reconcile(
       this.head,
-      [...Object.keys(layout.fixed), ...layout.columns],
+      [
+        ...Object.keys(layout.fixed),
+        ...layout.columns,
+        ...(layout.continuationWidth ? ["continuation"] : []),
+      ],
       (column) => (typeof column === "string" ? column : column.index),
       (column) => this.makeHead(column),
       (head, column) => updateHead(head, column, layout, marks.pointed),
@@ -252,6 +290,7 @@ class LogGrid {
       const label = { "aria-label": `index ${column.index}`, "data-column": column.index };
       return html("th", { scope: "col", ...label }, html("div", {}, html("span"), html("span")));
     }
+    if (column === "continuation") return html("td");
     const children = column === "name" ? [this.title, this.legend] : ["match next"];
     return html("th", { scope: "col", class: `rl-${column}` }, ...children);
   }
@@ -261,7 +300,7 @@ class LogGrid {
     const { hasList, box, fixed } = layout;
     setHidden(this.bar, !hasList);
     setHidden(this.list, !hasList);
-    setHidden(this.follow, this.scroll.cursor >= this.state.end);
+    setHidden(this.follow, this.scroll.isAtNewest);
     setHidden(this.foot, hasList);
     setAttributes(this.bar, { style: `--name: ${scaled(fixed.name)}` });
     const line = box.width - MARGIN_PX;
@@ -273,6 +312,8 @@ class LogGrid {
 
   stop() {
     this.observer.disconnect();
+    this.isShown = false;
+    if (this.partner?.root.isConnected) this.partner.draw();
   }
 }
 
@@ -286,7 +327,7 @@ function updateHead(head, column, layout, pointed) {
   if (typeof column === "string") {
     setAttributes(head, {
       title: column === "notes" && LOG.progress(state.leader),
-      style: `width: ${scaled(fixed[column])}`,
+      style: `width: ${scaled(fixed[column] ?? layout.continuationWidth)}`,
     });
     return;
   }
@@ -301,7 +342,7 @@ function updateHead(head, column, layout, pointed) {
     title: copies ? LOG.copies(copies) : null,
     "data-pointed": index === pointed,
   });
-  const heading = index < state.begin && index > 1 ? `to ${index}` : `${index}`;
+  const heading = column.isSnapshot && index > 1 ? `to ${index}` : `${index}`;
   setAttributes(label, { text: hasLabel ? heading : "" });
   setAttributes(count, {
     text: share,

@@ -23,14 +23,16 @@ from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.models.log_lines import end_text, kept_until
 from widgets.models.logs import (
-    RECENT_ENTRIES,
     LogSource,
     extent,
     fate_sentence,
+    first_conflicts,
     holds,
     is_figure,
     is_filler,
     log_source,
+    newest_index,
+    recent_indexes,
     with_saved_logs,
 )
 from widgets.play.commands import UiCommand
@@ -145,10 +147,12 @@ def log_state(view: ClusterView, last: Index | None = None, count: int = FIRST_W
 
 
 def window(view: ClusterView, last: Index | None, count: int) -> range:
-    """`count` indexes up to `last`, or the newest ones, moved to lie within the logs."""
+    """`count` indexes up to `last`, or on each side of the newest, within the logs."""
     indexes = extent(view)
-    if last is not None:
-        indexes = indexes[: max(count, last - indexes.start + 1)]
+    if last is None:
+        after = newest_index(view) + 1
+        return range(max(indexes.start, after - count), min(indexes.stop, after + count))
+    indexes = indexes[: max(count, last - indexes.start + 1)]
     return indexes[-count:]
 
 
@@ -171,7 +175,7 @@ def log_summary(view: ClusterView, indexes: range, notes: list[NoteState]) -> Lo
         for index in range(max(first, indexes.start), min(last + 1, indexes.stop))
     }
     if history := view.entry_history:
-        marked.update(index for index in indexes[-RECENT_ENTRIES:] if index in history.skipped)
+        marked.update(index for index in recent_indexes(view) if index in history.skipped)
     sentence = fate_sentence(view, sorted(marked))
     servers = view.servers.values()
     leader = view.latest_leader
@@ -179,6 +183,8 @@ def log_summary(view: ClusterView, indexes: range, notes: list[NoteState]) -> Lo
     return {
         "begin": whole.start,
         "end": whole.stop - 1,
+        "newest": newest_index(view),
+        "first_conflicts": first_conflicts(view),
         "leader": leader.id if leader else "",
         "fate": sentence[0].value if sentence else "",
         "fate_wordings": sentence[1] if sentence else [],

@@ -1,14 +1,15 @@
 // Fits the logs into a box. While the whole log fits, the cells have its commands. Otherwise they
 // have only its terms, and a list has the commands. Sizes are in pixels at the lab's smallest size;
-// --rl-px scales them.
+// --rl-px scales them. Two compared runs get the same columns.
 
 import { PLACES } from "../../text/ring.js";
+import { LOG } from "../../text/views.js";
 
 /** @import { TextFitter } from "../../js/text_fitter.js" */
 /** @typedef {{ width: number, height: number, text: TextFitter }} Box */
-/** @typedef {{ index: number, width: number }} Column */
+/** @typedef {{ index: number, width: number, isSnapshot?: boolean }} Column */
 /**
- * A line of the list. It has no entry if only snapshots cover its index.
+ * A line of the list. It has no entry if snapshots cover its index.
  * @typedef {{ index: number, entry?: EntryState, holders: string[], fate: string, note: string }}
  *   Line
  */
@@ -66,32 +67,139 @@ function fill(anchor, lowest, highest, sizeOf, room) {
   return range(first, last);
 }
 
+/**
+ * Gives the layouts their columns. There are two layouts if runs are compared, the selected one first.
+ * @param {LogLayout[]} layouts @param {number} cursor The index that the list ends with.
+ * @param {boolean} keepsList
+ */
+export function arrange(layouts, cursor, keepsList) {
+  const hasEntries = layouts.some(({ state }) => state.end >= state.begin);
+  if (!keepsList || !hasEntries) {
+    const columns = commandColumns(layouts);
+    for (const layout of layouts) layout.columns = columns ?? [];
+    if (columns) return;
+  }
+  for (const layout of layouts) layout.addList();
+  const { lowest, highest } = extentOf(layouts);
+  // Until the kernel has sent the entries at the cursor for both runs, each shows those that it has.
+  if (lowest <= cursor && cursor <= highest) setTermColumns(layouts, cursor);
+  else for (const layout of layouts) setTermColumns([layout], cursor);
+}
+
+/**
+ * Where the logs begin and end, and the lowest and the highest index that all layouts can draw.
+ * The column before the first entry stands for all that every log has compacted.
+ * @param {LogLayout[]} layouts
+ */
+export function extentOf(layouts) {
+  const states = layouts.map(({ state }) => state);
+  const begin = Math.min(...states.map((state) => state.begin));
+  const end = Math.max(...states.map((state) => state.end));
+  const firsts = states.filter((state) => state.first > state.begin).map(({ first }) => first);
+  const lasts = states.filter((state) => state.last < state.end).map(({ last }) => last);
+  return {
+    begin,
+    end,
+    lowest: Math.max(1, begin - 1, ...firsts),
+    highest: Math.min(end, ...lasts),
+  };
+}
+
+/** @param {LogLayout[]} layouts */
+function roomOf(layouts) {
+  return Math.min(...layouts.map(({ room }) => room));
+}
+
+/**
+ * All columns with their commands, on one line or else on two; null if they don't fit.
+ * @param {LogLayout[]} layouts @returns {Column[] | null}
+ */
+function commandColumns(layouts) {
+  const { begin, end, lowest, highest } = extentOf(layouts);
+  const [{ capacity, snapshotWidth }] = layouts;
+  if (lowest > begin || highest < end || end - begin > capacity) return null;
+  for (const isStacked of layouts.every(({ isTall }) => isTall) ? [false, true] : [false]) {
+    for (const layout of layouts) layout.isStacked = isStacked;
+    const columns = range(lowest, end).map((index) => {
+      if (index < begin) return { index, width: snapshotWidth, isSnapshot: true };
+      return { index, width: Math.max(...layouts.map((layout) => layout.commandWidth(index))) };
+    });
+    const spare = roomOf(layouts) - sum(columns.map(({ width }) => width));
+    if (spare >= 0) return widened(columns, spare);
+  }
+  return null;
+}
+
+/**
+ * Sets columns of equal width around the cursor. They include the indexes at which logs part, if those fit.
+ * @param {LogLayout[]} layouts @param {number} cursor
+ */
+function setTermColumns(layouts, cursor) {
+  const { begin, end, lowest, highest } = extentOf(layouts);
+  const [{ state, text, snapshotWidth }] = layouts;
+  const width = Math.max(...layouts.map(({ termWidth }) => termWidth));
+  const widthOf = (/** @type {number} */ index) => (index < begin ? snapshotWidth : width);
+  const labelWidth = text.measure(`${end}`) + 2 * GAP_PX;
+  const overhang = Math.max(0, labelWidth - 2 * GAP_PX - width) / 2;
+  for (const layout of layouts) layout.fixed.name += overhang; // the first label must not reach the title
+  const indexesIn = (/** @type {number} */ room) => {
+    const count = Math.max(1, Math.floor(room / width));
+    const first = Math.min(
+      cursor,
+      ...state.first_conflicts.filter((index) => index + count > cursor),
+    );
+    return fill(
+      Math.min(first + count - 1, cursor + COLUMNS_AHEAD),
+      lowest,
+      highest,
+      widthOf,
+      room,
+    );
+  };
+  const room = roomOf(layouts) - overhang;
+  const reachesEnd = indexesIn(room).includes(end);
+  const continuationWidth = reachesEnd ? 0 : text.measure(LOG.continuation(end)) + GAP_PX;
+  const indexes = indexesIn(room - continuationWidth);
+  for (const layout of layouts) {
+    layout.columns = indexes.map((index) => ({
+      index,
+      width: widthOf(index),
+      isSnapshot: index < begin,
+    }));
+    layout.continuationWidth = continuationWidth;
+    layout.labelStep = Math.ceil(labelWidth / width);
+  }
+}
+
+/** The sizes of one run's logs. `arrange` completes them. */
 export class LogLayout {
-  /**
-   * @param {LogState} state @param {Box} box
-   * @param {{ title: string, showsProgress: boolean, cursor: number, keepsList: boolean }} wanted
-   *   `cursor` is the index that the list ends with.
-   */
-  constructor(state, box, { title, showsProgress, cursor, keepsList }) {
+  /** @type {Column[]} */
+  columns = [];
+  /** The width after the columns in which a row says how far its log continues; 0 if none does. */
+  continuationWidth = 0;
+  /** Whether a cell has its key above its value. */
+  isStacked = false;
+  hasList = false;
+  listRows = 0;
+  /** Only one index in this many has a label. */
+  labelStep = 1;
+
+  /** @param {LogState} state @param {Box} box @param {{ title: string, showsProgress: boolean }} wanted */
+  constructor(state, box, { title, showsProgress }) {
     this.state = state;
     this.box = box;
     this.text = box.text;
-    /** The column before the first entry stands for all that every log has compacted. */
-    this.lowest = state.first === state.begin ? Math.max(1, state.begin - 1) : state.first;
+    this.title = title;
+    this.showsProgress = showsProgress;
     this.rowHeight = Math.min(COMMAND_ROW_PX, this.heightOfRows(FOOT_PX));
-    this.fixed = this.fixedWidths(title, showsProgress);
-    /** Whether a cell has its key above its value. */
+    this.fixed = this.fixedWidths();
+  }
+
+  addList() {
+    this.hasList = true;
     this.isStacked = false;
-    const columns = keepsList && state.end >= state.begin ? null : this.commandColumns();
-    this.hasList = columns === null;
-    this.listRows = 0;
-    /** Only one index in this many has a label. */
-    this.labelStep = 1;
-    if (this.hasList) {
-      this.shareHeight();
-      this.fixed = this.fixedWidths(title, showsProgress);
-    }
-    this.columns = columns ?? this.termColumns(cursor + COLUMNS_AHEAD);
+    this.shareHeight();
+    this.fixed = this.fixedWidths();
   }
 
   get isTall() {
@@ -137,12 +245,9 @@ export class LogLayout {
 
   // ---- columns
 
-  /**
-   * The widths of the columns before the indexes, by name.
-   * @param {string} title @param {boolean} showsProgress
-   */
-  fixedWidths(title, showsProgress) {
-    const { state, text } = this;
+  /** The widths of the columns before the indexes, by name. */
+  fixedWidths() {
+    const { state, text, title, showsProgress } = this;
     const names = state.servers.map((server) => this.nameWidth(server));
     const titleWidth = (text.measure(title, BOLD) * 12) / TEXT_PX + LEGEND_BUTTON_PX;
     /** @type {Record<string, number>} */
@@ -169,24 +274,8 @@ export class LogLayout {
     return paused ? "paused" : PLACES[place];
   }
 
-  /** All columns with their commands, on one line or else on two; null if they don't fit. */
-  commandColumns() {
-    const { begin, end, first, last } = this.state;
-    if (first > begin || last < end) return null;
-    for (const isStacked of this.isTall ? [false, true] : [false]) {
-      this.isStacked = isStacked;
-      const indexes = range(this.lowest, end);
-      const columns = indexes.map((index) => ({ index, width: this.commandWidth(index) }));
-      const spare = this.room - sum(columns.map(({ width }) => width));
-      if (spare >= 0) return widened(columns, spare);
-    }
-    this.isStacked = false;
-    return null;
-  }
-
   /** @param {number} index */
   commandWidth(index) {
-    if (index < this.state.begin) return this.snapshotWidth;
     const widths = this.linesAt(index).map(({ entry }) => (entry ? this.entryWidth(entry) : 0));
     return Math.max(NARROWEST_PX, this.text.measure(`${index}`) + GAP_PX, ...widths);
   }
@@ -219,20 +308,12 @@ export class LogLayout {
     return end ? [start.trimEnd(), end] : ["", start];
   }
 
-  /** Columns of equal width, up to `anchor` if possible. @param {number} anchor */
-  termColumns(anchor) {
+  /** The width of a column that has only terms. */
+  get termWidth() {
     const { state, text } = this;
     const numbers = new Set(Object.values(state.cells).flat());
     const terms = [...numbers].map((number) => state.entries[number ?? -1]?.term ?? 0);
-    const width = Math.max(NARROWEST_PX, text.measure(`${Math.max(0, ...terms)}`) + 2 * GAP_PX);
-    const widthOf = (/** @type {number} */ index) =>
-      index < state.begin ? this.snapshotWidth : width;
-    const labelWidth = text.measure(`${state.end}`) + 2 * GAP_PX;
-    this.labelStep = Math.ceil(labelWidth / width);
-    const overhang = Math.max(0, labelWidth - 2 * GAP_PX - width) / 2;
-    this.fixed.name += overhang; // the first label must not reach the title
-    const indexes = fill(anchor, this.lowest, state.last, widthOf, this.room - overhang);
-    return indexes.map((index) => ({ index, width: widthOf(index) }));
+    return Math.max(NARROWEST_PX, text.measure(`${Math.max(0, ...terms)}`) + 2 * GAP_PX);
   }
 
   // ---- the list

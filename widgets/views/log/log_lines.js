@@ -36,6 +36,7 @@ export class LogLines {
    */
   around(anchor) {
     const { state, listRows } = this.layout;
+    if (state.first > state.last) return []; // only the other of two compared runs has entries
     const index = Math.max(state.first, Math.min(anchor, state.last));
     const lines = this.wholeAt(index, this.width);
     const free = () => listRows - rowsOf(lines);
@@ -47,7 +48,7 @@ export class LogLines {
       if (fits) lines.push(...more);
       return fits;
     };
-    if (anchor === state.end) this.conflicts().every(add);
+    if (anchor === state.newest) this.conflicts().every(add);
     let before = index - 1;
     while (before >= state.first && add(before)) before -= 1;
     let after = index + 1;

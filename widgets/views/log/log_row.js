@@ -8,7 +8,7 @@ import { ENTRY, LOG } from "../../text/views.js";
 /** @typedef {{ highlighted?: Highlight, pointed: number | null }} Marks */
 /**
  * An entry's cell is its index. The others have a name.
- * @typedef {number | "name" | "notes" | "snapshot" | "end"} Cell
+ * @typedef {number | "name" | "notes" | "snapshot" | "end" | "continuation"} Cell
  */
 
 const BLOCK_PADDING_PX = 7;
@@ -50,11 +50,13 @@ export function updateLogRow(row, server, layout, marks) {
     if (covered.length) cells.push("snapshot");
     cells.push(...columns.slice(covered.length).map(({ index }) => index));
   }
+  if (server.last > (columns.at(-1)?.index ?? Infinity)) cells.push("continuation");
   reconcile(row, cells, String, makeCell, (node, cell) => {
     if (cell === "name") updateName(node, server, layout.serverNote(server));
     else if (cell === "notes") updateNotes(node, server);
     else if (cell === "snapshot") updateSnapshot(node, server, covered, layout);
     else if (cell === "end") updateEnd(node, server, layout);
+    else if (cell === "continuation") updateContinuation(node, server);
     else updateEntry(node, cell, server, layout, marks);
   });
 }
@@ -113,13 +115,25 @@ function updateSnapshot(cell, { id, alive, commit, snapshot }, covered, layout) 
 /** A log that ends left of the columns. @param {Element} cell @param {LogRowState} server @param {LogLayout} layout */
 function updateEnd(cell, { id, last, end_text }, layout) {
   const [box] = cell.children;
-  const wordings = [end_text, end_text.split(/[,:]/)[0], `${last}`].map((text) => `◂ ${text}`);
+  const title = end_text || LOG.endsAt(last);
+  const wordings = [title, title.split(/[,:]/)[0], `${last}`].map((text) => `◂ ${text}`);
   setAttributes(cell, { colspan: layout.columns.length });
   setAttributes(box, {
-    ...buttonRole(box, `${id}: ${end_text}`),
+    ...buttonRole(box, `${id}: ${title}`),
     class: "rl-entry rl-ended",
     text: layout.choose(wordings, blockWidth(layout.columns)),
-    title: end_text,
+    title,
+    "data-end": last,
+  });
+}
+
+/** A log that continues right of the columns. @param {Element} cell @param {LogRowState} server */
+function updateContinuation(cell, { id, last }) {
+  const [box] = cell.children;
+  setAttributes(box, {
+    ...buttonRole(box, `${id}: ${LOG.endsAt(last)}`),
+    class: "rl-entry rl-ended",
+    text: LOG.continuation(last),
     "data-end": last,
   });
 }

@@ -22,6 +22,10 @@ export class LogScroll {
   movedPx = 0;
   begin = 1;
   end = 0;
+  /** The end of the most up-to-date log; of two compared runs, that of the selected one. */
+  newest = 0;
+  /** Whether these are the logs of the second of two runs. */
+  isCompared = false;
   /** @type {LogLines | undefined} */
   lines;
 
@@ -45,12 +49,22 @@ export class LogScroll {
   }
 
   get cursor() {
-    return Math.max(this.begin, Math.min(this.wanted ?? this.end, this.end));
+    return this.clamp(this.wanted ?? this.newest);
+  }
+
+  get isAtNewest() {
+    return this.cursor === this.clamp(this.newest);
+  }
+
+  /** @param {number} index */
+  clamp(index) {
+    return Math.max(this.begin, Math.min(index, this.end));
   }
 
   /** @param {number} index */
   scrollTo(index) {
-    this.wanted = index < this.end ? Math.max(this.begin, index) : null;
+    this.wanted = this.clamp(index);
+    if (this.isAtNewest) this.wanted = null;
     this.draw();
   }
 
@@ -82,7 +96,7 @@ export class LogScroll {
     this.movedPx += pixels;
     const steps = Math.trunc(this.movedPx / STEP_PX);
     this.movedPx -= steps * STEP_PX;
-    const target = Math.max(this.begin, Math.min(this.cursor + steps, this.end));
+    const target = this.clamp(this.cursor + steps);
     if (target === this.cursor || !this.lines?.layout.hasList) return;
     this.scrollTo(this.lines.reach(this.cursor, target));
   }
@@ -95,12 +109,19 @@ export class LogScroll {
     const thumb = Math.round(100 * Math.max(NARROWEST_THUMB, share));
     setAttributes(this.slider, { min: this.begin, max: this.end, style: `--thumb: ${thumb}%` });
     this.slider.value = `${this.cursor}`;
-    // While scrolling, a boxful on each side is at hand before the kernel answers.
-    const last = this.wanted === null ? null : this.wanted + capacity;
-    const count = this.wanted === null ? capacity : 3 * capacity;
+    const { last, count } = this.windowFor(capacity);
     if (this.asked === `${last} ${count}`) return;
     this.asked = `${last} ${count}`;
     this.send({ type: "ScrollLog", last, count });
+  }
+
+  /** The entries that the kernel must send. @param {number} capacity */
+  windowFor(capacity) {
+    // While scrolling, a boxful on each side is at hand before the kernel answers.
+    if (this.wanted !== null) return { last: this.wanted + capacity, count: 3 * capacity };
+    if (!this.isCompared) return { last: null, count: capacity };
+    // A compared run follows the selected one, and asks only once for each boxful.
+    return { last: (Math.ceil(this.newest / capacity) + 2) * capacity, count: 4 * capacity };
   }
 }
 

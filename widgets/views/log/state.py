@@ -42,7 +42,7 @@ class LogRowState(TypedDict):
     Attributes:
         lacks_majority: Whether it is a leader that can't commit.
         commit: Its commit index; of a crashed server, the one that it had.
-        end_text: What the row says while its log ends left of the columns.
+        end_text: What the row says while its log ends left of the columns; "" if no log is longer.
         match, next: The latest leader's matchIndex and nextIndex for it.
         sending, sent: How the leader replicates to it, in a word and in sentences.
     """
@@ -79,6 +79,8 @@ class LogSummary(TypedDict):
 
     Attributes:
         begin, end: The first and the last index over all logs.
+        newest: The end of the most up-to-date log (§5.4.1).
+        first_conflicts: The indexes at which other logs part from that one, in ascending order.
         leader: The latest leader, or "".
         is_figure: Whether fillers show their term alone.
         fate: The fate that matters most, or "".
@@ -91,6 +93,8 @@ class LogSummary(TypedDict):
 
     begin: Index
     end: Index
+    newest: Index
+    first_conflicts: list[Index]
     leader: ServerId
     fate: str
     fate_wordings: list[str]

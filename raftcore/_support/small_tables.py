@@ -3,6 +3,9 @@
 from collections.abc import Iterable, Sequence
 from html import escape
 
+NO_MATH = 'class="mathjax_ignore tex2jax_ignore"'
+"""Without this attribute, Jupyter typesets the text between two dollar signs as a formula."""
+
 
 def text_table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
     """The rows below their column names, aligned on the left."""
@@ -14,7 +17,9 @@ def text_table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
 def html_table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
     """The rows below their column names, with all text escaped."""
     body = "".join(_html_row("td", row) for row in rows)
-    return f"<table><thead>{_html_row('th', columns)}</thead><tbody>{body}</tbody></table>"
+    return (
+        f"<table {NO_MATH}><thead>{_html_row('th', columns)}</thead><tbody>{body}</tbody></table>"
+    )
 
 
 def _html_row(tag: str, cells: Iterable[object]) -> str:

@@ -4,7 +4,7 @@ A sentence that compares two things gets both from a `contrast` function, so tha
 the same.
 """
 
-from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.display_text import excerpts, key_text, value_text, whole_command_text
 from raftcore.vocabulary.commands import Command, KeyCommand
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
@@ -12,25 +12,15 @@ from raftcore.vocabulary.wording import describe_configuration
 
 MAX_LENGTH = 40
 
-LONGEST_KEY = 80
-"""Keys are shown whole. This limit is only for absurd ones, which would fill the screen."""
 
-# Of two long values that look alike, a sentence shows this many characters from the start, and
-# this many before their first difference.
-_HEAD_LENGTH = 12
-_CONTEXT_LENGTH = 8
-
-
-def shorten(text: str | None, limit: int = MAX_LENGTH) -> str:
-    """A value, cut to `limit` characters; "nothing" for None."""
-    if text is None:
-        return "nothing"
+def shorten(text: str, limit: int = MAX_LENGTH) -> str:
+    """A text, cut to `limit` characters."""
     return text if len(text) <= limit else f"{text[: limit - 1]}…"
 
 
-def key_text(key: str) -> str:
-    """A key in a sentence. Only one of an absurd length is cut."""
-    return shorten(key, LONGEST_KEY)
+def describe_value(value: str | None, limit: int | None = MAX_LENGTH) -> str:
+    """A value in a sentence; "nothing" for None."""
+    return "nothing" if value is None else value_text(value, limit)
 
 
 def describe_entry(entry: Entry) -> str:
@@ -40,34 +30,26 @@ def describe_entry(entry: Entry) -> str:
     if isinstance(command, Configuration):
         return f"the configuration ({describe_configuration(command)})"
     key = key_text(command.key) if isinstance(command, KeyCommand) else ""
-    return shorten(format_command(command), MAX_LENGTH + len(key))
+    return shorten(whole_command_text(command), MAX_LENGTH + len(key))
 
 
 def contrast(one: str | None, other: str | None) -> tuple[str, str]:
-    """Two values as `shorten` gives them; if these look the same, with the first difference.
+    """Two values in short, with their first difference.
 
-    >>> contrast("v" * 99 + "1", "v" * 99 + "2")
-    ('vvvvvvvvvvvv…vvvvvvvv1', 'vvvvvvvvvvvv…vvvvvvvv2')
     >>> contrast("nothing", None), contrast("a", "a ")
-    (("'nothing'", 'nothing'), ("'a'", "'a '"))
+    (('"nothing"', 'nothing'), ('a', '"a "'))
     """
-    if one == other or not _look_alike(shorten(one), shorten(other)):
-        return shorten(one), shorten(other)
-    if one is None or other is None:
-        return ("nothing", repr(other)) if one is None else (repr(one), "nothing")
-    differing = (at for at, pair in enumerate(zip(one, other, strict=False)) if pair[0] != pair[1])
-    first_difference = next(differing, min(len(one), len(other)))
-    begin = first_difference - _CONTEXT_LENGTH
-    if begin > _HEAD_LENGTH:
-        one = f"{one[:_HEAD_LENGTH]}…{one[begin:]}"
-        other = f"{other[:_HEAD_LENGTH]}…{other[begin:]}"
-    one = shorten(one)
-    other = shorten(other)
-    return (repr(one), repr(other)) if _look_alike(one, other) else (one, other)
+    return _contrast_texts(describe_value(one, None), describe_value(other, None))
 
 
-def _look_alike(one: str, other: str) -> bool:
-    return one.split() == other.split()  # a browser collapses white space
+def contrast_keys(one: str, other: str) -> tuple[str, str]:
+    """Two keys in short, with their first difference."""
+    return _contrast_texts(key_text(one, None), key_text(other, None))
+
+
+def _contrast_texts(one: str, other: str) -> tuple[str, str]:
+    first, second = excerpts((one, other), MAX_LENGTH - 1)
+    return shorten(first), shorten(second)
 
 
 def contrast_entries(one: Entry, other: Entry) -> tuple[str, str]:
@@ -75,7 +57,9 @@ def contrast_entries(one: Entry, other: Entry) -> tuple[str, str]:
     first = describe_entry(one)
     second = describe_entry(other)
     if isinstance(one.command, Command) and isinstance(other.command, Command):
-        first, second = contrast(format_command(one.command), format_command(other.command))
+        first, second = _contrast_texts(
+            whole_command_text(one.command), whole_command_text(other.command)
+        )
     if first == second and one.term != other.term:
         return f"{first} of term {one.term}", f"{second} of term {other.term}"
     return first, second

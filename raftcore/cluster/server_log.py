@@ -5,11 +5,14 @@ from collections.abc import Iterator
 from dataclasses import astuple, dataclass, fields
 from typing import TYPE_CHECKING, Any, Self, SupportsIndex, overload
 
-from raftcore._support.reprs import short_repr, summary
+from raftcore._support.reprs import MAX_REPR_LENGTH, short_repr, summary
 from raftcore._support.small_tables import html_table, text_table
+from raftcore.checks.format import shorten
+from raftcore.statemachine.display_text import whole_command_text
 from raftcore.statemachine.entry_fields import entry_fields
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.basic_types import ClientId, Index, Term
+from raftcore.vocabulary.commands import StoreCommand
 from raftcore.vocabulary.errors import EntryNotFound, WrongTypeError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.read_only import ReadOnly
@@ -230,7 +233,10 @@ class ServerLog(ReadOnly):
 
     def _row(self, index: Index) -> tuple[object, ...]:
         entry = self._entry(index)
+        command = self._log[index].command
         content = entry.command or entry.operation
+        if isinstance(command, StoreCommand):
+            content = whole_command_text(command)
         if entry.configuration:
             content += f" {entry.configuration}"
-        return index, entry.term, short_repr(content, show=str), entry.client or ""
+        return index, entry.term, shorten(content, MAX_REPR_LENGTH), entry.client or ""

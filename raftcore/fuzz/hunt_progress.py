@@ -12,6 +12,7 @@ from itertools import pairwise
 from typing import Any
 
 from raftcore._support.progress_line import progress_callback
+from raftcore._support.small_tables import NO_MATH
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.vocabulary.wording import counted
@@ -42,7 +43,7 @@ class HuntProgress:
     def _repr_html_(self) -> str:
         runs = self._counts.runs
         states = len(self._counts.states)
-        text = f'<div style="white-space:pre-wrap">{escape(self.message)}</div>'
+        text = f'<div {NO_MATH} style="white-space:pre-wrap">{escape(self.message)}</div>'
         if not states:
             return text
         # the curve is flat until the run before the one that reaches new states

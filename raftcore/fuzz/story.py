@@ -8,9 +8,9 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, short_repr
-from raftcore.cluster.client_calls import short_command
 from raftcore.fuzz.changed_parts import Part, changed_parts
 from raftcore.fuzz.sent_commands import Execution, SentCommand, sent_commands
+from raftcore.statemachine.display_text import key_text, value_text, whole_command_text
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -22,7 +22,7 @@ from raftcore.vocabulary.actions import (
     describe_partition,
 )
 from raftcore.vocabulary.basic_types import Address, ServerId
-from raftcore.vocabulary.commands import Call, Cas, Changes, Get
+from raftcore.vocabulary.commands import Call, Cas, Changes, Command, Get
 from raftcore.vocabulary.events import Acted, LinkChanged, MessageSent
 from raftcore.vocabulary.messages import label_of
 from raftcore.vocabulary.scenario import Scenario
@@ -96,7 +96,7 @@ def _message_text(sent: MessageSent) -> str:
 
 
 def _command_texts(sent: SentCommand) -> Iterator[tuple[int, str]]:
-    request = f"{sent.invoked.client}: {short_command(sent.invoked.command)}"
+    request = f"{sent.invoked.client}: {_command_text(sent.invoked.command)}"
     main = sent.execution or Execution(sent.position)
     yield main.position, f"{request} -> {_outcome(sent)}"
     for other in sent.executions.values():
@@ -120,9 +120,11 @@ def _outcome(sent: SentCommand) -> str:
         found = (
             "the key was absent"
             if result.value is None
-            else f"the value was {_short(result.value)}"
+            else f"the value was {value_text(result.value, LONGEST_VALUE)}"
         )
         text += f": {found}"
+    elif result.ok and result.value is not None:
+        text += f": {value_text(result.value, LONGEST_VALUE)}"
     elif result.value is not None:
         text += f": {_short(result.value)}"
     return text if result is sent.answer else f"{text} ({unanswered})"
@@ -135,19 +137,23 @@ def _effects(commands: Iterable[SentCommand]) -> Iterator[tuple[int, Changes]]:
     for execution in sorted(executions, key=lambda one: one.position):
         parts: list[Part] = []
         for key, value in execution.changes:
-            parts += changed_parts(key, store.get(key), value)
+            parts += changed_parts(key_text(key), store.get(key), value)
             store[key] = value
         yield execution.position, tuple(parts)
 
 
 def _values(changes: Changes) -> str:
     texts = [
-        _short(f"{key} is absent" if value is None else f"{key} = {value}")
+        _short(f"{key} is absent" if value is None else f"{key} = {value_text(value)}")
         for key, value in changes[:MAX_ITEMS]
     ]
     if len(changes) > MAX_ITEMS:
         texts.append(f"and {len(changes) - MAX_ITEMS:,} more")
     return ", ".join(texts)
+
+
+def _command_text(command: Command) -> str:
+    return short_repr(whole_command_text(command), show=str)
 
 
 def _short(text: str) -> str:
@@ -162,6 +168,6 @@ def _describe(
         case Partition():
             return describe_partition(action, servers, cut)
         case Submit():
-            return action.describe(short_command(action.command))
+            return action.describe(_command_text(action.command))
         case _:
             return action.describe()

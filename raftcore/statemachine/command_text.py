@@ -139,14 +139,29 @@ def parse_action(action: Action, custom: Collection[CustomCommand]) -> Action:
     return action
 
 
-def format_command(command: Command, shorten: Callable[[str], str] = str) -> str:
+def format_word(word: str) -> str:
+    """The word, in quotes if it needs them."""
+    return word if _NEEDS_NO_QUOTES.fullmatch(word) else _TO_JSON(word)
+
+
+def _format_value(text: str) -> str:
+    if not text.startswith(('"', *BRACKETS)):
+        return format_word(text)
+    return _TO_JSON(as_string(text)) if is_string(text) else text
+
+
+def format_command(
+    command: Command,
+    format_key: Callable[[str], str] = format_word,
+    format_value: Callable[[str], str] = _format_value,
+) -> str:
     """The text from which `parse_command` reads this command.
 
     Raises CommandError if it is not a command.
 
     OpenSession also has a text, for display only.
 
-    shorten: abbreviates each value and argument, for display.
+    Views pass the functions of display_text.py as `format_key` and `format_value`.
     """
     if not isinstance(command, Command):
         raise CommandError(
@@ -155,7 +170,7 @@ def format_command(command: Command, shorten: Callable[[str], str] = str) -> str
     if isinstance(command, OpenSession):
         return "OPEN SESSION"
     if isinstance(command, Call):
-        words = [_format_value(argument, shorten) for argument in command.arguments]
+        words = [format_value(argument) for argument in command.arguments]
         return " ".join([command.name, *words])
     words = []
     for field, content in asdict(command).items():
@@ -167,9 +182,9 @@ def format_command(command: Command, shorten: Callable[[str], str] = str) -> str
         elif not isinstance(content, str):
             raise CommandError(f"{short_repr(content)} is not text; write {short_repr(content)!r}")
         elif field == "key":
-            words.append(_format_word(content))
+            words.append(format_key(content))
         else:
-            words.append(_format_value(content, shorten))
+            words.append(format_value(content))
     return " ".join([command.verb.name, *words])
 
 
@@ -277,13 +292,3 @@ def _read_json(word: str) -> str:
             "'…'"
         ) from None
     return text
-
-
-def _format_value(text: str, shorten: Callable[[str], str]) -> str:
-    if not text.startswith(('"', *BRACKETS)):
-        return _format_word(shorten(text))
-    return _TO_JSON(shorten(as_string(text))) if is_string(text) else shorten(text)
-
-
-def _format_word(word: str) -> str:
-    return word if _NEEDS_NO_QUOTES.fullmatch(word) else _TO_JSON(word)

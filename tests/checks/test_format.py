@@ -1,13 +1,13 @@
 """How sentences name servers, values and entries."""
 
-from raftcore.checks.format import MAX_LENGTH, shorten
+from raftcore.checks.format import MAX_LENGTH, describe_value
 from raftcore.vocabulary.wording import join_with_and
 
 
-def test_long_values_are_shortened() -> None:
-    assert shorten("x" * MAX_LENGTH) == "x" * MAX_LENGTH
-    assert shorten("x" * (MAX_LENGTH + 1)) == "x" * (MAX_LENGTH - 1) + "…"
-    assert shorten(None) == "nothing"
+def test_long_values_are_describe_valueed() -> None:
+    assert describe_value("x" * MAX_LENGTH) == "x" * MAX_LENGTH
+    assert describe_value("x" * (MAX_LENGTH + 1)) == "x" * (MAX_LENGTH - 1) + "…"
+    assert describe_value(None) == "nothing"
 
 
 def test_names_are_joined() -> None:

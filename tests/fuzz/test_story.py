@@ -137,14 +137,14 @@ LONG = "send the welcome email " * 10
         ({"task": LONG, "by": "ada"}, {"task": LONG, "by": "bo"}, 'x["by"] = bo'),
         ({"task": LONG}, {"task": LONG, "by": None}, 'x["by"] = null'),
         ({"task": LONG, "by": None}, {"task": LONG}, 'x["by"] is absent'),
-        ([LONG, {"n": 1}], [LONG, {"n": True}], 'x[1] = {"n":true}'),
+        ([LONG, {"n": 1}], [LONG, {"n": True}], 'x[1] = {"n": true}'),
         ([{"task": LONG, "n": 1}], [{"task": LONG, "n": "1"}], 'x[0]["n"] = "1"'),
         ({"Zoë": [LONG]}, {"Zoë": [LONG, 7]}, 'x["Zoë"][1:] = [7]'),
         ([LONG, 7], [LONG], "x[1:] = []"),
         ([7, LONG], [LONG], 'x = ["send'),
-        ([LONG], {"task": LONG}, 'x = {"task":"send'),
+        ([LONG], {"task": LONG}, 'x = {"task": "send'),
         ([LONG], [LONG], 'x = ["send'),
-        ({"a": 1, "b": 1}, {"a": 1, "b": 2}, 'x = {"a":1,"b":2}'),
+        ({"a": 1, "b": 1}, {"a": 1, "b": 2}, 'x = {"a": 1, "b": 2}'),
     ],
 )
 def test_a_step_shows_what_changed_in_a_long_value(old: Any, new: Any, told: str) -> None:

@@ -20,6 +20,7 @@ from raftcore.checks.linearizability import (
     check,
     history,
 )
+from raftcore.statemachine.display_text import value_text
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Get
 from raftcore.vocabulary.public import public_function
@@ -355,7 +356,7 @@ class _HistoryPlot:
     def _found(self, operation: Operation) -> str:
         value = operation.value
         if isinstance(value, str):
-            return clip(value, 12)
+            return value_text(value, 12)
         return "–" if value is None else "?"
 
 

@@ -13,7 +13,7 @@ SOFT = "#7d8894"
 PAPER = "#fefefe"
 """live_plot.css replaces GREY, SOFT and PAPER with the colours of the theme."""
 
-COLOURS = {"ink": GREY, "soft": SOFT, "bad": RED, "line": FAINT, "paper": PAPER}
+COLOURS = {"ink": GREY, "soft": SOFT, "bad": RED, "line": FAINT, "paper": PAPER, "none": CLEAR}
 POSITIONS = {"start": "middle right", "middle": "middle center", "end": "middle left"}
 SCATTER: Props = {"type": "scatter", "hoverinfo": "skip"}
 

@@ -969,22 +969,26 @@ interface StatusState {
 
 Attributes:
     label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
+        A long beginning that it shares with another value of the key is left out.
     detail: What a click shows, or None if the key is absent.
     condition: "current" for the reference's value, or else what is true of every store that
-        has it. Any other than "current" is written before the value. */
+        has it. Any other than "current" is written before the value. "different" means that
+        stores have diverged, and does not say which value is right. */
 interface StoreValue {
   label: string;
   detail: string | null;
-  condition: "current" | "behind" | "stale" | "diverged" | "different";
+  condition: "current" | "behind" | "stale" | "different";
 }
 
 /** A key in all stores.
 
 Attributes:
+    label: The key as it is written.
     values: Each distinct value once, that of the reference first. Each gets a line.
     cells: For each server, a position in `values`, or None if it is down and has no store. */
 interface KeyRow {
   key: string;
+  label: string;
   values: StoreValue[];
   cells: (number | null)[];
 }

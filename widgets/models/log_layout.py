@@ -33,11 +33,10 @@ from widgets.models.shapes import (
     Shape,
     Space,
     Text,
-    one_line,
 )
 from widgets.palette import term_tint
 from widgets.text.cluster_status import lacks_majority
-from widgets.text.commands import cell_text, line_text
+from widgets.text.commands import cell_text, checksum_suffix, line_text
 from widgets.text.format import clip
 
 PADDING_PX = 3
@@ -175,7 +174,7 @@ class LogLayout:
         if self._is_blank(entry):
             return "", ""
         first, second = cell_text(entry.command)
-        return one_line(first).rstrip(), one_line(second)
+        return first.rstrip(), second
 
     def _edge_after(self, index: Index) -> float:
         """The right edge of an index's column, or the nearest edge if it has none."""
@@ -432,6 +431,7 @@ def _outline(server: ServerView, line: LogLine) -> str:
 def _hover(line: LogLine) -> str:
     """What hovering over a cell shows after the name of its server."""
     start, value = line_text(line.entry.command)
-    command = one_line(start + clip(value, LONGEST_HOVER))
+    command = start + clip(value, LONGEST_HOVER)
+    command += checksum_suffix(line.entry.command, command)
     term = line.entry.term or "unknown"
     return f"index {line.index:,}, term {term}\n{command}\n{line.note}".rstrip()

@@ -13,7 +13,7 @@ from typing import Literal, TypeAlias
 from msgspec import Struct
 
 Colour: TypeAlias = str
-"""A CSS colour, or "ink", "soft", "bad", "line" or "paper", which depend on the theme."""
+"""A CSS colour, "none", or "ink", "soft", "bad", "line" or "paper", which depend on the theme."""
 
 Anchor: TypeAlias = Literal["start", "middle", "end"]
 
@@ -176,7 +176,7 @@ class Space(Struct, frozen=True):
         """A whole key between two edges, and a bold value after it or on the next lines."""
         left, right = span
         if self.measure(key, value) <= right - left:
-            lines = [(left, one_line(key), one_line(value))]
+            lines = [(left, key, value)]
         else:
             indented = left + self.text_px
             values = self.cut(value, right - indented, value_lines, is_bold=True)
@@ -211,7 +211,7 @@ def _width_em(text: str) -> float:
 @lru_cache(maxsize=512)
 def _wrapped(text: str, width_em: float) -> tuple[str, ...]:
     lines: list[str] = []
-    for piece in _pieces(one_line(text), width_em):
+    for piece in _pieces(text, width_em):
         if lines and _width_em(lines[-1] + piece) <= width_em:
             lines[-1] += piece
         else:
@@ -226,11 +226,3 @@ def _pieces(text: str, width_em: float) -> Iterator[str]:
             yield word
         else:
             yield from word
-
-
-def one_line(text: str) -> str:
-    """The text with a space for each line break, and U+FFFD for what has no visible form."""
-    if text.isprintable():
-        return text
-    spaced = re.sub(r"\s", " ", text)
-    return "".join(it if it.isprintable() else "\N{REPLACEMENT CHARACTER}" for it in spaced)

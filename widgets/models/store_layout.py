@@ -4,6 +4,7 @@ A key is written whole, and each value that some server holds is written once, w
 server. A wide picture has several tables side by side. Only the keys that are shown are read.
 """
 
+import re
 from bisect import insort
 from collections.abc import Iterator, Sequence
 from itertools import chain, islice
@@ -12,6 +13,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.natural_order import natural_sort_key
+from raftcore.statemachine.display_text import excerpts
 from raftcore.vocabulary.wording import counted
 from widgets.models.shapes import (
     MARGIN_PX,
@@ -23,7 +25,7 @@ from widgets.models.shapes import (
     Space,
     Text,
 )
-from widgets.models.store_rows import KeyRow, key_row, remark
+from widgets.models.store_rows import KeyRow, StoreValue, key_row, remark
 from widgets.models.stores import StoreKeys
 
 NO_STORE = "\N{MULTIPLICATION SIGN}"
@@ -38,6 +40,11 @@ PADDING_PX = 4
 DOT_EM = 0.3
 NOTE_LINES = 2
 """The lines that are kept free for the notes at first. They may need more."""
+
+SHORTEST_LINE = 10
+"""A line of a table that is not narrow has room for this many characters of a value."""
+HOVER_LINES = 8
+_HOVER_LINE = re.compile(r".{1,60}(?: |$)|.{60}", re.MULTILINE)
 
 
 class Block(Struct, frozen=True):
@@ -144,26 +151,43 @@ class StoreLayout:
         is_narrow = self._text_px < NARROW_TEXT_EM * self._space.text_px  # a line says too little
         if self._chosen or is_narrow or len(self._stores.all) == 1:
             return block
-        for value_lines in reversed(range(1, VALUE_LINES)):
+        beginnings = {value["label"][:SHORTEST_LINE] for value in row["values"]}
+        fewest = 1 if len(beginnings) == len(row["values"]) else 2  # An excerpt may need two lines.
+        for value_lines in reversed(range(fewest, VALUE_LINES)):
             if 2 * block.lines > self._lines * self._tables:
                 block = self._block_with(row, value_lines)
         return block
 
     def _block_with(self, row: KeyRow, value_lines: int) -> Block:
         space = self._space
-        key = row["key"]
-        current, *others = row["values"]
         right = self._text_px - PADDING_PX
-        texts = [space.flow(f"{key} ", current["label"], (0, right), 0, value_lines=value_lines)]
+        current, *others = self._labels(row, right - space.text_px, value_lines)
+        texts = [space.flow(f"{row['label']} ", current, (0, right), 0, value_lines=value_lines)]
+        if any(value["condition"] == "different" for value in row["values"]):
+            texts[0] = [replace(text, colour="bad") for text in texts[0]]
         y = texts[0][-1].y
-        for value in others:
-            colour = "bad" if value["condition"] == "diverged" else "soft"
-            label = f"{value['condition']}: {value['label']}"
+        for value, excerpt in zip(row["values"][1:], others, strict=True):
+            colour = "bad" if value["condition"] == "different" else "soft"
+            label = f"{value['condition']}: {excerpt}"
             texts.append([])
             for words in space.cut(label, right - space.text_px, value_lines):
                 y += space.line_px
                 texts[-1].append(Text(space.text_px, y, space.text_px, words, colour=colour))
         return Block(row, texts, sum(map(len, texts)))
+
+    def _labels(self, row: KeyRow, width_px: float, value_lines: int) -> tuple[str, ...]:
+        """The labels of a key's values, with their differences in the part that fits."""
+        labels = tuple(value["label"] for value in row["values"])
+        if len(labels) == 1:
+            return labels
+        lengths = []
+        for number, value in enumerate(row["values"]):
+            prefix = f"{value['condition']}: " if number else ""
+            text = prefix + value["label"]
+            visible = "".join(self._space.cut(text, width_px, value_lines, is_bold=not number))
+            if visible != text:
+                lengths.append(max(len(visible) - len(prefix) - len("…"), 0))
+        return excerpts(labels, min(lengths)) if lengths else labels
 
     # ---- shapes
 
@@ -197,11 +221,16 @@ class StoreLayout:
 
     def _block_shapes(self, block: Block, left: float, top: float) -> Iterator[Shape]:
         size = self._space.text_px
+        line_px = self._space.line_px
         yield Box(left, top, self._table_px, 1, "line")
         colour = "ink" if len(block.texts) > 1 else "soft"
         for number, texts in enumerate(block.texts):
             yield from (replace(text, x=left + text.x, y=top + text.y) for text in texts)
             y = top + texts[0].y
+            hover = _hover(block.row["values"][number])
+            yield Box(
+                left, y - line_px / 2, self._text_px, len(texts) * line_px, "none", hover=hover
+            )
             for place, held in enumerate(block.row["cells"]):
                 x = self._column_middle(left, place)
                 if held is None:
@@ -219,6 +248,15 @@ class StoreLayout:
         differing = len(stores.differing) - sum(map(stores.differs, shown))
         verdict = f"{differing:,} different" if differing else "all equal"
         return f"Not shown: {counted(more, 'key')}, {verdict}." if more else ""
+
+
+def _hover(value: StoreValue) -> str:
+    """A value's detail, or its label if the detail has more lines than a plot has room for."""
+    text = value["detail"] or value["label"]
+    lines = _HOVER_LINE.findall(text)
+    if len(lines) > HOVER_LINES:
+        lines = _HOVER_LINE.findall(value["label"])
+    return "\n".join(lines)
 
 
 def _order(block: Block) -> tuple[str, str]:

@@ -7,9 +7,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 from typing import Literal, TypeAlias, TypedDict
 
-import msgspec
-
-from raftcore.vocabulary.values import decode_value
+from raftcore.statemachine.display_text import excerpts, first_differences, key_text, value_text
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.models.stores import Condition, StoreKeys
 from widgets.text.format import LONGEST_DETAIL, clip
@@ -18,7 +16,10 @@ ABSENT = "not set"
 LONGEST_LABEL = 400
 """Enough for three lines of a wide table."""
 
-ValueCondition: TypeAlias = Literal["current", "behind", "stale", "diverged", "different"]
+VISIBLE_LABEL = 60
+"""This many characters fit in three lines of a narrow table."""
+
+ValueCondition: TypeAlias = Literal["current", "behind", "stale", "different"]
 
 
 class StoreValue(TypedDict):
@@ -26,9 +27,11 @@ class StoreValue(TypedDict):
 
     Attributes:
         label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
+            A long beginning that it shares with another value of the key is left out.
         detail: What a click shows, or None if the key is absent.
         condition: "current" for the reference's value, or else what is true of every store that
-            has it. Any other than "current" is written before the value.
+            has it. Any other than "current" is written before the value. "different" means that
+            stores have diverged, and does not say which value is right.
     """
 
     label: str
@@ -40,11 +43,13 @@ class KeyRow(TypedDict):
     """A key in all stores.
 
     Attributes:
+        label: The key as it is written.
         values: Each distinct value once, that of the reference first. Each gets a line.
         cells: For each server, a position in `values`, or None if it is down and has no store.
     """
 
     key: str
+    label: str
     values: list[StoreValue]
     cells: list[int | None]
 
@@ -53,19 +58,21 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
     """The row of a key. Only an opened one has the whole of a very long value in its details."""
     held = keys.values_of(key)
     current = keys.reference.encoded_store.get(key)
-    distinct = list(dict.fromkeys([current, *held.values()]))
+    distinct = tuple(dict.fromkeys([current, *held.values()]))
+    texts = _labels_and_details(distinct, is_opened=is_opened)
     values: list[StoreValue] = []
-    for value in distinct:
+    for value, (label, detail) in zip(distinct, texts, strict=True):
         conditions = (keys.standings[name].condition for name in held if held[name] == value)
         values.append(
             {
-                "label": _label(value),
-                "detail": _detail(value, is_opened=is_opened),
+                "label": label,
+                "detail": detail,
                 "condition": "current" if value == current else _shared(conditions),
             }
         )
     return {
         "key": key,
+        "label": key_text(key, None),
         "values": values,
         "cells": [distinct.index(held[name]) if name in held else None for name in keys.standings],
     }
@@ -74,51 +81,50 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
 def _shared(conditions: Iterable[Condition]) -> ValueCondition:
     """The most exact word that is true of all these stores. A stale store is also behind."""
     found = set(conditions)
-    if found == {"diverged"}:
-        return "diverged"
     if found == {"stale"}:
         return "stale"
     return "behind" if found <= {"behind", "stale"} else "different"
 
 
 @lru_cache(maxsize=512)  # every frame shows the same values, which may be long
-def _label(value: str | None) -> str:
-    """A value on one line, in quotes if it could be misread.
-
-    >>> _label('{"to":"ann","tries":[1,2]}'), _label("a "), _label(""), _label("not set")
-    ('{"to": "ann", "tries": [1, 2]}', '"a "', '""', '"not set"')
-    """
-    if value is None:
-        return ABSENT
-    if _is_list_or_dict(value):
-        return clip(msgspec.json.format(value, indent=0), LONGEST_LABEL)
-    needs_quotes = value in ("", ABSENT) or value != value.strip()
-    return clip(f'"{value}"' if needs_quotes else value, LONGEST_LABEL)
+def _labels_and_details(
+    values: tuple[str | None, ...], *, is_opened: bool
+) -> list[tuple[str, str | None]]:
+    """The label and the detail of each of a key's values."""
+    lines = tuple(ABSENT if value is None else value_text(value) for value in values)
+    labels = [clip(line, LONGEST_LABEL) for line in excerpts(lines, VISIBLE_LABEL)]
+    details = _details([value for value in values if value is not None], is_opened=is_opened)
+    return list(zip(labels, map(details.get, values), strict=True))
 
 
-def _detail(value: str | None, *, is_opened: bool) -> str | None:
-    if value is None:
-        return None
-    whole = _formatted(value)
-    if is_opened or len(value) <= LONGEST_DETAIL:
-        return whole
-    return f"{clip(whole, LONGEST_DETAIL)}\nThe whole value has {len(value):,} characters."
-
-
-def _is_list_or_dict(value: str) -> bool:
-    return value.startswith(("[", "{")) and isinstance(decode_value(value), list | dict)
-
-
-@lru_cache(maxsize=512)
-def _formatted(value: str) -> str:
-    return msgspec.json.format(value) if _is_list_or_dict(value) else value
+def _details(values: list[str], *, is_opened: bool) -> dict[str | None, str]:
+    texts = tuple(value_text(value, indent=2) for value in values)
+    details: dict[str | None, str] = {}
+    for value, text, excerpt in zip(
+        values, texts, excerpts(texts, LONGEST_DETAIL - 1), strict=True
+    ):
+        lines = [text]
+        if len(value) > LONGEST_DETAIL and not is_opened:
+            lines = [
+                clip(excerpt, LONGEST_DETAIL),
+                f"The whole value has {len(value):,} characters.",
+            ]
+        # Letters of different scripts may look the same, such as the Latin and the Cyrillic a.
+        for position in first_differences(value, values):
+            character = value[position : position + 1]
+            if not character.isascii():
+                lines.append(f"It differs at character {position + 1:,}, U+{ord(character):04X}.")
+        details[value] = "\n".join(lines)
+    return details
 
 
 def remark(keys: StoreKeys) -> str:
     """Which stores are in trouble, or "" if none is."""
     sentences = []
     if diverged := keys.servers_in("diverged"):
-        sentences.append(f"{join_with_and(diverged)} diverged from {keys.reference.id}.")
+        is_level = len({keys.standings[name].behind for name in diverged}) == 1
+        how = "after the same number of entries" if is_level else "by more than their lag"
+        sentences.append(f"The stores of {join_with_and(diverged)} differ {how}.")
     if stale := keys.servers_in("stale"):
         lags = {keys.standings[name].behind for name in stale}
         entries = counted(max(lags), "committed entry", "committed entries")

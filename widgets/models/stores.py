@@ -24,8 +24,8 @@ RECENT_ENTRIES = 100
 
 Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]
 """behind: by the usual lag of replication. stale: cut off from the leader, or lacking an entry
-that was committed more than an election timeout ago. diverged: its lag does not explain its
-contents, which is a violation.
+that was committed more than an election timeout ago. diverged: lag does not explain how it differs
+from another store, which is a violation. Both have this condition, since either may be right.
 """
 
 
@@ -118,7 +118,7 @@ class StoreKeys:
         self.recent = [key for key in changed if _in_sorted(self.all, key)]
         self.latest = next(iter(self.recent), None)
         diverged = self._choose_reference(view)
-        self.standings = _standings(view, diverged)
+        self.standings = _standings(view, self._both_sides(view, diverged))
         urgent = chain(diverged.values(), self.recent[:1], self._keys_of_stale_stores())
         self.urgent = [key for key in urgent if _in_sorted(self.all, key)]
 
@@ -163,6 +163,14 @@ class StoreKeys:
                 found[server.id] = key
         return found
 
+    def _both_sides(self, view: ClusterView, diverged: dict[ServerId, str]) -> set[ServerId]:
+        """The stores that diverged from the reference, and those that are level with it."""
+        if not diverged:
+            return set()
+        applied = self.reference.last_applied
+        level = (name for name in self._stores if view.servers[name].last_applied == applied)
+        return {*diverged, *level}
+
     def _keys_of_stale_stores(self) -> Iterator[str]:
         """For each stale store, a key in which it differs from all healthy ones."""
         healthy = self.servers_in("current", "behind") or [self.reference.id]
@@ -201,7 +209,7 @@ class StoreKeys:
         return _in_sorted(self.differing, key)
 
 
-def _standings(view: ClusterView, diverged: dict[ServerId, str]) -> dict[ServerId, Standing]:
+def _standings(view: ClusterView, diverged: set[ServerId]) -> dict[ServerId, Standing]:
     def reached(server: ServerView) -> Index:
         return max(server.known_committed, server.last_applied)
 

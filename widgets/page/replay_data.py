@@ -13,6 +13,7 @@ from typing import Any, TypeAlias, TypeVar, cast
 
 from raftcore._support.natural_order import natural_sort_key
 from raftcore.cluster.run_progress import RunProgress
+from raftcore.statemachine.display_text import key_text
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.events import (
@@ -188,6 +189,7 @@ def packed_stores(stores: StoreHistory) -> ReplayData:
     keys = [
         {
             "key": key,
+            "label": key_text(key, None),
             "at": deltas([microseconds(at_ms) for at_ms, _ in stores.rows[key]]),
             "rows": [number_of(row) for _, row in stores.rows[key]],
         }

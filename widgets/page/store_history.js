@@ -5,8 +5,8 @@ import { countUpTo, sums } from "./replay_data.js";
 
 /**
  * @typedef {object} PackedStores
- * @property {{ key: string, at: number[], rows: number[] }[]} keys Sorted. Each has the times of
- *   its changes as differences, and for each an index into `rows`.
+ * @property {{ key: string, label: string, at: number[], rows: number[] }[]} keys Sorted. Each has
+ *   the times of its changes as differences, and for each an index into `rows`.
  * @property {([number[], KeyRow["cells"]] | null)[]} rows Indexes into `values`, and the cells.
  * @property {StoreValue[]} values
  * @property {number} left_out
@@ -42,9 +42,9 @@ export class StoreHistory {
   /** The keys that exist at this time and contain the text. @param {number} now @param {string} text */
   rowsAt(now, text) {
     const found = [];
-    for (const { key, lower, at, rows } of this.keys) {
+    for (const { key, label, lower, at, rows } of this.keys) {
       const row = this.packed.rows[rows[countUpTo(at, now) - 1]];
-      if (row && lower.includes(text)) found.push({ key, values: row[0], cells: row[1] });
+      if (row && lower.includes(text)) found.push({ key, label, values: row[0], cells: row[1] });
     }
     return found;
   }

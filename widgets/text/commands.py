@@ -2,12 +2,12 @@
 
 import re
 from collections.abc import Iterable, Sequence
+from zlib import crc32
 
 from msgspec import UNSET
-from msgspec.structs import replace
 
-from raftcore.checks.format import LONGEST_KEY, key_text
 from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.display_text import LONGEST_KEY, key_text, value_text, whole_command_text
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import (
@@ -27,7 +27,7 @@ from raftcore.vocabulary.messages import (
     Entry,
 )
 from raftcore.vocabulary.wording import describe_configuration
-from widgets.text.format import LONGEST_DETAIL, clip, span
+from widgets.text.format import LONGEST_DETAIL, clip, printable, span
 from widgets.text.reasons import reason_suffix
 
 MAX_ARGUMENTS = 6
@@ -94,18 +94,17 @@ def command_text(command: Command | Configuration | None, limit: int = 30) -> st
         return "open a session"
     if isinstance(command, Call):
         return _call_text(command, limit)
-    command = replace(command, key=key_text(command.key))
-    return format_command(command, lambda value: clip(value, limit))
+    return format_command(command, key_text, lambda value: value_text(value, limit))
 
 
 def _call_text(call: Call, limit: int) -> str:
     def argument_text(argument: str) -> str:
         may_be_key = len(argument) <= LONGEST_KEY and ONE_WORD.fullmatch(argument)
-        return argument if may_be_key else clip(argument, limit)
+        return value_text(argument, None if may_be_key else limit)
 
     shown = Call(call.name, call.arguments[:MAX_ARGUMENTS])
     rest = " …" if len(call.arguments) > MAX_ARGUMENTS else ""
-    return format_command(shown, argument_text) + rest
+    return format_command(shown, format_value=argument_text) + rest
 
 
 def commands_text(commands: Sequence[Command | Configuration | None]) -> str:
@@ -130,7 +129,7 @@ def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
         case Set() | Append() | Cas():
             return _write_cell_text(command)
         case Get() | Delete():
-            verb, _, rest = format_command(command).partition(" ")
+            verb, _, rest = whole_command_text(command).partition(" ")
             return f"{verb} ", rest
     return line_text(command)
 
@@ -158,13 +157,20 @@ def line_text(command: Command | Configuration | None) -> tuple[str, str]:
         case None | Configuration():
             return command_text(command), ""
         case Get() | Delete() | Call(arguments=()):
-            return format_command(command), ""
+            return whole_command_text(command), ""
         case Call():
             start = f"{command.name} "
         case _:
-            key = format_command(Delete(command.key)).removeprefix(Delete.verb.name)
-            start = f"{command.verb.name}{key} "
-    return start, clip(format_command(command)[len(start) :], LONGEST_DETAIL)
+            start = f"{command.verb.name} {key_text(command.key, None)} "
+    return start, clip(whole_command_text(command)[len(start) :], LONGEST_DETAIL)
+
+
+def checksum_suffix(command: Command | Configuration | None, text: str) -> str:
+    """What follows a command's text if that is cut, so that different commands look different."""
+    if "…" not in text or not isinstance(command, Command):
+        return ""
+    whole = whole_command_text(command)
+    return "" if text == whole else f" (checksum {crc32(whole.encode()):08x})"
 
 
 def entry_text(entry: Entry) -> str:
@@ -178,6 +184,7 @@ def entry_text(entry: Entry) -> str:
         what = f"configuration: {describe_configuration(command)}"
     else:
         what = command_text(command, LONGEST_DETAIL)
+        what += checksum_suffix(command, what)
     if not entry.term:
         return "an entry without a command — its term is unknown"
     return f"{what} — term {entry.term}{whose}"
@@ -193,7 +200,7 @@ def outcome_text(done: events.Completed) -> str:
 
 def answer_text(done: events.Completed, server: ServerId | None = None) -> str:
     """What a client was told, and by which server if one is given: "ok from S5: Rome"."""
-    value = "" if done.value is None else clip(done.value, 40)
+    value = "" if done.value is None else value_text(done.value, 40)
     if done.ok:
         ok = f"ok from {server}" if server else "ok"
         if done.value is not None:
@@ -208,7 +215,7 @@ def answer_text(done: events.Completed, server: ServerId | None = None) -> str:
 
 def call_failure_suffix(why: str | None) -> str:
     """What follows "failed" for a custom command that refused or raised an exception."""
-    return f": {clip(why, LONGEST_FAILURE)}" if why else ""
+    return f": {printable(clip(why, LONGEST_FAILURE))}" if why else ""
 
 
 def timing_text(timing: Config | actions.SetConfig) -> str:

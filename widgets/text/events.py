@@ -4,7 +4,7 @@ from collections.abc import Callable
 from math import inf
 from typing import Any
 
-from raftcore.checks.format import key_text
+from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
 from raftcore.vocabulary.basic_types import Role
@@ -57,7 +57,7 @@ def applied(event: events.Applied) -> str:
 
 
 def _change_text(key: str, value: str | None) -> str:
-    change = "deleted" if value is None else f"= {clip(value, 40)}"
+    change = "deleted" if value is None else f"= {value_text(value, 40)}"
     return f"{key_text(key)} {change}"
 
 
@@ -67,7 +67,7 @@ def called(event: events.Called) -> str:
         return f"{ran}, which failed{call_failure_suffix(event.value)}"
     named = ", ".join(_change_text(key, value) for key, value in event.changes[:4])
     rest = f" and {len(event.changes) - 4} more" if len(event.changes) > 4 else ""
-    answer = "" if event.value is None else f"; it returned {clip(event.value, 40)}"
+    answer = "" if event.value is None else f"; it returned {value_text(event.value, 40)}"
     return f"{ran}: {named or 'no change'}{rest}{answer}"
 
 

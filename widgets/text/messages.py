@@ -4,6 +4,7 @@ import json
 from collections.abc import Mapping
 from typing import assert_never
 
+from raftcore.statemachine.display_text import value_text
 from raftcore.vocabulary.extension_messages import (
     InstallSnapshot,
     InstallSnapshotReply,
@@ -182,7 +183,7 @@ def entries_text(entries: tuple[Entry, ...]) -> str:
 
 def client_reply(reply: ClientReply) -> str:
     if reply.reason is None or reply.is_answer:
-        value = f", value {clip(reply.value, 40)}" if reply.value is not None else ""
+        value = f", value {value_text(reply.value, 40)}" if reply.value is not None else ""
         return (
             f"answers {'ok' if reply.ok else 'failed'}{reason_suffix(reply.reason)}{value}, "
             f"index {reply.index}"

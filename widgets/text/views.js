@@ -117,10 +117,10 @@ export const STORES = {
   /** @param {string[]} servers */
   holders: (servers) => `On ${servers.join(", ")}`,
   /** @param {KeyRow} row @param {StoreHeading[]} servers */
-  detail({ key, values, cells }, servers) {
+  detail({ label: key, values, cells }, servers) {
     const parts = values.map(({ label, detail }, number) => {
       const names = servers.filter((_, place) => cells[place] === number).map(({ id }) => id);
-      const value = detail === null ? `is ${label}` : `= ${detail || label}`;
+      const value = detail === null ? `is ${label}` : `= ${detail}`;
       return `On ${names.join(", ")}:\n${key} ${value}`;
     });
     return parts.join("\n\n");
@@ -135,8 +135,8 @@ export const STORES = {
       "A stale store is behind, and cut off from the leader " +
       "or missing an entry that was committed more than an election timeout ago.",
     diverged:
-      "Diverged stores differ in a way that lag does not explain. They have applied different " +
-      "commands, or the same command gave different results.",
+      "Its store and another differ in a way that lag does not explain; either may be right. " +
+      "They have applied different commands, or the same command gave different results.",
     crashed: "A crash loses the store, which was in memory; the server rebuilds it from its log.",
   },
   /** @param {StoreHeading} server @returns {string} */

@@ -40,7 +40,7 @@ IMAGE_STYLE = (
 _NOT_XML = re.compile(r"[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 """Characters that XML can't contain, not even escaped (XML 1.0, section 2.2).
 
-Keys and values may have them.
+The messages of a user's code may have them.
 """
 
 _SIZE = re.compile(r'width="([^"]+)" height="([^"]+)"')

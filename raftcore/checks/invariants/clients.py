@@ -3,13 +3,14 @@
 from raftcore.checks.coverage.clients import client_command_applied
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import NO_POSITION
-from raftcore.checks.format import contrast, contrast_entries, describe_entry, key_text
+from raftcore.checks.format import contrast, contrast_entries, contrast_keys, describe_entry
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.state_machine import describe_effect
 from raftcore.checks.leases import is_read
 from raftcore.checks.reference_kv import expected_effect
 from raftcore.checks.run_state import Request, RunState
 from raftcore.checks.violation import Violation
+from raftcore.statemachine.display_text import key_text
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.commands import (
@@ -114,7 +115,7 @@ class ClientIntegrity(Invariant):
         if not isinstance(command, KeyCommand) or value_argument(command) is None:
             return describe_effect(event)
         if command.key != event.changed_key:
-            return f"changed {' instead of '.join(contrast(event.changed_key, command.key))}"
+            return f"changed {' instead of '.join(contrast_keys(event.changed_key, command.key))}"
         before = self.state.reference_kv.value(command.key, event.index - 1)
         right = expected_effect(command, before).after
         if right == event.new_value:  # a compare-and-set that had to fail

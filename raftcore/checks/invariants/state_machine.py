@@ -5,10 +5,11 @@ import msgspec
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
 from raftcore.checks.entry_tree import EntryNode, is_same_entry
-from raftcore.checks.format import contrast, contrast_entries, key_text, shorten
+from raftcore.checks.format import contrast, contrast_entries, contrast_keys, describe_value
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.reference_kv import is_same_outcome
 from raftcore.checks.violation import Violation
+from raftcore.statemachine.display_text import key_text
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.facts import Facts
@@ -167,7 +168,7 @@ class StateMachineSafety(Invariant):
 def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:
     if one.changed_key is None or other.changed_key is None:
         return describe_effect(one), describe_effect(other)
-    keys = contrast(one.changed_key, other.changed_key)
+    keys = contrast_keys(one.changed_key, other.changed_key)
     values = contrast(one.new_value, other.new_value)
     return f"set {keys[0]} to {values[0]}", f"set {keys[1]} to {values[1]}"
 
@@ -195,7 +196,7 @@ def _describe_call(call: ev.Called | None) -> str:
     if not call.changes:
         return "succeeded"
     key, value = call.changes[0]
-    return _describe_change({key: value}, key, shorten(value))
+    return _describe_change({key: value}, key, describe_value(value))
 
 
 def _describe_change(changes: dict[str, str | None], key: str, shown: str) -> str:
@@ -226,7 +227,7 @@ def describe_effect(event: ev.Applied) -> str:
     """The effect of an entry on the store, as a predicate."""
     if event.changed_key is None:
         return "changed nothing"
-    return f"set {key_text(event.changed_key)} to {shorten(event.new_value)}"
+    return f"set {key_text(event.changed_key)} to {describe_value(event.new_value)}"
 
 
 def decode_kv_store(data: bytes) -> dict[str, str] | None:

@@ -18,6 +18,7 @@ from raftcore._support.reprs import BriefTuple, short_repr, summary
 from raftcore.checks.linearizability.client_history import Operation
 from raftcore.checks.linearizability.log_order import legal_prefix
 from raftcore.checks.linearizability.search import Search
+from raftcore.statemachine.display_text import key_text
 from raftcore.vocabulary.commands import Call, StoreCommand, class_names
 from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.public import public_class, public_function
@@ -81,7 +82,7 @@ class LinearizabilityResult(Struct, frozen=True):
     def sentence(self) -> str:
         """The verdict in words, without a final period."""
         if self.cannot_follow is not None:
-            key = _key(self.cannot_follow)
+            key = key_text(_key(self.cannot_follow))
             return (
                 f"{self.cannot_follow} contradicts earlier answers: "
                 f"no order of the operations on {key}, each at a moment between its call "

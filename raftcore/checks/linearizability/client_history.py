@@ -18,7 +18,8 @@ from raftcore.checks.linearizability.executions import (
     ExecutionsSavepoint,
 )
 from raftcore.checks.reference_kv import observed_value
-from raftcore.statemachine.command_text import format_command, parse_command
+from raftcore.statemachine.command_text import parse_command
+from raftcore.statemachine.display_text import value_text, whole_command_text
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
@@ -66,7 +67,7 @@ class Operation(Struct, frozen=True):
         return f"<Operation {shortened(self)}>"
 
     def __str__(self) -> str:
-        call = f"{self.client} {format_command(self.command)}"
+        call = f"{self.client} {whole_command_text(self.command)}"
         if self.ok is None:
             return f"{call} -> no answer"
         if self.value is UNSET:
@@ -74,8 +75,8 @@ class Operation(Struct, frozen=True):
         if isinstance(self.command, Call):
             if not self.ok:
                 return f"{call} -> failed: {self.value}"
-            return call if self.value is None else f"{call} -> {self.value}"
-        value = "absent" if self.value is None else self.value
+            return call if self.value is None else f"{call} -> {value_text(self.value)}"
+        value = "absent" if self.value is None else value_text(self.value)
         return f"{call} -> {value}" if self.ok else f"{call} -> failed, holds {value}"
 
 

@@ -8,6 +8,7 @@ from typing import Any
 
 from msgspec import Struct
 
+from raftcore._support.small_tables import NO_MATH
 from raftcore.cluster.viewers import viewer
 from raftcore.fuzz import Counterexample
 from raftcore.vocabulary.errors import ControlError
@@ -72,8 +73,8 @@ class Grade(Struct, frozen=True):
         """Collapse the table, since JupyterLab scrolls the top of a long output out of view."""
         return (
             f"<p><b>{escape(self.title)}: {self.points} of {self.max_points} "
-            f"points</b></p><p>{escape(self.first_difference)}</p>"
-            "<details><summary>Points for each "
+            f"points</b></p><p {NO_MATH}>{escape(self.first_difference)}</p>"
+            f"<details {NO_MATH}><summary>Points for each "
             f"criterion</summary>{self.criteria_table()}</details>"
         )
 

@@ -247,7 +247,8 @@ function readStoreLine(line) {
 
 function readKeys(stores) {
   return visible(stores, "[role=listitem]").map((row) => ({
-    key: row.querySelector("[role=button]").textContent,
+    key: row.querySelector("[data-key]").dataset.key,
+    label: row.querySelector("[role=button]").textContent,
     lines: visible(row, "[data-key]").map(readStoreLine),
   }));
 }

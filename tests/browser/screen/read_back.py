@@ -9,6 +9,7 @@ from typing import Any, TypeAlias
 
 from browser.screen.read_logs import log_differences
 from raftcore._support.natural_order import natural_sort_key
+from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.trace.view import ClusterView
 
 Reading: TypeAlias = dict[str, Any]
@@ -60,6 +61,8 @@ def _keys(run: Reading, view: ClusterView) -> Iterator[str]:
 def _store_row(row: Reading, view: ClusterView) -> Iterator[str]:
     """Each value that some server holds has one line, with full dots for exactly its servers."""
     key = row["key"]
+    if row["label"] != key_text(key, None):
+        yield f"store: the key {key} reads {row['label']}"
     values = {name: it.encoded_store.get(key) for name, it in view.servers.items() if it.alive}
     groups = {tuple(name for name in values if values[name] == it) for it in values.values()}
     marked = [
@@ -77,10 +80,12 @@ def _store_row(row: Reading, view: ClusterView) -> Iterator[str]:
 
 
 def _shows_value(line: Reading, value: str | None) -> bool:
-    """Whether it is whole, apart from quotes and spaces, or cut at its end after three lines."""
+    """Whether it is whole, an excerpt, or cut at its end after three lines."""
     if value is None:
         return line["value"] == ABSENT
-    label, value = (re.sub(r'["\s]', "", text) for text in (line["value"], value))
-    if label == value and not line["isCut"]:
-        return True
-    return line["height"] >= VALUE_LINES and value.startswith(label.removesuffix("…"))
+    label = line["value"]
+    pattern = ".+".join(map(re.escape, label.split("…")))
+    if not re.fullmatch(pattern, value_text(value)):
+        return False
+    is_cut = line["isCut"] or label.endswith("…")
+    return line["height"] >= VALUE_LINES or not is_cut

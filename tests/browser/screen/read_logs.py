@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import Any, TypeAlias
 
 from raftcore.explain.fates import Fate, entry_fate
-from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.display_text import whole_command_text
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import Call, KeyCommand, Set
 from raftcore.vocabulary.messages import Entry
@@ -128,6 +128,6 @@ def _is_line_of(line: Reading, entry: Entry) -> bool:
     if not isinstance(entry.command, KeyCommand | Call):
         return True
     shown = line["command"]
-    command = format_command(entry.command)
+    command = whole_command_text(entry.command)
     is_cut = shown.endswith("…") and len(command) >= SHORTEST_CUT_COMMAND
     return command.startswith(shown[:-1]) if is_cut else shown == command

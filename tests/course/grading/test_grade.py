@@ -67,7 +67,7 @@ def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_
 def test_the_given_function_gets_no_points_and_is_shown_the_simplest_call() -> None:
     report = grade(answer_request_vote=EXERCISES["01"].given_names()["answer_request_vote"])
     assert report.points == 0
-    assert "<table" not in report._repr_html_().partition("<details>")[0], (
+    assert "<table" not in report._repr_html_().partition("<details")[0], (
         "a long table pushes the points out of view"
     )
     assert re.match(

@@ -156,7 +156,7 @@ def check_list(layout: LogLayout, view: ClusterView) -> None:
 def check_stores(layout: StoreLayout, view: ClusterView) -> None:
     picture = layout.picture
     servers = list(view.servers.values())
-    rules = picture.boxes
+    rules = [box for box in picture.boxes if not box.hover]
     for key, rule, following in zip(layout.keys, rules, [*rules[1:], None], strict=False):
         is_last = following is None or following.left != rule.left
         end = picture.height if is_last else following.top

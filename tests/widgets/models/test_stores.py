@@ -113,11 +113,13 @@ def with_wrong_value(view, name):
 
 
 def test_a_difference_that_lag_does_not_explain_is_divergence():
-    view, _, healthy = cut_off_under_load()
+    view, isolated, healthy = cut_off_under_load()
     for name in (healthy.id, view.leader):
         wrong = with_wrong_value(view, name)
         keys = followed(wrong)
-        assert keys.servers_in("diverged") == [name]
+        assert {name, keys.reference.id} <= set(keys.servers_in("diverged"))
+        assert name != keys.reference.id
+        assert keys.servers_in("stale") == [isolated.id]
         assert StoreLayout(keys, Space(400, 11, 1)).keys == ["order-3"]
         assert followed(wrong, "seat").standings == keys.standings
 

@@ -30,8 +30,8 @@ def test_views_display_a_static_picture(monkeypatch):
 
 
 @pytest.mark.parametrize("character", ["\0", "\x1b", "\ufffe"])
-def test_a_snapshot_replaces_characters_that_xml_cannot_contain(character: str):
+def test_a_snapshot_escapes_characters_that_xml_cannot_contain(character: str):
     cluster = Cluster(size=3)
     cluster.client("C1").set("x", f"a{character}b")
     with Lab(cluster) as lab:
-        assert "a\ufffdb" in lab.snapshot().data
+        assert f"a\\u{ord(character):04x}b" in lab.snapshot().data

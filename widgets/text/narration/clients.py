@@ -1,6 +1,6 @@
 """Clients in sentences: their commands, reads and answers."""
 
-from raftcore.checks.format import key_text
+from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.vocabulary import events
 from raftcore.vocabulary.commands import Call, Get, ReadMode
 from widgets.text.commands import command_text
@@ -23,13 +23,15 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
             f"nobody told it whether “{what}” was carried out. §8"
         )
     elif isinstance(event.command, Get):
-        value = "has no value" if event.value is None else f"is {clip(event.value, 30)}"
+        value = "has no value" if event.value is None else f"is {value_text(event.value, 30)}"
         text = f"{event.client} is told that {key_text(event.command.key)} {value}. §8"
     else:
         outcome = "was carried out" if event.ok else "failed and changed nothing"
-        if isinstance(event.command, Call) and event.value:
-            answer = clip(event.value, 40)
-            outcome = f"returned {answer}" if event.ok else f"{outcome}: {answer}"
+        if isinstance(event.command, Call) and event.value is not None:
+            if event.ok:
+                outcome = f"returned {value_text(event.value, 40)}"
+            elif event.value:
+                outcome += f": {clip(event.value, 40)}"
         text = f"{event.client} is told that “{what}” {outcome}. §8"
     return Narration(text, (event.client,))
 

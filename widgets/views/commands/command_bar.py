@@ -3,7 +3,8 @@
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Literal
 
-from raftcore.statemachine.command_text import format_command, parse_command
+from raftcore.statemachine.command_text import parse_command
+from raftcore.statemachine.display_text import value_text, whole_command_text
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
 from raftcore.vocabulary.commands import VERBS, Call, ReadMode
@@ -172,13 +173,14 @@ def changed_at_ms(request: OperationView | Completed) -> float:
 
 
 def request_state(view: ClusterView, request: OperationView | Completed) -> RequestState:
-    whole = format_command(request.command)
+    whole = whole_command_text(request.command)
     status: Literal["waiting", "ok", "not-ok"]
     if isinstance(request, Completed):
         status = "ok" if request.ok else "not-ok"
         outcome, *notes = answer_phrases(request, view.routes.get(request.client))
         if request.value is not None:
-            whole += f" → {request.value}"
+            is_reason = isinstance(request.command, Call) and not request.ok
+            whole += f" → {request.value if is_reason else value_text(request.value)}"
     else:
         status = "waiting"
         outcome, *notes = waiting_phrases(request, view.at_ms)

@@ -36,8 +36,11 @@ function drawLine(line, row, number, servers) {
   const [dots, name, text] = line.children;
   const value = row.values[number];
   const holders = servers.filter((_, place) => row.cells[place] === number);
-  setAttributes(line, { "data-key": row.key, class: `rl-${value.condition}` });
-  if (number === 0) writeKey(name, row.key);
+  // If stores have diverged, the first value is no more right than the others.
+  const isDisputed = number === 0 && row.values.some(({ condition }) => condition === "different");
+  const look = isDisputed ? "different" : value.condition;
+  setAttributes(line, { "data-key": row.key, class: `rl-${look}` });
+  if (number === 0) writeKey(name, row.label);
   else setAttributes(name, { text: value.condition });
   setAttributes(text, { text: value.label, "data-absent": value.detail === null });
   setAttributes(dots, { title: STORES.holders(holders) });

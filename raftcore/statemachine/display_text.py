@@ -1,0 +1,141 @@
+"""The text of a key, a value or a command in every view.
+
+A value is written as you would type it. Whatever a browser would hide, merge or reorder becomes a
+JSON escape, so a view only has to escape its own markup. Traces and tables don't use these texts.
+"""
+
+import json
+import re
+import unicodedata
+from collections.abc import Sequence
+from functools import lru_cache, partial
+from os.path import commonprefix
+
+import msgspec
+
+from raftcore.statemachine.command_text import ABSENT, format_command, format_word
+from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.values import as_string, is_string
+
+LONGEST_KEY = 80
+"""Sentences have whole keys. This limit is only for absurd ones, which would fill the screen."""
+
+# An excerpt keeps this many characters at the start, and this many before each difference.
+_HEAD_LENGTH = 8
+_CONTEXT_LENGTH = 8
+
+_WORDS_FOR_NO_VALUE = (ABSENT, "absent", "nothing")
+_BLANK = re.compile(
+    r"[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u2800\u3164\ufe00-\ufe0f\uffa0\ufffc"
+    r"\U000e0100-\U000e01ef]"
+)
+"""Python calls these characters printable, but they have no visible form."""
+
+_JSON_STRING = re.compile(r'"(?:[^"\\]++|\\.)*+"')
+_REPEATED_SPACE = re.compile(r"(?<= ) ")
+_NOT_PLAIN_ASCII = re.compile(r"[^ -~]")
+_RIGHT_TO_LEFT = re.compile(
+    r"[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\U00010800-\U00010fff\U0001e800-\U0001efff]"
+    r'(?:[^"\\]|\\.)*+"?'
+)
+"""This matches from a letter of a script such as Hebrew to the end of its string."""
+
+
+@lru_cache(maxsize=512)  # Every frame shows the same values, which may be long.
+def value_text(value: str, limit: int | None = None, *, indent: int = 0) -> str:
+    r"""An encoded value for display, cut after `limit` characters.
+
+    It has one line, unless it is a list or dict and has an `indent`.
+
+    >>> print(*map(value_text, ["Oslo", "1", '"1"', "", "a b\n", "a\u200b", "[1,2]"]))
+    Oslo 1 "1" "" "a b\n" "a\u200b" [1, 2]
+    """
+    if not is_string(value):
+        text = msgspec.json.format(value, indent=indent)
+        text = _JSON_STRING.sub(lambda string: _escape_hidden(string[0]), text)
+    elif value.startswith(('"', "[", "{")) or value in _WORDS_FOR_NO_VALUE:
+        text = _quote(as_string(value))
+    else:
+        text = _word_text(value)
+    return _keep_order(_cut(text, limit))
+
+
+@lru_cache(maxsize=512)
+def key_text(key: str, limit: int | None = LONGEST_KEY) -> str:
+    """A key for display. It is always a string, so the key 1 needs no quotes."""
+    return _keep_order(_cut(_word_text(key), limit))
+
+
+def whole_command_text(command: Command) -> str:
+    """A command for display, with nothing cut."""
+    return format_command(command, partial(key_text, limit=None), value_text)
+
+
+@lru_cache(maxsize=128)
+def excerpts(texts: tuple[str, ...], visible: int) -> tuple[str, ...]:
+    """The texts, with "…" for what they share if two agree in their first `visible` characters.
+
+    >>> excerpts(("v" * 99 + "1", "v" * 99 + "2"), 40)
+    ('vvvvvvvv…vvvvvvvv1', 'vvvvvvvv…vvvvvvvv2')
+    """
+    if len({text[:visible] for text in texts}) == len(set(texts)):
+        return texts
+    return tuple(_excerpt(text, first_differences(text, texts)) for text in texts)
+
+
+def first_differences(text: str, others: Sequence[str]) -> list[int]:
+    """The positions at which the text first differs from each of the others, in order."""
+    pairs = ([text, other] for other in others if other != text)
+    return sorted({len(commonprefix(pair)) for pair in pairs})  # noqa: RUF071  they aren't paths
+
+
+def _excerpt(text: str, differences: list[int]) -> str:
+    parts = []
+    start = 0
+    end = _HEAD_LENGTH
+    for position in differences:
+        if position - _CONTEXT_LENGTH > end:
+            parts.append(text[start:end])
+            start = position - _CONTEXT_LENGTH
+        end = position + _CONTEXT_LENGTH
+    return "…".join([*parts, text[start:]])
+
+
+def _word_text(word: str) -> str:
+    is_plain = format_word(word) == word and _escape_hidden(word) == word
+    has_our_marks = "…" in word or "→" in word
+    return word if is_plain and not has_our_marks else _quote(word)
+
+
+def _quote(string: str) -> str:
+    return _escape_hidden(json.dumps(string, ensure_ascii=False))
+
+
+def _escape_hidden(text: str) -> str:
+    text = _REPEATED_SPACE.sub(r"\\u0020", text)
+    if text.isprintable() and not _BLANK.search(text) and unicodedata.is_normalized("NFC", text):
+        return text
+    return _NOT_PLAIN_ASCII.sub(_escape_if_hidden, text)
+
+
+def _escape_if_hidden(match: re.Match[str]) -> str:
+    character = match[0]
+    # An e followed by a combining accent looks exactly like the single letter é.
+    pair = match.string[max(match.start() - 1, 0) : match.end()]
+    is_canonical = unicodedata.is_normalized("NFC", pair)
+    if character.isprintable() and is_canonical and not _BLANK.match(character):
+        return character
+    return json.dumps(character)[1:-1]
+
+
+def _cut(text: str, limit: int | None) -> str:
+    """A string keeps both of its quotes, which don't count towards the limit."""
+    quote = '"' if text.startswith('"') else ""
+    if limit is None or len(text) <= limit + 2 * len(quote):
+        return text
+    return f"{text[: limit - 1 + len(quote)]}…{quote}"
+
+
+def _keep_order(text: str) -> str:
+    """Without a mark between them, a browser would swap a Hebrew key and its value."""
+    return _RIGHT_TO_LEFT.sub("\\g<0>\N{LEFT-TO-RIGHT MARK}", text)

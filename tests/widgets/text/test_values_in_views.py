@@ -1,0 +1,140 @@
+"""A key or value reads the same in every view, and values that differ look different."""
+
+from html import unescape
+from xml.etree import ElementTree as ET
+
+import pytest
+from helpers.view_builders import cluster_view, server
+
+from raftcore import Cluster
+from raftcore._support.persistent_map import Map
+from raftcore.bugs import PLANTED_BUGS
+from raftcore.vocabulary.commands import Set
+from raftcore.vocabulary.events import Applied
+from raftcore.vocabulary.messages import Entry
+from widgets import LivePlot
+from widgets.models.log_layout import LogLayout
+from widgets.models.shapes import Space
+from widgets.models.store_layout import StoreLayout
+from widgets.models.store_rows import key_row, remark
+from widgets.models.stores import StoreKeys
+from widgets.text.commands import entry_text, line_text
+from widgets.text.events import event_text
+from widgets.text.narration import narrate
+from widgets.views.commands.command_bar import request_state
+from widgets.views.shapes_svg import shapes_svg
+
+LONG = "Lorem ipsum " * 170
+
+
+def stores_of(view) -> StoreKeys:
+    stores = StoreKeys()
+    stores.follow(view)
+    return stores
+
+
+def stores_with(*values: str) -> StoreKeys:
+    servers = [
+        server(f"S{number}", encoded_store=Map({"k": value}))
+        for number, value in enumerate(values, 1)
+    ]
+    return stores_of(cluster_view(*servers))
+
+
+def text_of(layout) -> str:
+    return "".join(ET.fromstring(shapes_svg(layout.picture)).itertext())
+
+
+@pytest.mark.parametrize(
+    "value, text",
+    [
+        ("$5 (10% off) or $9", '"$5 (10% off) or $9"'),
+        ("<b>&amp;", "<b>&amp;"),
+        ("", '""'),
+        ("1", '"1"'),
+        ("a\nb", r'"a\nb"'),
+        ("a  b", r'"a \u0020b"'),
+        ("a\u202eb", r'"a\u202eb"'),
+        ({"a": [1, "\xa0"]}, r'{"a": [1, "\u00a0"]}'),
+    ],
+)
+def test_every_view_has_the_same_text(value, text):
+    key, key_label = "k\u200b", r'"k\u200b"'
+    cluster = Cluster(size=1)
+    cluster.client().set(key, value)
+    cluster.client().get(key)
+    view, trace = cluster.view, cluster.trace
+    row = key_row(key, stores_of(view))
+    request = request_state(view, view.completed[-1])
+    write = next(event for event in trace if isinstance(event, Applied) and event.changed_key)
+    narrations = [narrate(trace, position).text for position in range(len(trace) + 1)]
+    for content in (
+        request["command"] + request["outcome"],
+        request["details"],
+        event_text(write),
+        event_text(view.completed[-1]),
+        "".join(narrations),
+        "".join(line_text(view.servers["S1"].log[write.index].command)),
+        text_of(LogLayout(view, Space(900, 11, 8))),
+        text_of(StoreLayout(stores_of(view), Space(500, 11, 8))),
+        unescape(cluster.servers["S1"].log._repr_html_()),
+    ):
+        assert text in content
+        assert key_label in content
+    assert (row["label"], row["values"][0]["label"]) == (key_label, text)
+
+
+def test_jupyter_is_told_not_to_typeset_a_log():
+    cluster = Cluster(size=1)
+    cluster.client().set("price", "$5 or $9")
+    output = ET.fromstring(f"<div>{cluster.servers['S1'].log._repr_html_()}</div>")
+    (table,) = (child for child in output if "$5 or $9" in "".join(child.itertext()))
+    assert "mathjax_ignore" in table.get("class", "").split()
+
+
+@pytest.mark.parametrize("length", [0, 30, 55, 100, 2_000])
+def test_long_values_show_where_they_differ(length):
+    marks = ["§", "¶", "¤"]
+    values = [LONG[:length] + mark + LONG for mark in marks]
+    stores = stores_with(*values)
+    picture = text_of(StoreLayout(stores, Space(230, 11, 4)))
+    row = key_row("k", stores)
+    for mark, number in zip(marks, row["cells"], strict=True):
+        value = row["values"][number]
+        assert mark in value["label"][:61]
+        assert mark in value["detail"]
+        assert mark in picture
+    assert len({entry_text(Entry(1, Set("k", value))) for value in values}) == 3
+
+
+def test_the_details_tell_letters_apart_that_look_alike():
+    row = key_row("k", stores_with("pay", "p\N{CYRILLIC SMALL LETTER A}y"))
+    assert "U+0430" in row["values"][1]["detail"]
+
+
+def test_a_live_plot_has_the_ends_of_long_values_in_its_text_and_hover():
+    cluster = Cluster(size=3, seed=7)
+    cluster.client().set("k", LONG + "OLDEND")
+    cluster.run_for(200)
+    cluster.isolate(cluster.followers[0])
+    cluster.client().set("k", LONG + "NEWEND")
+    plot = LivePlot(cluster, "kv_store", keys=["k"])
+    boxes, *_, texts = plot.figure.data
+    for content in ("".join(boxes.hovertext), "".join(texts.text)):
+        assert "OLDEND" in content
+        assert "NEWEND" in content
+    plot.close()
+
+
+def test_no_server_is_blamed_if_stores_differ_after_the_same_entries():
+    stores = stores_with("++", "++", "+")
+    assert len(set(stores.standings.values())) == 1
+    assert all(name in remark(stores) for name in stores.standings)
+
+
+def test_a_snapshot_without_sessions_marks_both_stores():
+    cluster = PLANTED_BUGS["29"].reproduce()
+    cluster.run_for(500)
+    stores = stores_of(cluster.view)
+    values = stores.values_of("x")
+    assert len({values[name] for name in stores.servers_in("diverged")}) == 2

@@ -6,7 +6,8 @@ from helpers.view_builders import cluster_view, server, split_brain
 
 from raftcore import Cluster
 from raftcore._support.persistent_map import Map
-from widgets.play.frame import Frame
+from widgets.play.frame import Frame, LabState
+from widgets.views.log.log_grid import LogGrid
 from widgets.views.stores.kv_table import FIRST_REQUEST, KvTable
 
 LARGE = cluster_view(
@@ -58,6 +59,20 @@ def test_the_window_follows_the_key_that_changed_last():
     for number in (*range(40), 17):
         cluster.client().set(f"key{number}", cluster.now_ms)
     assert keys_of(cluster.view, reach=1) == ["key16", "key17", "key18"]
+
+
+def test_while_playing_the_stores_change_with_the_logs_but_answer_a_request_at_once():
+    cluster = Cluster(size=3)
+    table = KvTable()
+    logs = LogGrid()
+    for number in range(1, 6):
+        cluster.client().set("key", number)
+        frame = Frame(view=cluster.view, number=number, position=number, lab=LabState(playing=True))
+        table.show(frame)
+        logs.show(frame)
+        assert max(store["applied"] for store in table.state["servers"]) == logs.state["end"]
+        table._handle_custom_msg({"type": "ShowKeys", **FIRST_REQUEST, "number": number}, [])
+        assert table.state["request"]["number"] == number
 
 
 def test_the_filter_ignores_case_and_can_keep_only_keys_that_differ():

@@ -14,6 +14,7 @@ from widgets.models.stores import StoreKeys, place_of
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.views.base import View
+from widgets.views.log.log_grid import FRAMES_PER_UPDATE
 from widgets.views.stores.state import KeysRequest, StoresState, StoresSummary
 from widgets.views.stores.stores_svg import stores_svg
 
@@ -63,6 +64,11 @@ class KvTable(View):
     def return_to_newest(self) -> None:
         self._request = {**self._request, "around": None}
         self._held_until_s = 0.0
+
+    def show(self, frame: Frame) -> None:
+        """Show the same frames as the logs, but answer a request at once."""
+        if self.is_due(frame, FRAMES_PER_UPDATE) or frame is self._latest_frame:
+            super().show(frame)
 
     def view_state(self, frame: Frame) -> StoresState:
         if self._keys.text != self._request["text"]:

@@ -17,8 +17,8 @@ from widgets.models.series import series_of
 from widgets.models.timeline import draw
 from widgets.models.window import Window
 from widgets.play.branch import Branch
+from widgets.text.cluster_status import can_commit
 from widgets.views.playback.overview import Overview
-from widgets.views.playback.playback_bar import term_state
 
 STOPS = {"crash": "crashed", "halt": "halted", "pause": "paused"}
 
@@ -93,17 +93,23 @@ def test_all_show_the_same_leaderships(cluster: Cluster):
         bars, _ = commit_bars(series, 0, cluster.now_ms)
         assert [(bar.leader, bar.term, bar.begin_ms, bar.end_ms) for bar in bars] == expected
 
-    overview = Overview()
-    overview.follow(cluster.trace, cluster.now_ms)
-    led = [state[1:] for state in map(term_state, overview.terms) if state[2]]
-    shown = {(leader, term, from_ms, to_ms or inf) for term, leader, from_ms, to_ms in led}
-    assert shown == set(expected)
-
     bars = draw(series_of(cluster)).bars
     for server in cluster.server_ids:
         drawn = [bar for bar in bars if bar.title.startswith(f"{server} leader")]
         spans = [(row.from_ms, row.to_ms) for row in table if row.leader == server]
         assert merged(spans_of(drawn)) == merged(spans)
+
+
+def test_the_scrubber_and_the_status_agree_on_who_can_commit(cluster: Cluster):
+    overview = Overview()
+    for at_ms in range(0, int(cluster.now_ms), 20):
+        overview.follow(cluster.trace, at_ms)
+        view = cluster.trace.view_at(at_ms)
+        leaders = [server for server in view.leaders if can_commit(view, server)]
+        periods = [period for period in overview.periods if period.to_ms > at_ms]
+        assert [(period.leader, period.term) for period in periods] == [
+            (leader.id, leader.current_term) for leader in leaders
+        ]
 
 
 def test_the_scrubber_has_one_mark_where_faults_of_the_table_begin(cluster: Cluster):

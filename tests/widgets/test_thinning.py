@@ -109,13 +109,15 @@ def test_the_scrubber_marks_faults_in_every_part(run):
 
 
 def test_the_scrubber_keeps_the_longest_time_without_a_leader_and_invents_none(run, monkeypatch):
-    monkeypatch.setattr(overview, "MAX_TERMS", 30)
+    monkeypatch.setattr(overview, "MAX_SPANS", inf)
+    complete = overview.Overview()
+    complete.follow(run.trace, run.now_ms)
+    monkeypatch.setattr(overview, "MAX_SPANS", 30)
     summary = overview.Overview()
     summary.follow(run.trace, run.now_ms)
     state = overview_state(run.trace, summary, [], CheckReport())
-    led = [(begin, end or inf) for *_, begin, end in state["terms"] if begin is not None]
-    table = run.recording.leaderships
-    expected = list(zip(table["from_ms"], table["to_ms"].fillna(inf), strict=True))
+    led = [(begin, end or inf) for begin, end, *_ in state["periods"]]
+    expected = [period.span for period in complete.periods]
     assert set(led) < set(expected)
     drawn = gaps([*led, *state["omitted"]])
     assert drawn <= gaps(expected)

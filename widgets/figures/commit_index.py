@@ -11,15 +11,7 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_function
 from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
-from widgets.figures.lines import (
-    LABEL_PX,
-    SERVERS_PX,
-    Line,
-    Lines,
-    end_labels,
-    step_trace,
-    whole_run,
-)
+from widgets.figures.lines import Line, Lines, label_trace, step_trace, time_axis, whole_run
 from widgets.figures.panels import (
     LEFT_PX,
     SHADE,
@@ -34,6 +26,7 @@ from widgets.figures.panels import (
 )
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes, place_labels
 from widgets.models.commit_history import BandReader, sampled_steps
+from widgets.models.commit_labels import NAMES_PX, ROW_PX, CommitLabel, commit_labels, number_px
 from widgets.models.samples import commit_indexes
 from widgets.models.series import Step, TimelineSeries
 from widgets.palette import SERVER_LINE, term_tint
@@ -55,7 +48,7 @@ def commit_index(run: Run, at_ms: float | None = None) -> Figure:
 
     Above the lines are the latest 30 leaders, in the colours of their terms, and the latest 30
     faults. A line has a gap while its server is crashed, and a ring where it restarts. The
-    leader's line is the thick one.
+    leader's line is the thick one. The labels give the commit indexes at the end.
 
     Args:
         run: A cluster or a recording.
@@ -85,7 +78,7 @@ class CommitIndexes(Lines):
 
     def __init__(self, *, compact: bool = False) -> None:
         super().__init__(commit_indexes)
-        self._lines_px = 80 if compact else 140
+        self._lines_px = 120 if compact else 170
         self._bands = BandReader()
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
@@ -101,31 +94,34 @@ class CommitIndexes(Lines):
         ]
         low = min(values, default=0)
         high = max([low + 4, *values])
-        lines_px = room.scaled(max(self._lines_px, LABEL_PX * len(lines)))
+        lanes = _lanes(series, from_ms, to_ms)
+        lines_px = room.scaled(max(self._lines_px, ROW_PX * len(lines), 2 * LANE_PX * len(lanes)))
+        right_px = number_px(high) + NAMES_PX
+        axis = zoom or whole_run(frame)
         lane_px = room.scaled(LANE_PX)
         pixel = (high - low) / (lines_px - 2 * PADDING_PX)  # in units of the y axis
         bottom = low - PADDING_PX * pixel
         top = high + PADDING_PX * pixel
-        lanes = _lanes(series, from_ms, to_ms)
         rows = {
             top + (len(lanes) - place - 0.5) * lane_px * pixel: lane
             for place, lane in enumerate(lanes)
         }
         restarts = restart_rings(lines)
+        has_restart = any(from_ms <= at_ms <= to_ms for at_ms in restarts.data["x"])
         title = commit_title(frame.view.reports_logs)
-        legend = "   ○ restart" if restarts.data["x"] else ""
+        legend = "   ○ restart" if has_restart else ""
         return PanelDrawing(
             title=f"<b>{title}</b>{legend}",
             height_px=lines_px + lane_px * len(lanes),
-            right_px=room.scaled(SERVERS_PX),
+            right_px=room.scaled(right_px),
             traces=[
                 *_band_traces(rows, now_ms, (from_ms, to_ms), (bottom, top), lane_px * pixel),
-                _band_labels(rows, zoom or (0.0, max(frame.end_ms, 1)), to_ms, room),
+                _band_labels(rows, axis, to_ms, room, right_px),
                 *server_traces(lines, frame.view.leader),
                 restarts,
-                server_labels(lines, room.scaled(LABEL_PX) * pixel, room.text_px),
+                server_labels(lines, low, pixel, room.text_px),
             ],
-            xaxis=whole_run(frame, room, SERVERS_PX),
+            xaxis=time_axis(axis, room, right_px),
             yaxis={
                 "range": [bottom, top + len(lanes) * lane_px * pixel],
                 "tickvals": _ticks(low, high),
@@ -189,11 +185,11 @@ def _band_traces(
 
 
 def _band_labels(
-    rows: dict[float, Sequence[CommitBar]], axis: Span, to_ms: float, room: Room
+    rows: dict[float, Sequence[CommitBar]], axis: Span, to_ms: float, room: Room, right_px: int
 ) -> PlotlyTrace:
     """The labels that fit the bands up to `to_ms`, on a time axis with the range `axis`."""
     from_ms = axis[0]
-    width_px = max(room.width_px - LEFT_PX - room.scaled(SERVERS_PX), 1)
+    width_px = max(room.width_px - LEFT_PX - room.scaled(right_px), 1)
     pixel_ms = (axis[1] - from_ms) / width_px * room.text_px / SMALLEST_TEXT_PX
     data: Props = {"x": [], "y": [], "text": [], "textfont.color": []}
     for y, lane in rows.items():
@@ -226,11 +222,37 @@ def server_traces(lines: dict[str, Line], leader: str | None) -> Iterator[Plotly
 
 
 def server_labels(
-    lines: dict[str, Line], distance: float, text_px: float = SMALLEST_TEXT_PX
+    lines: dict[str, Line], low: float, pixel: float, text_px: float = SMALLEST_TEXT_PX
 ) -> PlotlyTrace:
-    """The names of the running servers. A crashed one is named by its band."""
-    running = {name: line for name, line in lines.items() if not isnan(line[-1][1])}
-    return end_labels(running, {}, running, distance, text_px)
+    """The commit indexes and names of the running servers. A crashed one is named by its band.
+
+    Args:
+        lines: The servers' lines, which all end at the same moment.
+        low: The lowest index of the axis. Plotly would hide a label below the axis.
+        pixel: The height of a pixel, in units of the y axis.
+        text_px: The size of the text.
+    """
+    end_ms = max(line[-1][0] for line in lines.values())
+    commits = {name: int(line[-1][1]) for name, line in lines.items() if not isnan(line[-1][1])}
+    digits = len(str(max(commits.values(), default=0)))
+    unit = pixel * text_px / SMALLEST_TEXT_PX
+    data: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
+    for label in commit_labels(commits, lambda index: (low - index) / unit, bottom=0):
+        middle = label.y + ROW_PX * (len(label.rows) - 1) / 2
+        data["x"].append(end_ms)
+        data["y"].append(low - middle * unit)
+        data["text"].append(_label_text(label, digits))
+    return label_trace(data, weight=400)
+
+
+def _label_text(label: CommitLabel, digits: int) -> str:
+    """A label in plotly's markup. Spaces as wide as a digit align the names of all rows."""
+    rows = []
+    for row, names in enumerate(label.rows):
+        number = "" if row else str(label.index)
+        column = number.rjust(digits, "\N{FIGURE SPACE}")
+        rows.append(f"\N{NO-BREAK SPACE}<b>{column}</b> {plain(' '.join(names))}")
+    return "<br>".join(rows)
 
 
 def restart_rings(lines: dict[str, Line]) -> PlotlyTrace:

@@ -10,7 +10,7 @@ import pandas as pd
 
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
-from widgets.figures.panels import LEFT_PX, SMALLEST_TEXT_PX, Panel, PanelDrawing, PlotlyTrace, Room
+from widgets.figures.panels import LEFT_PX, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.models.samples import Measure, Sample, Sampler, failure_text, measure_title
 from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
@@ -89,7 +89,7 @@ class Lines(Panel):
             height_px=height_px,
             right_px=room.scaled(right_px),
             traces=[*line_traces(lines), labels],
-            xaxis=whole_run(frame, room, right_px),
+            xaxis=time_axis(whole_run(frame), room, right_px),
             yaxis={"title.text": plain(clip(subject, 26))},
             problem=problem,
         )
@@ -117,14 +117,19 @@ class Lines(Panel):
         }
 
 
-def whole_run(frame: Frame, room: Room, right_px: int) -> Props:
-    """A time axis for the whole run, with as many labels as fit beside the right margin."""
+def whole_run(frame: Frame) -> Span:
+    return 0.0, max(frame.end_ms, 1)
+
+
+def time_axis(span: Span, room: Room, right_px: int) -> Props:
+    """A time axis for this span, with as many labels as fit beside the right margin."""
+    from_ms, to_ms = span
     characters = room.characters_in(room.width_px - LEFT_PX - room.scaled(right_px))
-    fitting = characters // len(f"{frame.end_ms:,.0f} ms")
+    fitting = characters // len(f"{to_ms:,.0f} ms")
     return {
         # a new `range` would end the person's zoom
-        "autorangeoptions.minallowed": 0,
-        "autorangeoptions.maxallowed": max(frame.end_ms, 1),
+        "autorangeoptions.minallowed": from_ms,
+        "autorangeoptions.maxallowed": to_ms,
         "nticks": min(max(fitting, MIN_TIME_LABELS), MAX_TIME_LABELS),
     }
 
@@ -151,11 +156,11 @@ def end_labels(
     colours: Mapping[str, str],
     servers: Container[str],
     distance: float,
-    text_px: float = SMALLEST_TEXT_PX,
+    text_px: float,
 ) -> PlotlyTrace:
     """The names at the ends of the lines, at least `distance` above each other.
 
-    Servers whose lines end at the same point share a label. A name without a colour has the text's.
+    Servers whose lines end at the same point share a label.
     """
     groups: dict[tuple[float, float, str], list[str]] = {}
     for name, line in lines.items():
@@ -164,9 +169,10 @@ def end_labels(
             group = "" if name in servers else name
             groups.setdefault((*end, group), []).append(name)
     now_ms = max((line[-1][0] for line in lines.values()), default=0.0)
-    painted = {name: plain(clip(name, NAME_CHARACTERS)) for name in lines}
-    for name, colour in colours.items():
-        painted[name] = f'<span style="color:{colour}">{painted[name]}</span>'
+    painted = {
+        name: f'<span style="color:{colour}">{plain(clip(name, NAME_CHARACTERS))}</span>'
+        for name, colour in colours.items()
+    }
     data: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
     floor = inf  # the lower edge of the previous label; they are placed from the top down
     for (at_ms, value, _), names in sorted(groups.items(), key=lambda item: -item[0][1]):
@@ -181,7 +187,12 @@ def end_labels(
         data["x"].append(at_ms)
         data["y"].append(y)
         data["text"].append("<br>".join(rows))
-    font = {"weight": 600}
+    return label_trace(data, weight=600)
+
+
+def label_trace(data: Props, weight: int) -> PlotlyTrace:
+    """Texts to the right of the lines' ends, in a font of this weight."""
+    font = {"weight": weight}
     style = {"type": "scatter", "mode": "text", "cliponaxis": False, "hoverinfo": "skip"}
     return PlotlyTrace(
         "names at the ends", {**style, "textposition": "middle right", "textfont": font}, data

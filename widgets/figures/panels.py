@@ -146,7 +146,7 @@ class Panel(ABC):
 
     @abstractmethod
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
-        """Draw a frame. `zoom` is the time span that the user has zoomed in on."""
+        """Draw a frame. `zoom` is the time span to show, or None for the whole run."""
 
     @abstractmethod
     def table(self, view: ClusterView) -> pd.DataFrame:

@@ -24,8 +24,8 @@ from widgets.figures.canvas import (
     plain,
 )
 from widgets.figures.commit_index import restart_rings, server_labels, server_traces, step_line
-from widgets.figures.lines import LABEL_PX, SERVERS_PX
 from widgets.figures.panels import pale
+from widgets.models.commit_labels import NAMES_PX, number_px
 from widgets.models.series import OperationSpan, TimelineSeries, series_of
 from widgets.models.timeline import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 from widgets.palette import term_colour, term_tint
@@ -93,7 +93,7 @@ def timeline(run: Run) -> Figure:
         ],
         "",
         height=height_px + 80,
-        margin={"t": 8, "r": SERVERS_PX, "b": 72},
+        margin={"t": 8, "r": number_px(highest_commit(series)) + NAMES_PX, "b": 72},
         showlegend=True,
         legend=LEGEND,
         xaxis={**TIME_AXIS, "nticks": 6, "range": [0, end_ms]},
@@ -195,6 +195,12 @@ def point_trace(points: Iterable[Point]) -> go.Scatter:
     )
 
 
+def highest_commit(series: TimelineSeries) -> int:
+    return max(
+        index or 0 for server in series.servers.values() for _, index in server.commits.steps
+    )
+
+
 def commit_traces(
     series: TimelineSeries, end_ms: float, leader: str | None
 ) -> Iterator[go.Scatter]:
@@ -203,10 +209,7 @@ def commit_traces(
         name: step_line(server.with_extremes(server.commits.steps, end_ms), end_ms)
         for name, server in series.servers.items()
     }
-    highest = max(
-        index or 0 for server in series.servers.values() for _, index in server.commits.steps
-    )
-    labels = server_labels(lines, max(highest, 1) * LABEL_PX / PANEL_PX)
+    labels = server_labels(lines, 0, max(highest_commit(series), 1) / PANEL_PX)
     rings = restart_rings(lines)
     for trace in (*server_traces(lines, leader), rings, labels):
         yield go.Scatter(

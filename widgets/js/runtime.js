@@ -11,7 +11,8 @@ import { answerQuestions } from "./why.js";
  * Commands that the kernel's side of a view handles itself.
  * @typedef {{ type: "OpenView" | "CloseView" } | { type: "ConfirmFrame", frame: number, draw_ms: number } | { type:
  *   "ScrollLog", last: number | null, count: number } | ({ type: "ShowKeys" } & KeysRequest) | { type:
- *   "OpenFigure" } | { type: "ZoomPlot", span: number[] | null } | { type: "ResizePlot",
+ *   "OpenFigure" } | { type: "ZoomPlot", span: number[] | null } |
+ *   { type: "ShowWholeRun", is_on: boolean } | { type: "ResizePlot",
  *   width_px: number }} ViewCommand
  */
 /**

@@ -121,12 +121,14 @@ Attributes:
     figure: Plotly's JSON, or an SVG where there is no plotly.
     moment: The time shown, in words.
     problem: What went wrong in the user's function, or "".
-    width_px: The width that the figure is laid out for; None until a browser reports one. */
+    width_px: The width that the figure is laid out for; None until a browser reports one.
+    whole_run: Whether the button "Whole run" is pressed; None if the plot needs no such button. */
 interface LivePlotState {
   figure: string;
   moment: string;
   problem: string;
   width_px: number | null;
+  whole_run: boolean | null;
 }
 
 /** A step (play/story_steps.py).
@@ -647,11 +649,13 @@ interface PlaybackState {
 /** A whole run.
 
 Attributes:
-    terms: (begin_ms, term, leader, led from, led until).
-    omitted: (begin_ms, end_ms) of each span in which leaders were left out.
+    terms: (begin_ms, term).
+    periods: (begin_ms, end_ms or None, leader, term) while a leader can commit.
+    omitted: (begin_ms, end_ms) of each span in which periods were left out.
     marks: (at_ms, kind, text). */
 interface OverviewState {
-  terms: ([number, number, string, number | null, number | null])[];
+  terms: [number, number][];
+  periods: ([number, number | null, string, number])[];
   omitted: [number, number][];
   marks: ([number, "fault" | "violation", string])[];
 }

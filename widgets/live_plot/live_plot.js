@@ -1,7 +1,8 @@
 // A live plotly figure. It draws only the latest update, so none is ever queued.
 
-import { html, setAttributes } from "../js/nodes.js";
+import { button, html, setAttributes } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
+import { COMMIT_PLOT } from "../text/views.js";
 
 const CONFIG = {
   displaylogo: false,
@@ -114,7 +115,15 @@ export default defineView("live-plot", (root, send) => {
   });
   const problem = html("p", { class: "rl-live-plot-problem", hidden: true });
   const picture = html("img", { class: "rl-live-plot-picture", alt: "a line for each number" });
-  root.append(moment, plot, problem);
+  const wholeRun = button(COMMIT_PLOT.wholeRun, {
+    class: "rl-live-plot-whole",
+    hidden: true,
+    onclick: () => {
+      if (drawn) plotly.relayout(plot, { "xaxis.autorange": true }); // This ends any zoom.
+      send({ type: "ShowWholeRun", is_on: wholeRun.getAttribute("aria-pressed") !== "true" });
+    },
+  });
+  root.append(moment, plot, wholeRun, problem);
   let [latest, latestMoment, drawn, drawnSize] = ["", "", "", ""];
   let reportedWidth = 0;
   let layoutWidth = 0;
@@ -154,6 +163,10 @@ export default defineView("live-plot", (root, send) => {
     /** @param {LivePlotState} state */
     update(state) {
       setAttributes(problem, { text: state.problem, hidden: !state.problem });
+      setAttributes(wholeRun, {
+        hidden: state.whole_run === null,
+        "aria-pressed": String(state.whole_run === true),
+      });
       [latest, latestMoment] = [state.figure, state.moment];
       layoutWidth = state.width_px ?? 0;
       // It is drawn only in sight. Without its height until then, it would move the page.

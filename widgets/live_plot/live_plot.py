@@ -41,6 +41,7 @@ from widgets.play.pacer import start_pacer
 from widgets.play.player import LIFECYCLE_LOCK, Player, paused_players, players_showing
 from widgets.text.error_text import error_text
 from widgets.views.base import View
+from widgets.views.commit_plot.commit_lines import SPAN_MS
 from widgets.views.log.log_svg import log_svg
 from widgets.views.stores.stores_svg import stores_svg
 from widgets.views.svg import column, text_svg
@@ -67,6 +68,8 @@ class LivePlot(View):
     with a height in pixels fills it with commands and keys. Without plotly, as in the browser,
     "commit_index" and functions are drawn as plain lines, without zoom, `figure` and `data`. A
     saved notebook keeps a simpler picture of the same data, for readers without a kernel.
+
+    Commit indexes are shown for the last five simulated seconds, until you click **Whole run**.
 
     Args:
         run: A cluster or a recording.
@@ -128,6 +131,7 @@ class LivePlot(View):
         self._samples: list[Sample] = []
         self._lines_picture = LinesPicture(what if callable(what) else commit_indexes)
         self._zoom: Span | None = None
+        self._shows_whole_run = False
         self._width_px: int | None = None
         """The width that a browser window reported last. All windows share one figure, so a window
         that is narrower than this reports its width again, and the narrowest one wins."""
@@ -161,7 +165,8 @@ class LivePlot(View):
         - "kv_store": server, key, value
         - all three: the rows of each, told apart by the column `part`
 
-        Values that a crashed server lacks are missing.
+        Lines cover the whole run, with more moments in the time that is in view. Values that a
+        crashed server lacks are missing.
         """
         self._catch_up()
         with self._figure_lock:
@@ -183,13 +188,25 @@ class LivePlot(View):
 
     def _draw(self, frame: Frame) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
-        problem = self._plotter.update(frame, self._zoom, self._width_px, self._height_px())
+        recent_span = self._recent_span(frame)
+        span = self._zoom or recent_span
+        problem = self._plotter.update(frame, span, self._width_px, self._height_px())
         self._drawn = frame
         self._samples = self._plotter.samples
         if self._samples:
-            self._lines_picture.update(frame, self._samples)
+            self._lines_picture.update(frame, self._samples, recent_span)
         self._static_output.show(frame)
         return problem
+
+    def _has_long_commit_lines(self, frame: Frame) -> bool:
+        return self._what in (None, "commit_index") and frame.end_ms > SPAN_MS
+
+    def _recent_span(self, frame: Frame) -> Span | None:
+        """The seconds up to the frame's moment, or None if the plot shows the whole run."""
+        if self._shows_whole_run or not self._has_long_commit_lines(frame):
+            return None
+        to_ms = max(frame.view.at_ms, SPAN_MS)
+        return to_ms - SPAN_MS, to_ms
 
     def _height_px(self) -> int | None:
         """The height that the user has given the plot, if that is in pixels."""
@@ -255,7 +272,7 @@ class LivePlot(View):
         self._is_stale = True
 
     def handle_locally(self, command: UiCommand) -> bool:
-        """Remember the zoom or the width that the browser reports."""
+        """Remember the time span or the width that the browser reports."""
         match command:
             case {
                 "type": "ZoomPlot",
@@ -264,6 +281,8 @@ class LivePlot(View):
                 self._zoom = from_ms, to_ms
             case {"type": "ResizePlot", "width_px": int(width_px)}:
                 self._width_px = width_px
+            case {"type": "ShowWholeRun", "is_on": bool(is_on)}:
+                self._shows_whole_run = is_on
             case _:  # a ZoomPlot without a span: the person has reset the zoom
                 self._zoom = None
         return True
@@ -293,6 +312,7 @@ class LivePlot(View):
             "moment": _moment_text(frame),
             "problem": problem,
             "width_px": width_px,
+            "whole_run": self._shows_whole_run if self._has_long_commit_lines(frame) else None,
         }
 
     # ---- without a kernel

@@ -33,10 +33,11 @@ class LinesPicture:
         self._bands = BandReader()
         self.draw: Callable[[], str] = lambda: ""
 
-    def update(self, frame: Frame, samples: list[Sample]) -> None:
+    def update(self, frame: Frame, samples: list[Sample], span: Span | None) -> None:
         if self._measure is commit_indexes:
             series = self._bands.up_to(frame.trace, frame.view.at_ms)
-            self.draw = partial(commit_svg, sampled_lines(samples, series, frame.view), frame.view)
+            lines = sampled_lines(samples, series, frame.view, span)
+            self.draw = partial(commit_svg, lines, frame.view)
         else:
             self.draw = partial(lines_svg, samples, frame.end_ms)
 
@@ -53,11 +54,11 @@ class PlainLines:
         self.samples: list[Sample] = []
 
     def update(
-        self, frame: Frame, _zoom: Span | None, _width_px: int | None, _height_px: int | None
+        self, frame: Frame, zoom: Span | None, _width_px: int | None, _height_px: int | None
     ) -> str:
         """Draw this frame. Returns what went wrong in the user's function, or ""."""
-        self.samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, None)
-        self._picture.update(frame, self.samples)
+        self.samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, zoom)
+        self._picture.update(frame, self.samples, zoom)
         return lines_problem(self.samples)
 
     def to_json(self) -> str:

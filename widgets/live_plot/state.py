@@ -11,9 +11,11 @@ class LivePlotState(TypedDict):
         moment: The time shown, in words.
         problem: What went wrong in the user's function, or "".
         width_px: The width that the figure is laid out for; None until a browser reports one.
+        whole_run: Whether the button "Whole run" is pressed; None if the plot needs no such button.
     """
 
     figure: str
     moment: str
     problem: str
     width_px: int | None
+    whole_run: bool | None

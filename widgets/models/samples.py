@@ -57,7 +57,12 @@ class Sampler:
         self, view: ClusterView, trace: Trace, end_ms: float, zoom: Span | None
     ) -> list[Sample]:
         """Sample the run up to `view`. The span `zoom` gets its own full set of samples."""
-        moments = {*spaced(0.0, end_ms), *(spaced(*zoom) if zoom else ())}
+        moments = set(spaced(0.0, end_ms))
+        if zoom:
+            from_ms, to_ms = zoom
+            # Without a sample just before the span, a line would enter it with an old value.
+            margin_ms = (to_ms - from_ms) / 100
+            moments.update(spaced(from_ms - margin_ms, to_ms))
         cached = self._cached if trace is self._trace else {}
         cached = {at_ms: sample for at_ms, sample in cached.items() if at_ms in moments}
         # the view's own time is not cached, since more events may still happen at that time

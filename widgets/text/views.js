@@ -5,6 +5,7 @@ export const COMMIT_PLOT = {
   title: "Commit index",
   restart: "○ restart",
   gap: "down",
+  wholeRun: "Whole run",
   click: "Click to go to this moment.",
 };
 
@@ -237,7 +238,7 @@ export const HELP = {
   shapes: [
     { label: "colour", about: "the term, the same everywhere" },
     { label: "dashed", about: "log entry: not committed" },
-    { label: "▬", about: "on the scrubber: a term, pale while it has no leader" },
+    { label: "▬", about: "on the scrubber: a term, pale while no leader has a majority" },
     { label: "▼", about: "on the scrubber: a fault" },
     { label: "◆", about: "on the scrubber: an invariant is violated" },
   ],

@@ -38,7 +38,7 @@ def test_leaders_and_faults_have_bands_and_a_crash_leaves_a_gap():
     assert (trace(figure, "restarts").x, trace(figure, "restarts").y) == ((2_000,), (0,))
     assert len({trace(figure, name).line.width for name in cluster.server_ids}) == 1
     others = " ".join(name for name in cluster.server_ids if name != first)
-    assert words(trace(figure, "names at the ends").text) == [others, first]
+    assert words(trace(figure, "names at the ends").text) == [f"2 {others}", f"0 {first}"]
     assert len(trace(commit_index(cluster, 900), "leaders and faults").x) == 1
 
 

@@ -7,9 +7,14 @@ import { roomFor } from "../../../widgets/views/timeline/time_window.js";
 const overview = {
   omitted: [],
   terms: [
-    [0, 0, "", null, null],
-    [100, 1, "S1", 120, 500],
-    [480, 2, "S2", 490, null],
+    [0, 0],
+    [100, 1],
+    [480, 2],
+    [600, 3],
+  ],
+  periods: [
+    [120, 485, "S1", 1],
+    [490, null, "S2", 2],
   ],
   marks: [
     [500, "fault", "crash S1"],
@@ -17,18 +22,18 @@ const overview = {
   ],
 };
 
-test("a moment is described by its leaders, or by a mark beside it", () => {
+test("a moment is described by who can commit, or by a mark beside it", () => {
   assert.deepEqual(
     [50, 200, 495, 502, 880].map((ms) => momentText(overview, ms, 5)),
     [
-      "50 ms: no leader",
+      "50 ms: no leader has a majority",
       "200 ms: S1 leads term 1",
       "500 ms: crash S1",
       "500 ms: crash S1",
       "880 ms: S2 leads term 2",
     ],
   );
-  assert.equal(momentText(overview, 494, 5), "494 ms: S1 leads term 1, S2 leads term 2");
+  assert.equal(momentText(overview, 494, 5), "494 ms: S2 leads term 2");
 });
 
 test("a run without marks has none beside any moment", () => {
@@ -44,7 +49,7 @@ test("the room for a growing run changes rarely, and holds the run", () => {
 
 test("a time whose leaders were left out is not said to have none", () => {
   /** @type {OverviewState} */
-  const thinned = { terms: [], marks: [], omitted: [[100, 200]] };
+  const thinned = { terms: [], periods: [], marks: [], omitted: [[100, 200]] };
   assert.doesNotMatch(momentText(thinned, 150, 1), /no leader/);
   assert.match(momentText(thinned, 200, 1), /no leader/);
 });

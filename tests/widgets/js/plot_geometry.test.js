@@ -40,6 +40,17 @@ test("servers with the same commit index share a label", () => {
   );
 });
 
+test("a label that wraps begins at the height of its line", () => {
+  const labels = placeLabels({ S1: 30, S2: 30, S3: 30, S4: 30 }, same, 0, 100);
+  assert.deepEqual(
+    labels.map(({ row, y }) => [row, y]),
+    [
+      [0, 30],
+      [1, 30 + ROW_PX],
+    ],
+  );
+});
+
 test("labels of close lines neither overlap nor leave the plot", () => {
   const commits = Object.fromEntries(
     [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => [`S${number}`, number]),

@@ -157,7 +157,8 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
         "200 ms",
         "S1 isolated",
         "S1",
-        "S2 S3 S4",
+        "S2 S3",
+        "S4 S5",
     } <= set(texts)
 
 

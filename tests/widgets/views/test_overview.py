@@ -1,36 +1,41 @@
 """The overview of a whole run: terms, leaders and faults."""
 
-from raftcore import Cluster
+from math import inf
+
+from raftcore import FIGURE_2, Cluster, Config
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.events import Crashed, Event, RoleChanged
-from widgets.views.playback.overview import MAX_TERMS, Overview
-from widgets.views.playback.playback_bar import term_state
-
-LEADER, FOLLOWER, CANDIDATE = Role.LEADER, Role.FOLLOWER, Role.CANDIDATE
+from widgets.views.playback.overview import Overview
 
 
-def overview_of(*events: Event) -> Overview:
+def overview_of(cluster: Cluster) -> Overview:
     overview = Overview()
-    overview.follow(Trace(["S1", "S2", "S3"], events), events[-1].at_ms)
+    overview.follow(cluster.trace, cluster.now_ms)
     return overview
 
 
-def test_a_term_begins_with_its_first_server_and_is_led_until_the_leader_stops():
-    overview = overview_of(
-        RoleChanged(100.0, "S1", CANDIDATE, 1),
-        RoleChanged(105.0, "S2", FOLLOWER, 1),
-        RoleChanged(110.0, "S1", LEADER, 1),
-        RoleChanged(500.0, "S2", CANDIDATE, 2),
-        RoleChanged(510.0, "S2", LEADER, 2),
-        RoleChanged(600.0, "S1", FOLLOWER, 2),
-        Crashed(700.0, "S2"),
-    )
-    assert list(map(term_state, overview.terms)) == [
-        (0.0, 0, "", None, None),
-        (100.0, 1, "S1", 110.0, 600.0),
-        (500.0, 2, "S2", 510.0, 700.0),
-    ]
+def test_a_leader_can_commit_while_an_isolated_follower_raises_its_term():
+    cluster = Cluster(size=3, seed=1, config=FIGURE_2)
+    cluster.run_for(500)
+    cluster.isolate(cluster.followers[0])
+    cluster.run_for(1_000)
+    overview = overview_of(cluster)
+    (period,) = overview.periods
+    assert (period.leader, period.term, period.to_ms) == (cluster.leader, 1, inf)
+    assert [term for _, term in overview.terms][:4] == [0, 1, 2, 3]
+
+
+def test_a_leader_cannot_commit_until_a_majority_has_restarted():
+    cluster = Cluster(size=3, seed=1, config=Config(snapshot_every=2))
+    for number in range(5):
+        cluster.client().set("k", number)
+    crash_ms = cluster.now_ms
+    followers = list(cluster.followers)
+    for name in followers:
+        cluster.crash(name)
+    cluster.run_for(50)
+    cluster.restart(followers[0])
+    first, second = overview_of(cluster).periods
+    assert (first.to_ms, second.span) == (crash_ms, (crash_ms + 50, inf))
 
 
 def test_each_event_is_read_once(monkeypatch):
@@ -48,17 +53,15 @@ def test_each_event_is_read_once(monkeypatch):
     assert sum(read) == len(cluster.trace)
 
 
-def test_what_is_kept_has_a_bound_and_the_longest_terms_stay():
-    events: list[Event] = []
-    for number in range(10 * MAX_TERMS):
-        at_ms = 10.0 * number + 5_000 * (number > 700)  # term 700 lasts longest
-        events += [
-            RoleChanged(at_ms, "S1", CANDIDATE, number),
-            RoleChanged(at_ms + 1, "S1", LEADER, number),
-        ]
-    overview = overview_of(*events)
-    terms = [span.term for span in overview.terms]
-    assert MAX_TERMS / 2 <= len(terms) <= MAX_TERMS
-    assert 700 in terms
-    assert terms == sorted(terms)
-    assert terms[-1] == 10 * MAX_TERMS - 1
+def test_what_is_kept_has_a_bound_and_the_longest_period_stays(monkeypatch):
+    monkeypatch.setattr("widgets.views.playback.overview.MAX_SPANS", 20)
+    cluster = Cluster(size=1, seed=1)
+    for term in range(1, 101):
+        cluster.run_for(3_000 if term == 40 else 400)
+        cluster.crash("S1")
+        cluster.restart("S1")
+    cluster.run_for(400)
+    overview = overview_of(cluster)
+    assert max(map(len, (overview.terms, overview.periods, overview.omitted))) <= 20
+    assert {40, 101} <= {period.term for period in overview.periods}
+    assert overview.terms[-1][1] == 101

@@ -7,7 +7,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
 from widgets.models.commit_history import sampled_steps
-from widgets.models.samples import Sample
+from widgets.models.samples import Sample, Span
 from widgets.models.series import ServerSeries, TimelineSeries
 from widgets.models.timeline import ended
 from widgets.views.commit_plot.state import CommitBarState, CommitLinesState, CommitLineState
@@ -32,17 +32,21 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
 
 
 def sampled_lines(
-    samples: list[Sample], series: TimelineSeries, view: ClusterView
+    samples: list[Sample], series: TimelineSeries, view: ClusterView, span: Span | None
 ) -> CommitLinesState:
-    """The lines and the bars of a whole run up to `view`, from samples of `commit_indexes`."""
+    """The lines and the bars up to `view`, from samples of `commit_indexes`.
+
+    The plot begins where `span` does, or else where the run does.
+    """
+    begin_ms = span[0] if span else 0.0
     return {
-        "span_ms": max(view.at_ms, 1.0),
+        "span_ms": max(view.at_ms - begin_ms, 1.0),
         "has_commit_indexes": view.reports_logs,
         "lines": [
             {"server": name, "commits": steps, "restarts": list(series.servers[name].restarts)}
             for name, steps in sampled_steps(samples, series).items()
         ],
-        "lanes": lane_states(series, 0.0, view.at_ms),
+        "lanes": lane_states(series, begin_ms, view.at_ms),
     }
 
 

@@ -29,7 +29,8 @@ import {
 /** @import { Model, Send } from "../../js/runtime.js" */
 /** @import { Label, Step } from "./plot_geometry.js" */
 
-const LABELS_PX = 62; // at the right of the lines
+const NAMES_PX = 60; // The width of a row of names, with the gaps on both sides of the number.
+const BOLD_DIGIT_PX = 8;
 const AXIS_PX = 17; // below them
 const LANES_SHARE = 0.55; // of the height, at most
 const MARGIN_PX = 7; // between the outermost lines and the edge
@@ -145,7 +146,8 @@ class CommitPlot {
     const [low, high] = indexRange(lines.flatMap((line) => line.commits));
     const bottom = size.height - AXIS_PX;
     this.left = 6 + DIGIT_PX * Math.max(2, withCommas.format(high).length);
-    time.width = Math.max(1, size.width - this.left - LABELS_PX);
+    const numberPx = BOLD_DIGIT_PX * Math.max(2, String(high).length);
+    time.width = Math.max(1, size.width - this.left - numberPx - NAMES_PX);
     setAttributes(this.plot, { transform: `scale(${this.scale}) translate(${this.left} 0)` });
     const top = this.drawBars(end, bottom);
     const unit = Math.max(1, bottom - top - 2 * MARGIN_PX) / (high - low);
@@ -268,7 +270,8 @@ class CommitPlot {
   }
 
   /**
-   * The labels stand at the moment shown.
+   * The labels stand at the moment shown. Only the first row of a label has its number, and the
+   * other rows are indented, so that they don't look like further values.
    * @param {Label[]} labels @param {number} bottom
    */
   drawMoment(labels, bottom) {
@@ -280,19 +283,23 @@ class CommitPlot {
       height: Math.max(0, bottom - 3),
     });
     setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : 0 });
-    setAttributes(this.labels, { transform: `translate(${(x + 5).toFixed(1)} 0)` });
+    const numberPx = BOLD_DIGIT_PX * String(labels[0]?.index ?? 0).length;
+    setAttributes(this.labels, { transform: `translate(${(x + 8 + numberPx).toFixed(1)} 0)` });
     const leadersIndex = this.state.commits[this.leader ?? ""];
-    const name = (/** @type {string} */ server) =>
-      svg("tspan", { "data-line": server }, `${server} `);
+    const number = () => svg("tspan", { class: "rl-commit-number", x: -5 });
+    const name = (/** @type {string} */ server, /** @type {number} */ place) =>
+      svg("tspan", { "data-line": server, x: place ? null : 0 }, `${server} `);
     reconcile(
       this.labels,
       labels,
       ({ servers }) => servers.join(),
-      ({ servers }) => svg("text", {}, ...servers.map(name)),
-      (node, { index, servers, y }) => {
+      ({ servers }) => svg("text", {}, number(), ...servers.map(name)),
+      (node, { index, servers, row, y }) => {
+        const [numberNode, ...nameNodes] = node.children;
+        setAttributes(numberNode, { text: row ? "" : String(index) });
         setAttributes(node, { y: y + 4, "data-leads": index === leadersIndex });
         for (const [place, server] of servers.entries())
-          setAttributes(node.children[place], { "data-pointed": server === this.pointed });
+          setAttributes(nameNodes[place], { "data-pointed": server === this.pointed });
       },
     );
   }

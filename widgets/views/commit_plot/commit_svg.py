@@ -5,6 +5,7 @@ from math import ceil, floor, inf, log10
 
 from raftcore.trace.view import ClusterView
 from widgets.models.commit_bars import CommitBar, place_labels
+from widgets.models.commit_labels import NAMES_PX, ROW_PX, commit_labels, number_px
 from widgets.models.series import Step
 from widgets.palette import SERVER_LINE, term_tint
 from widgets.text.labels import commit_title
@@ -25,12 +26,9 @@ from widgets.views.svg import (
 
 WIDTH = 520
 LEFT = 48
-RIGHT = 450
 TOP = 28
 LINES_PX = 160
 AXIS_PX = 24
-LABEL_PX = 14
-NAMES_PER_ROW = 3
 LANE_PX = 16
 
 
@@ -64,10 +62,11 @@ class StaticPlot:
         self._view = view
         self._end_ms = max(view.at_ms, 1.0)
         self._begin_ms = max(0.0, self._end_ms - lines["span_ms"])
-        steps = [step for line in lines["lines"] for step in line["commits"]]
-        indexes = [index for at_ms, index in steps if index is not None and at_ms <= view.at_ms]
+        steps = [step for line in lines["lines"] for step in self._steps_in_view(line["commits"])]
+        indexes = [index for _, index in steps if index is not None]
         self._low = min(indexes, default=0)
         self._high = max([self._low + 3, *indexes])
+        self._right = WIDTH - NAMES_PX - number_px(self._high)
         lanes = (list(filter(self._is_shown, map(_bar, lane))) for lane in lines["lanes"])
         self._lanes = [lane for lane in lanes if lane]
         self._top = TOP + LANE_PX * len(self._lanes)
@@ -84,7 +83,7 @@ class StaticPlot:
         )
         restarts = list(self._restarts())
         explained = "○ restart" if restarts else ""
-        legend = text(RIGHT, 18, explained, size=11, fill=SOFT, anchor="end")
+        legend = text(self._right, 18, explained, size=11, fill=SOFT, anchor="end")
         return picture(
             WIDTH,
             self._bottom + AXIS_PX,
@@ -99,11 +98,17 @@ class StaticPlot:
 
     def _x(self, at_ms: float) -> float:
         share = (at_ms - self._begin_ms) / (self._end_ms - self._begin_ms)
-        return LEFT + min(max(share, 0.0), 1.0) * (RIGHT - LEFT)
+        return LEFT + min(max(share, 0.0), 1.0) * (self._right - LEFT)
 
     def _y(self, index: float) -> float:
         share = (index - self._low) / (self._high - self._low)
         return self._bottom - 8 - share * (LINES_PX - 24)
+
+    def _steps_in_view(self, steps: Sequence[Step]) -> list[Step]:
+        """The steps on the time axis, and the last one before it."""
+        earlier_steps = [step for step in steps if step[0] < self._begin_ms]
+        later_steps = [step for step in steps if self._begin_ms <= step[0] <= self._view.at_ms]
+        return earlier_steps[-1:] + later_steps
 
     def _is_shown(self, bar: CommitBar) -> bool:
         return bar.begin_ms <= self._view.at_ms and bar.end_ms > self._begin_ms
@@ -134,7 +139,7 @@ class StaticPlot:
 
     def _axes(self) -> Iterator[str]:
         for index in ticks(self._low, self._high):
-            yield stroke((LEFT, self._y(index)), (RIGHT, self._y(index)), stroke=LINE)
+            yield stroke((LEFT, self._y(index)), (self._right, self._y(index)), stroke=LINE)
             yield text(LEFT - 6, self._y(index) + 4, f"{index:,}", size=11, fill=SOFT, anchor="end")
         for at_ms in ticks(self._begin_ms, self._end_ms):
             yield text(self._x(at_ms), self._bottom + 16, f"{at_ms:,} ms", size=11, fill=SOFT)
@@ -151,8 +156,7 @@ class StaticPlot:
         """The SVG path of a step line, with a gap wherever the index is None."""
         path = ""
         is_drawing = False
-        so_far = [(at_ms, index) for at_ms, index in steps if at_ms <= self._view.at_ms]
-        for at_ms, index in [*so_far, (self._end_ms, None)]:
+        for at_ms, index in [*self._steps_in_view(steps), (self._end_ms, None)]:
             if is_drawing:
                 path += f"H{self._x(at_ms):.1f}"
             if index is not None:
@@ -162,22 +166,13 @@ class StaticPlot:
         return path
 
     def _labels(self) -> Iterator[str]:
-        """One label for the running servers with the same commit index.
-
-        From the top down, each keeps clear of the one before.
-        """
-        running = [server for server in self._view.servers.values() if server.alive]
-        indexes = sorted({server.commit_index for server in running}, reverse=True)
-        rows = []
-        for index in indexes:
-            names = [server.id for server in running if server.commit_index == index]
-            ink = INK if self._view.leader in names else SOFT
-            for start in range(0, len(names), NAMES_PER_ROW):
-                words = " ".join(names[start : start + NAMES_PER_ROW])
-                rows.append((index, words, ink))
-        y = 0.0
-        for place, (index, words, ink) in enumerate(rows):
-            rows_below = len(rows) - 1 - place
-            y = max(self._y(index) + 4, y + LABEL_PX)
-            y = min(y, self._bottom - LABEL_PX * rows_below)
-            yield text(RIGHT + 6, y, words, size=11, fill=ink, bold=True, anchor="start")
+        servers = self._view.servers.values()
+        commits = {server.id: server.commit_index for server in servers if server.alive}
+        x = self._right + 4 + number_px(self._high)
+        for label in commit_labels(commits, self._y, self._bottom - 4):
+            has_leader = any(self._view.leader in names for names in label.rows)
+            ink = INK if has_leader else SOFT
+            yield text(x, label.y + 4, str(label.index), size=11, fill=ink, bold=True, anchor="end")
+            for row, names in enumerate(label.rows):
+                y = label.y + 4 + row * ROW_PX
+                yield text(x + 5, y, " ".join(names), size=11, fill=ink, anchor="start")

@@ -5,7 +5,7 @@
  * @typedef {[at_ms: number, index: number | null]} Step From this moment on, an index; null while
  *   the line has a gap.
  */
-/** @typedef {{ index: number, servers: string[], y: number }} Label One line of text. */
+/** @typedef {{ index: number, servers: string[], row: number, y: number }} Label One row. */
 
 export const ROW_PX = 13;
 export const DIGIT_PX = 7;
@@ -52,8 +52,8 @@ export function stepPath(steps, end, x, y) {
 }
 
 /**
- * The names of the servers, side by side if they have the same commit index. Labels keep clear of
- * each other, with their middles between `top` and `bottom`.
+ * The rows of names for each commit index, as in commit_labels.py. The first row is at the height
+ * of its line. Rows keep clear of each other, with their middles between `top` and `bottom`.
  * @param {Record<string, number>} commits
  * @param {(index: number) => number} y
  * @param {number} top
@@ -69,7 +69,8 @@ export function placeLabels(commits, y, top, bottom) {
     return Array.from({ length: count }, (_, row) => ({
       index,
       servers: names.slice(row * length, (row + 1) * length),
-      y: y(index) + (row - (count - 1) / 2) * ROW_PX,
+      row,
+      y: y(index),
     }));
   });
   let free = top;

@@ -1,5 +1,6 @@
-// Draws a whole run as a strip: a band for each term, pale while it has no leader, and marks for
-// faults and violations. It is grey where leaders were left out.
+// Draws a whole run as a strip, with marks for faults and violations. The strip has the colour of
+// the leader that can commit, or else the tint of the highest term. It is grey where periods were
+// left out.
 
 import { clockText, svg, termClass } from "../../js/nodes.js";
 
@@ -27,15 +28,15 @@ function drawSpan(time, begin, end, attributes) {
  * What began earlier is drawn up to the window's end: the future covers it.
  * @param {TimeWindow} time @param {OverviewState} overview
  */
-export function drawOverview(time, { terms, omitted, marks }) {
+export function drawOverview(time, { terms, periods, omitted, marks }) {
   return [
-    ...terms.flatMap(([begin, term, , led, until], place) => {
+    ...terms.flatMap(([begin, term], place) => {
       const end = terms[place + 1]?.[0] ?? Infinity;
-      const band = drawSpan(time, begin, end, { ...BAND, class: `rl-term ${termClass(term)}` });
-      if (led === null) return band;
-      const look = { ...BAND, class: `rl-led ${termClass(term)}` };
-      return [...band, ...drawSpan(time, led, Math.min(until ?? end, end), look)];
+      return drawSpan(time, begin, end, { ...BAND, class: `rl-term ${termClass(term)}` });
     }),
+    ...periods.flatMap(([begin, end, , term]) =>
+      drawSpan(time, begin, end ?? Infinity, { ...BAND, class: `rl-led ${termClass(term)}` }),
+    ),
     ...omitted.flatMap(([begin, end]) =>
       drawSpan(time, begin, end, { ...BAND, class: "rl-omitted" }),
     ),
@@ -71,10 +72,11 @@ export function nearestMark({ marks }, ms, near_ms) {
 export function momentText(overview, ms, near_ms) {
   const mark = nearestMark(overview, ms, near_ms);
   if (mark) return `${clockText(mark[0])}: ${mark[2]}`;
-  const leaders = overview.terms.filter(
-    ([, , , led, until]) => led !== null && led <= ms && ms < (until ?? Infinity),
-  );
-  const said = leaders.map(([, term, leader]) => `${leader} leads term ${term}`).join(", ");
+  const period = overview.periods.find(([begin, end]) => begin <= ms && ms < (end ?? Infinity));
+  if (period) {
+    const [, , leader, term] = period;
+    return `${clockText(ms)}: ${leader} leads term ${term}`;
+  }
   const isOmitted = overview.omitted.some(([begin, end]) => begin <= ms && ms < end);
-  return `${clockText(ms)}: ${said || (isOmitted ? "too many terms to show" : "no leader")}`;
+  return `${clockText(ms)}: ${isOmitted ? "too many changes to show" : "no leader has a majority"}`;
 }

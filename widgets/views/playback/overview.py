@@ -1,106 +1,128 @@
-"""A compact summary of a run's terms and leaders, for the scrubber.
+"""A compact summary of a run's terms and of who could commit, for the scrubber.
 
 Each event is read once, and memory is bounded however long the run is.
 """
 
 from bisect import bisect_right
 from itertools import groupby
+from math import inf
 
 from msgspec import Struct
+from msgspec.structs import replace
 
-from raftcore.trace.leaderships import LEADERSHIP_EVENTS, Leadership, LeadershipTracker
+from raftcore.trace.fold import apply_event
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.basic_types import Term
-from raftcore.vocabulary.events import RoleChanged
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary import events
+from raftcore.vocabulary.basic_types import ServerId, Term
 from widgets.models.samples import Span
+from widgets.text.cluster_status import can_commit
 from widgets.thinning import Values, thinned
 
-MAX_TERMS = 200
+MAX_SPANS = 200
+"""The maximum number of terms, and of periods with a leader that can commit."""
+
+QUORUM_EVENTS = (
+    events.RoleChanged,
+    events.ConfigurationChanged,
+    events.Created,
+    events.Started,
+    events.Crashed,
+    events.Halted,
+    events.Restarted,
+    events.Paused,
+    events.Resumed,
+    events.LinkChanged,
+    events.ConfigChanged,
+    events.ClockRateChanged,
+)
+"""The events that can change the answer of `can_commit`."""
 
 
-class TermSpan(Struct):
-    """A term and its leader.
+class CommitPeriod(Struct):
+    """A leader could commit from `from_ms` to `to_ms`, which is infinite while it still can."""
 
-    Attributes:
-        begin_ms: When the first server reached the term.
-        term: The term's number.
-        leadership: That of the server that was elected in it, or None.
-    """
-
-    begin_ms: float
+    leader: ServerId
     term: Term
-    leadership: Leadership | None = None
+    from_ms: float
+    to_ms: float = inf
+
+    @property
+    def span(self) -> Span:
+        return self.from_ms, self.to_ms
 
 
 class Overview:
-    """The overview of one trace.
+    """The overview of one trace. Its lists are thinned out if they get too long.
 
     Attributes:
-        terms: The terms, thinned out if there are too many.
-        omitted: The spans of time in which leaders were left out.
+        terms: When the first server reached each term, and the term.
+        periods: When a leader could commit, by the same test as in the lab's status line.
+        omitted: The spans of time in which periods were left out.
     """
 
     def __init__(self) -> None:
-        self.terms = [TermSpan(0.0, 0)]
+        self.terms: list[tuple[float, Term]] = [(0.0, 0)]
+        self.periods: list[CommitPeriod] = []
         self.omitted: list[Span] = []
         self._position = 0
-        self._tracker = LeadershipTracker()
+        self._view: ClusterView | None = None
+        """A view of only the QUORUM_EVENTS. The trace's own views would fold every event again."""
 
     def follow(self, trace: Trace, end_ms: float) -> None:
         """Read the new events of the trace, up to this time."""
         end = trace.position_at(end_ms)
-        for event in trace.select(LEADERSHIP_EVENTS, self._position, end):
-            leadership = self._tracker.absorb(event)
-            if type(event) is RoleChanged and event.term > self.terms[-1].term:
-                self._add_term(event)
-            if leadership is not None:
-                self._add_leadership(leadership)
+        view = self._view or replace(trace.view_after(0), entry_history=None)
+        new_events = trace.select(QUORUM_EVENTS, self._position, end)
+        # One action may change many links, and only the state after all of them counts.
+        for _, simultaneous_events in groupby(new_events, key=lambda event: event.at_ms):
+            for event in simultaneous_events:
+                view = apply_event(view, event)
+            self._update_terms(view)
+            self._update_periods(view)
+        self._view = view
         self._position = max(self._position, end)
 
-    def _add_term(self, event: RoleChanged) -> None:
-        self.terms.append(TermSpan(event.at_ms, event.term))
-        if len(self.terms) > MAX_TERMS:
+    def _update_terms(self, view: ClusterView) -> None:
+        term = max(server.current_term for server in view.servers.values())
+        _, latest_term = self.terms[-1]
+        if term > latest_term:
+            self.terms.append((view.at_ms, term))
+        if len(self.terms) > MAX_SPANS:
+            self.terms = thinned(self.terms, MAX_SPANS // 2, lambda start: start[0])
+
+    def _update_periods(self, view: ClusterView) -> None:
+        leaders = [server for server in view.leaders if can_commit(view, server)]
+        leader = max(leaders, key=lambda server: server.current_term, default=None)
+        if self.periods and self.periods[-1].to_ms == inf:
+            period = self.periods[-1]
+            if leader and (leader.id, leader.current_term) == (period.leader, period.term):
+                return
+            period.to_ms = view.at_ms
+        if leader:
+            self.periods.append(CommitPeriod(leader.id, leader.current_term, view.at_ms))
+        if len(self.periods) > MAX_SPANS:
             self._thin_out()
 
-    def _add_leadership(self, leadership: Leadership) -> None:
-        span = next((span for span in reversed(self.terms) if span.term == leadership.term), None)
-        if span is not None:
-            span.leadership = leadership
-
     def _thin_out(self) -> None:
-        """Keep the extremes of the leaderships, and of the times without a leader before them."""
-        before = leaderships(self.terms)
-        waits = gaps_before([*before.values(), *self.omitted])
+        """Keep the extremes of the periods, and of the gaps before them."""
+        spans = {period.span for period in self.periods}
+        gaps = gaps_before([*spans, *self.omitted])
 
-        def values(span: TermSpan) -> Values:
-            if span.term not in before:
-                return {"no leader": span.begin_ms}
-            led_ms, until_ms = before[span.term]
-            return {"led": until_ms - led_ms, "waited": waits[led_ms]}
+        def values(period: CommitPeriod) -> Values:
+            return {"length": period.to_ms - period.from_ms, "gap": gaps[period.from_ms]}
 
-        extremes = thinned(self.terms, MAX_TERMS // 2, lambda span: span.begin_ms, values)
-        kept = {span.term for span in (*extremes, self.terms[-1])}
-        kept |= {leadership.term for leadership in self._tracker.current.values()}
-        self.terms = [span for span in self.terms if span.term in kept]
-        self._omit([led for term, led in before.items() if term not in kept])
+        self.periods = thinned(self.periods, MAX_SPANS // 2, lambda period: period.from_ms, values)
+        self._omit(spans - {period.span for period in self.periods})
 
-    def _omit(self, spans: list[Span]) -> None:
-        """Add to `omitted`, and merge the spans between two kept leaders to bound their number."""
-        elected = sorted(led_ms for led_ms, _ in leaderships(self.terms).values())
-        ordered = sorted([*self.omitted, *spans])
+    def _omit(self, spans: set[Span]) -> None:
+        """Add to `omitted`, and merge the spans between two kept periods to bound their number."""
+        starts_ms = [period.from_ms for period in self.periods]
+        all_spans = sorted([*self.omitted, *spans])
         self.omitted = []
-        for _, group in groupby(ordered, key=lambda span: bisect_right(elected, span[0])):
+        for _, group in groupby(all_spans, key=lambda span: bisect_right(starts_ms, span[0])):
             begins, ends = zip(*group, strict=True)
             self.omitted.append((min(begins), max(ends)))
-
-
-def leaderships(terms: list[TermSpan]) -> dict[Term, Span]:
-    """When each term had a leader. The end is infinite while it leads."""
-    return {
-        span.term: (span.leadership.from_ms, span.leadership.to_ms)
-        for span in terms
-        if span.leadership is not None
-    }
 
 
 def gaps_before(spans: list[Span]) -> dict[float, float]:

@@ -26,7 +26,7 @@ from widgets.play.run_checker import CheckReport
 from widgets.play.traits import PlayerTraits
 from widgets.text.events import event_text
 from widgets.views.base import View, json_dict
-from widgets.views.playback.overview import Overview, TermSpan
+from widgets.views.playback.overview import Overview
 from widgets.views.playback.state import OverviewState, PlaybackState, RecipeState
 
 FRAMES_PER_OVERVIEW = 5
@@ -217,20 +217,20 @@ class PlaybackBar(View, PlayerTraits):
         }
 
 
-def term_state(span: TermSpan) -> tuple[float, int, str, float | None, float | None]:
-    """A term's beginning and number, its leader, and from when to when that server led."""
-    led = span.leadership
-    if led is None:
-        return span.begin_ms, span.term, "", None, None
-    return span.begin_ms, span.term, led.leader, led.from_ms, ended(led.to_ms)
-
-
 def overview_state(
     trace: Trace, overview: Overview, faults: Iterable[NotableEvent], checked: CheckReport
 ) -> OverviewState:
-    """What the scrubber shows: the terms, and a mark for each fault and violation."""
-    terms = [term_state(span) for span in overview.terms]
-    state: OverviewState = {"terms": terms, "omitted": overview.omitted, "marks": []}
+    """What the scrubber shows: terms, who can commit, and a mark for each fault and violation."""
+    periods = [
+        (period.from_ms, ended(period.to_ms), period.leader, period.term)
+        for period in overview.periods
+    ]
+    state: OverviewState = {
+        "terms": list(overview.terms),
+        "periods": periods,
+        "omitted": overview.omitted,
+        "marks": [],
+    }
     view = trace.view()
     for fault in faults:
         text = event_text(cast("AnyEvent", trace[fault.position]), view)

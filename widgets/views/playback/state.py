@@ -48,11 +48,13 @@ class OverviewState(TypedDict):
     """A whole run.
 
     Attributes:
-        terms: (begin_ms, term, leader, led from, led until).
-        omitted: (begin_ms, end_ms) of each span in which leaders were left out.
+        terms: (begin_ms, term).
+        periods: (begin_ms, end_ms or None, leader, term) while a leader can commit.
+        omitted: (begin_ms, end_ms) of each span in which periods were left out.
         marks: (at_ms, kind, text).
     """
 
-    terms: list[tuple[float, int, str, float | None, float | None]]
+    terms: list[tuple[float, int]]
+    periods: list[tuple[float, float | None, str, int]]
     omitted: list[tuple[float, float]]
     marks: list[tuple[float, Literal["fault", "violation"], str]]

@@ -17,6 +17,7 @@ CONTROLS = [
     ".rl-command [data-do=submit]",
     ".rl-drawer [role=tab]",
 ]
+TOGGLE_PRESENTATION_MODE = "jupyterapp.commands.execute('application:toggle-presentation-mode')"
 
 
 def expect_in_sight(page: Page, parts: list[str]) -> None:
@@ -28,7 +29,7 @@ def expect_in_sight(page: Page, parts: list[str]) -> None:
 
 
 def expect_no_scrolling(page: Page) -> None:
-    """Nothing lies behind the toolbar or the drawer, which stay in place while a lab scrolls."""
+    """Nothing lies behind the toolbar or the actions, which stay in place while a lab scrolls."""
     lab = page.locator(".rl-lab")
     wait_until(page, lambda: lab.evaluate("(lab) => lab.scrollHeight <= lab.clientHeight"))
 
@@ -90,7 +91,11 @@ def test_maximise_fills_the_window_until_escape(notebook: Page, cell: str):
     type_size = "node => parseFloat(getComputedStyle(node).fontSize)"
     small = heading.evaluate(type_size)
     button(notebook, "maximise").click()
-    assert heading.evaluate(type_size) >= 1.4 * small
+    assert heading.evaluate(type_size) == small
+    notebook.evaluate(TOGGLE_PRESENTATION_MODE)
+    large = heading.evaluate(type_size)
+    notebook.evaluate(TOGGLE_PRESENTATION_MODE)
+    assert large >= 1.4 * small
     expect_in_sight(notebook, [*RUN, *CONTROLS])
 
     button(notebook, "more-controls").click()

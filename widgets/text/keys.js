@@ -33,6 +33,7 @@ export const CONTROL_KEYS = [
   { label: "Home End", about: "on the scrubber: to the beginning or the end" },
   { label: "Page ↑ ↓", about: "on the scrubber: to the next or previous notable event" },
   { label: "+ − 0", about: "on the scrubber and on the timeline: zoom in, zoom out, show all" },
+  { label: "Enter", about: "on a line between the views: reset it; the arrows move it" },
   { label: "Esc", about: "close what is open" },
 ];
 

@@ -210,7 +210,7 @@ export const PLAYBACK = {
   back: "Go back by one event (←)",
   more: "Recipes, fork, share, load, faults and keys",
   maximise: "Maximise",
-  maximiseAbout: "Fill the window, with larger type. Escape returns.",
+  maximiseAbout: "Fill the window. Escape returns.",
   speedTitle: "How much simulated time passes in one second",
   undo: "Take back the latest action up to the moment shown (z)",
   fork: "Start a second run from this moment; this one does not change",
@@ -331,6 +331,12 @@ export const PAGE = {
   copied: "Copied.",
   selected: "The text is selected: copy it yourself.",
   tooOld: "This browser is too old for this page: it needs a version from mid-2024 or later.",
+};
+
+export const SPLITTERS = {
+  row: "height of the top row",
+  column: "width of the left column",
+  about: "Drag to resize. Double-click to reset.",
 };
 
 export const LAB = {

@@ -23,6 +23,9 @@ const SLIDER_PX = 12;
 const WANTED_LINES = 4;
 const LOWEST_ROW_PX = 12;
 const TERM_ROW_PX = 20;
+/** With this many servers, the rows are lower, to leave room for the list. */
+const MANY_SERVERS = 8;
+const CROWDED_ROW_PX = 16;
 const COMMAND_ROW_PX = 30;
 const TWO_LINES_PX = 26;
 const NARROW_BOX_PX = 300;
@@ -238,7 +241,8 @@ export class LogLayout {
       this.heightOfRows(SLIDER_PX + lines * LINE_PX);
     let lines = WANTED_LINES;
     while (lines > 1 && rowsWith(lines) < LOWEST_ROW_PX) lines -= 1;
-    while (rowsWith(lines + 1) >= TERM_ROW_PX) lines += 1;
+    const wantedRow = this.state.servers.length < MANY_SERVERS ? TERM_ROW_PX : CROWDED_ROW_PX;
+    while (rowsWith(lines + 1) >= wantedRow) lines += 1;
     this.listRows = lines;
     this.rowHeight = Math.min(TERM_ROW_PX, rowsWith(lines));
   }

@@ -2,6 +2,7 @@
 
 import { html, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
+import { addSplitters } from "../../js/splitters.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { shownClients, updateClients } from "./clients.js";
 import { makeClock } from "./clock.js";
@@ -119,6 +120,7 @@ class Ring {
       new ResizeObserver(() => this.resize(box)),
     ];
     for (const observer of this.observers) observer.observe(box);
+    this.removeSplitters = addSplitters(this.root);
   }
 
   /** Follows what other views of the lab select and talk about. */
@@ -321,6 +323,7 @@ class Ring {
   }
 
   stop() {
+    this.removeSplitters();
     cancelAnimationFrame(this.request);
     this.visible = false;
     this.menu.stop();

@@ -1,0 +1,157 @@
+// The two lines of the lab's grid, as ARIA's window splitters. They only note the user's choice on
+// the grid, and layout.css applies it.
+
+import { SPLITTERS } from "../text/views.js";
+import { html, setAttributes, unitOf } from "./nodes.js";
+
+const KEY_STEP_PX = 20;
+
+/** `sides` and `arrows` begin at the top or left. A side below `smallest` × --rl-px is hidden. */
+const AXES = /** @type {const} */ ([
+  {
+    name: "row",
+    orientation: "horizontal",
+    sides: ["top", "bottom"],
+    arrows: ["ArrowUp", "ArrowDown"],
+    coordinate: "y",
+    dimension: "height",
+    smallest: 140,
+  },
+  {
+    name: "column",
+    orientation: "vertical",
+    sides: ["left", "right"],
+    arrows: ["ArrowLeft", "ArrowRight"],
+    coordinate: "x",
+    dimension: "width",
+    smallest: 180,
+  },
+]);
+
+class Splitter {
+  /** @param {HTMLElement} grid @param {(typeof AXES)[number]} axis */
+  constructor(grid, axis) {
+    this.grid = grid;
+    this.axis = axis;
+    /** The pane outlives its labs, so it keeps the share for the next one. */
+    this.pane = grid.closest(".jupyterlab-sidecar");
+    this.paneAttribute = `data-rl-${axis.name}-share`;
+    /** The distance from the line at which the pointer took hold of it. */
+    this.grip = 0;
+    this.node = html("div", {
+      class: `rl-splitter rl-${axis.name}-splitter`,
+      role: "separator",
+      tabindex: "0",
+      title: SPLITTERS.about,
+      "aria-label": SPLITTERS[axis.name],
+      "aria-orientation": axis.orientation,
+    });
+    this.listen();
+    grid.append(this.node);
+    const savedShare = this.pane?.getAttribute(this.paneAttribute);
+    this.setShare(savedShare ? Number(savedShare) : null);
+  }
+
+  listen() {
+    const { node, axis } = this;
+    node.addEventListener("pointerdown", (event) => {
+      if (event.button !== 0) return;
+      node.setPointerCapture(event.pointerId);
+      this.grip = event[axis.coordinate] - this.origin - this.position;
+    });
+    node.addEventListener("pointermove", (event) => {
+      if (!node.hasPointerCapture(event.pointerId)) return;
+      this.moveTo(event[axis.coordinate] - this.origin - this.grip);
+    });
+    // The focus stays where it is, so that Space still plays after a drag.
+    node.addEventListener("mousedown", (event) => event.preventDefault());
+    node.addEventListener("dblclick", () => this.setShare(null));
+    node.addEventListener("keydown", (event) => this.onKey(event));
+    node.addEventListener("focus", () => this.announce());
+  }
+
+  get origin() {
+    return this.grid.getBoundingClientRect()[this.axis.coordinate];
+  }
+
+  get length() {
+    return this.grid.getBoundingClientRect()[this.axis.dimension];
+  }
+
+  get smallest() {
+    return this.axis.smallest * unitOf(this.grid);
+  }
+
+  /** The size of the grid's first row or column, in pixels. */
+  get position() {
+    const tracks = getComputedStyle(this.grid).getPropertyValue(`grid-template-${this.axis.name}s`);
+    return Number(tracks.match(/[\d.]+/));
+  }
+
+  /** @param {KeyboardEvent} event */
+  onKey(event) {
+    const { position, length, smallest } = this;
+    const [back, forward] = this.axis.arrows;
+    if (event.key === back) this.moveTo(Math.min(position - KEY_STEP_PX, length - smallest));
+    else if (event.key === forward) this.moveTo(Math.max(position + KEY_STEP_PX, smallest));
+    else if (event.key === "Home") this.setShare(0);
+    else if (event.key === "End") this.setShare(100);
+    else if (event.key === "Enter") this.setShare(null);
+    else return;
+    event.preventDefault();
+  }
+
+  /** @param {number} position */
+  moveTo(position) {
+    const { length, smallest } = this;
+    if (position < smallest) this.setShare(0);
+    else if (position > length - smallest) this.setShare(100);
+    else this.setShare((100 * position) / length);
+  }
+
+  /** @param {number | null} share The percentage for the first side, or null for the default. */
+  setShare(share) {
+    const { sides, smallest } = this.axis;
+    const showsBoth = share !== null && share > 0 && share < 100;
+    // The limits keep both sides usable if the pane shrinks later.
+    const limit = `${smallest} * var(--rl-px)`;
+    const size = showsBoth ? `clamp(${limit}, ${share}%, 100% - ${limit})` : null;
+    this.grid.style.setProperty(`--dragged-${sides[0]}`, size);
+    setAttributes(this.grid, {
+      [`data-hides-${sides[0]}`]: share === 0,
+      [`data-hides-${sides[1]}`]: share === 100,
+    });
+    if (this.pane) setAttributes(this.pane, { [this.paneAttribute]: share });
+    this.announce();
+  }
+
+  announce() {
+    const share = Math.round((100 * this.position) / this.length);
+    setAttributes(this.node, { "aria-valuenow": share });
+  }
+}
+
+/**
+ * Adds the splitters to the grid around a ring, once it is in the page. Returns what removes them.
+ * @param {HTMLElement} ring
+ */
+export function addSplitters(ring) {
+  /** @type {Splitter[]} */
+  let splitters = [];
+  let frame = 0;
+  const add = () => {
+    const grid = ring.closest(".rl-lab-run:not(.rl-lab-compared)")?.parentElement;
+    if (grid) splitters = AXES.map((axis) => new Splitter(grid, axis));
+  };
+  const opening = new ResizeObserver(() => {
+    if (!ring.offsetParent) return;
+    opening.disconnect();
+    frame = requestAnimationFrame(add); // Sizes must not change while the browser reports them.
+  });
+  opening.observe(ring);
+  return () => {
+    opening.disconnect();
+    cancelAnimationFrame(frame);
+    for (const { node } of splitters) node.remove();
+  };
+}

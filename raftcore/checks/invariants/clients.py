@@ -114,6 +114,8 @@ class ClientIntegrity(Invariant):
         command = entry.command
         if not isinstance(command, KeyCommand) or value_argument(command) is None:
             return describe_effect(event)
+        if event.changed_key is None:
+            return f"changed nothing instead of {key_text(command.key)}"
         if command.key != event.changed_key:
             return f"changed {' instead of '.join(contrast_keys(event.changed_key, command.key))}"
         before = self.state.reference_kv.value(command.key, event.index - 1)

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Locator, Page, expect
 
-from browser.lab_page import LIMIT_MS, wait_until
+from browser.lab_page import LIMIT_MS, button, wait_until
 from browser.notebook_page import put
 from browser.screen import moments
 from browser.screen.screen import LAPTOP, LARGE, Screen, Size
@@ -109,6 +109,25 @@ def test_the_table_follows_the_latest_key_until_the_user_scrolls(notebook: Page)
     top = box.evaluate(TOP_KEY)
     write("a key above all others", differing=5)
     assert box.evaluate(TOP_KEY) == top
+
+
+def test_the_table_still_follows_after_maximise_has_scrolled_it(notebook: Page):
+    screen = Screen(notebook)
+    screen.open("5 servers")
+    stores = notebook.get_by_role("region", name="kvStore")
+
+    def write(*names: str) -> None:
+        writes = f"for name in {names}: stage.lab.cluster.client().set(name, 'user@example.org')"
+        put(notebook, f"{writes}\nstage.lab.cluster.run_for(200); stage.flush()")
+        expect_in_sight(stores, names[-1])
+
+    # These rows wrap only in the docked lab, so Maximise makes the list shorter.
+    write(*(f"tenants/acme-corporation/eu-central-1/users/{user}" for user in range(30)), "zzz")
+    button(notebook, "maximise").click()
+    screen.logs_in_view()  # This waits until the page has caught up.
+    notebook.keyboard.press("Escape")
+    screen.logs_in_view()
+    write("aaa")
 
 
 def lines_docked_and_maximised(notebook: Page, size: Size) -> list[int]:

@@ -16,8 +16,10 @@ export class KeyScroller {
   /** The row at the top of the box, and how far it is scrolled out. @type {string | undefined} */
   topKey;
   topOffset = 0;
-  /** The scroll position that was last seen. Any other one is the user's doing. */
+  /** The scroll position that was last seen. */
   position = 0;
+  /** The size of the box that was last seen. */
+  knownSize = "";
   /** Whether the user last scrolled to the very end, which moves when its rows arrive. */
   isAtEnd = false;
 
@@ -25,12 +27,19 @@ export class KeyScroller {
   constructor(footer, onUserScroll) {
     this.rows = html("div", { role: "list" });
     const onscroll = () => {
-      if (Math.abs(this.box.scrollTop - this.position) < 1) return;
+      // The browser itself scrolls a box whose size changes, which must not count as the user's.
+      const isResized = this.size !== this.knownSize;
+      this.knownSize = this.size;
+      if (isResized || Math.abs(this.box.scrollTop - this.position) < 1) return;
       this.noteTop();
       this.isAtEnd = this.position + this.box.clientHeight >= this.box.scrollHeight - 1;
       onUserScroll();
     };
     this.box = html("div", { class: "rl-keys", onscroll }, this.rows, footer);
+  }
+
+  get size() {
+    return `${this.box.clientWidth} ${this.box.clientHeight}`;
   }
 
   get rowPx() {
@@ -97,6 +106,7 @@ export class KeyScroller {
 
   noteTop() {
     this.position = this.box.scrollTop;
+    this.knownSize = this.size;
     const nodes = this.nodes();
     const bottom = this.position + this.box.clientHeight;
     const place = nodes.findIndex(

@@ -28,6 +28,16 @@ function makeSwitch(root) {
   return buttons;
 }
 
+/**
+ * A run's titles, in the order of preference. Each begins like its name in the list of runs.
+ * @param {Pick<RunTitleState, "name" | "end">} state
+ */
+export function titles({ name, end }) {
+  const beginnings = [...name.matchAll(/:? /g)].map(({ index }) => `${name.slice(0, index)}…`);
+  const names = [name, ...beginnings.reverse()];
+  return end ? [...names.map((text) => `${text}, ${end}`), ...names] : names;
+}
+
 /** @param {HTMLElement} root @param {Send} send */
 function startRunTitle(root, send) {
   const name = html("b");
@@ -70,8 +80,7 @@ function startRunTitle(root, send) {
     const buttons = state.selected ? parts : [select, alone];
     if (!root.contains(buttons[0])) name.after(...buttons);
     refreshTabStop();
-    const end = state.end ? `, ${state.end}` : "";
-    names = [state.name + end, `run ${run}${end}`, `run ${run}`];
+    names = titles(state);
     setAttributes(name, { title: names[0] });
     showName();
   }

@@ -48,6 +48,7 @@ from widgets.play.run_adapter import adapt_run
 from widgets.play.schedule import Schedule
 from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.play.story_steps import StoryProgress
+from widgets.text.commands import action_text
 from widgets.text.error_text import error_text, log_unexpected
 
 CLOSED = "this lab is closed; Lab(cluster) opens a new one on its cluster"
@@ -572,11 +573,21 @@ class Player:
     def _publish_if_changed(self) -> None:
         with self._lock:
             moments = self.playhead.moments
+            self._announce_unseen_action()
             lab = self.lab_state(moments)
             has_changed = (moments, lab) != self._last_sent
             shown_panes = self.playhead.panes[: len(moments)]
             if has_changed or any(pane.is_reopened for pane in shown_panes):
                 self._send(moments, lab)
+
+    def _announce_unseen_action(self) -> None:
+        """Confirm an action from a cell while the past is shown, where it changes nothing."""
+        action = self.playhead.take_unseen_action()
+        if action is not None:
+            self.confirmation = (
+                f"New action at {action.at_ms:,.0f} ms, after the moment shown: "
+                f"{action_text(action)}."
+            )
 
     def _send(self, moments: tuple[RunMoment, ...], lab: LabState) -> None:
         """Send the compared run first, so its frame is ready when its views are created."""

@@ -22,6 +22,7 @@ from raftcore.trace.diff import Difference
 from raftcore.trace.handle import fixed_run, is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
+from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
 from raftcore.vocabulary.scalars import as_int
 from widgets.play.branch import (
@@ -66,6 +67,8 @@ class Playhead:
         self._divergence: Divergence | None = None
         # None follows the end of the selected run. A recording starts at its beginning.
         self._moment_ms: float | None = None if self.main.branch.adapter.can_continue else 0.0
+        self._known_actions = (0, 0)
+        """The number of the run whose past is shown, and how many of its actions are not news."""
         self.lock = RLock()
         """Held by each method that reads or changes several fields, and by a player for longer."""
 
@@ -170,14 +173,29 @@ class Playhead:
         moment = self.moment_of(pane)
         return moment.branch.adapter.can_continue and moment.at_ms >= moment.end_ms
 
+    def take_unseen_action(self) -> Action | None:
+        """The latest action that code has requested while the past is shown, returned only once."""
+        with self.lock:
+            branch = self.main.branch
+            number, known_count = self._known_actions
+            if self._moment_ms is None or number != branch.number:
+                return None
+            requests = branch.adapter.requested_actions[known_count:]
+            self._known_actions = (number, known_count + len(requests))
+            return requests[-1].action if requests else None
+
     # ---- moving
 
     def go_to(self, at_ms: float) -> None:
         """Show this moment, or the end if the run has not got that far. Raises ConfigError."""
         with self.lock:
             self.follow_handle()
-            self.main.branch.run.trace.position_at(at_ms)  # refuses an invalid time
-            self._moment_ms = float(at_ms) if at_ms < self.main.branch.adapter.end_ms else None
+            branch = self.main.branch
+            branch.run.trace.position_at(at_ms)  # refuses an invalid time
+            known_number, _ = self._known_actions
+            if self._moment_ms is None or known_number != branch.number:
+                self._known_actions = (branch.number, len(branch.adapter.requested_actions))
+            self._moment_ms = float(at_ms) if at_ms < branch.adapter.end_ms else None
 
     def go_to_event(self, position: int) -> None:
         """Show the moment of the event at this position of the trace. Raises ConfigError."""

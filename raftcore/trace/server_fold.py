@@ -285,6 +285,7 @@ def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
     return ServerView(
         id=server.id,
         alive=False,
+        killed=not event.power_loss,
         role=None,
         current_term=server.current_term,
         voted_for=server.voted_for,

@@ -107,6 +107,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
             `synced_index` are unknown.
         saved_log: The log that an opaque node has saved, if the lab can read it.
         halted: Why the server stopped by itself, or "".
+        killed: Whether it is down because only its process ended, without a power failure.
         role: Its role, or None while it is down.
         encoded_store: Its store, with each value as the text of `encode_value`.
         changed_keys: The keys that it wrote or removed last, the latest first. They go back at most
@@ -143,6 +144,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     alive: bool = True
     paused: bool = False
     halted: str = ""
+    killed: bool = False
     role: Role | None = Role.FOLLOWER
     current_term: Term = 0
     voted_for: ServerId | None = None

@@ -1,8 +1,8 @@
-"""A user's own command in the command field."""
+"""The command field: a user's own command, input methods, and the choice of the client."""
 
 from playwright.sync_api import Page, expect
 
-from browser.lab_page import LIMIT_MS, opened
+from browser.lab_page import LIMIT_MS, button, opened
 
 SHOP = """
 from raftcore import Cluster, Refused
@@ -37,3 +37,25 @@ def test_the_field_shows_the_parameters_then_a_mistake_then_the_answer(notebook:
     expect(hint).to_be_visible()
     field.press("Enter")
     expect(bar.get_by_text("sold out")).to_be_visible(timeout=LIMIT_MS)
+
+
+def test_the_keys_of_an_input_method_do_nothing_and_submit_keeps_the_client(notebook: Page):
+    lab = opened(notebook, SHOP.replace("Lab(cluster)", "Lab(cluster, playing=False)"))
+    field = lab.locator("[data-field=text]")
+    button(lab, "maximise").click()
+    field.fill("SET city なら")
+    for text_field in lab.locator(".rl-lab input[type=text]").all():
+        for key in ("Enter", "Escape", "ArrowDown"):
+            text_field.dispatch_event("keydown", {"key": key, "isComposing": True})
+            text_field.dispatch_event("keydown", {"key": key, "keyCode": 229})  # as in Safari
+    expect(button(lab, "maximise")).to_have_attribute("aria-pressed", "true")
+    expect(lab.locator(".rl-lab :popover-open")).to_have_count(0)
+
+    # An earlier command would have kept C1 waiting.
+    field.fill("SET city 奈良")
+    for client in ("C1", "C2"):
+        field.press("Enter")
+        expect(lab.locator(".rl-command")).to_contain_text(f"{client} SET city", timeout=LIMIT_MS)
+        expect(lab.locator(".rl-command")).to_contain_text("奈良")
+        expect(lab.locator(".rl-command [aria-label=client]")).to_have_value("C1")
+    field.press("Escape")

@@ -188,7 +188,7 @@ def test_keys_act_or_say_why_not(lab: Page):
     button(lab, "crash").click()
     expect(server(lab, "S3")).to_have_attribute("aria-label", re.compile("crashed"))
     lab.keyboard.press("c")
-    expect(said).to_have_text("it has already crashed")
+    expect(said).to_have_text("it is already down")
     expect(said).to_have_text("", timeout=LIMIT_MS)
     lab.keyboard.press("r")  # also after a click on a button
     expect(server(lab, "S3")).to_have_attribute("aria-label", re.compile("follower"))

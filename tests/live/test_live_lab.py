@@ -11,7 +11,7 @@ from raftcore.recording import Recording
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Append
 from raftcore.vocabulary.errors import ControlError
-from widgets import Lab, Replay
+from widgets import Lab, PlaybackBar, Replay
 from widgets.page.html_export import page_html
 from widgets.play.player_commands import handle_command
 
@@ -37,7 +37,11 @@ def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
         assert player.playhead.shown_ms > paused_ms
         assert player.playhead.view.servers[first].alive
 
+        bar = PlaybackBar(cluster)
+        assert bar.state["is_real_time"]
         handle_command(player, {"type": "GoToTime", "at_ms": paused_ms})
+        wait_until(lambda: not bar.state["is_real_time"])
+        bar.close()
         assert not player.playhead.view.servers[first].alive
         handle_command(player, {"type": "Crash", "server": first})
         assert "Back to now" in lab.notice

@@ -38,6 +38,7 @@ import { answerQuestions } from "./why.js";
  */
 
 const MAX_MISSED_HEARTBEATS = 6;
+const INPUT_METHOD_KEY_CODE = 229;
 
 // ---- keys
 
@@ -94,6 +95,18 @@ function letEnterChangeInputs(root) {
     if (event.inputType === "insertLineBreak") event.stopPropagation();
   };
   root.addEventListener("beforeinput", hide, { capture: true });
+}
+
+/**
+ * Hides the keys of an input method from our handlers: its Enter confirms a word, and its Escape
+ * discards one. Safari ends the composition before it sends the key, so only the key code tells.
+ * @param {HTMLElement} root
+ */
+function ignoreInputMethodKeys(root) {
+  const hide = (/** @type {KeyboardEvent} */ event) => {
+    if (event.isComposing || event.keyCode === INPUT_METHOD_KEY_CODE) event.stopPropagation();
+  };
+  root.addEventListener("keydown", hide, { capture: true });
 }
 
 /** @param {EventTarget | null} node @param {string} key */
@@ -263,6 +276,7 @@ export function defineView(name, start) {
     root.addEventListener("rl-key", (/** @type {any} */ event) => {
       if (view.key?.(event.detail)) event.preventDefault();
     });
+    ignoreInputMethodKeys(root);
     dispatchKeys(root);
     keepFocusOnClick(root);
     letEnterChangeInputs(root);

@@ -266,7 +266,6 @@ interface RequestState {
 
 Attributes:
     leader: The running leader of the latest term, which gets a command "to leader".
-    free_clients: Those of `clients` that are not waiting; there is at least one.
     verbs: All verbs, those of custom commands first.
     usages: Each custom command with its parameters, such as "INCR key".
     waiting_client: The client that "Why?" asks about. It need not be that of `request`.
@@ -280,7 +279,6 @@ interface CommandBarState {
   splits: SplitState[];
   can_heal: boolean;
   clients: string[];
-  free_clients: string[];
   verbs: string[];
   usages: string[];
   examples: ExampleState[];
@@ -626,6 +624,7 @@ interface RecipeState {
 
 Attributes:
     frame: The frame's number.
+    is_real_time: Whether the present of a live cluster is shown, where `speed` has no effect.
     workload_rate, nemesis_every_ms: 0 while none is running.
     has_programs: Whether the workload consists of client programs, which have no rate.
     seed: In decimal digits, or "" if it is not shown.
@@ -638,6 +637,7 @@ interface PlaybackState {
   can_continue: boolean;
   playing: boolean;
   speed: number;
+  is_real_time: boolean;
   workload_rate: number;
   has_programs: boolean;
   nemesis_every_ms: number;
@@ -701,6 +701,7 @@ interface ServerState {
   alive: boolean;
   paused: boolean;
   halted: string;
+  killed: boolean;
   role: "follower" | "candidate" | "leader" | "non-leader";
   term: number;
   leader: string | null;

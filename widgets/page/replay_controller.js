@@ -348,6 +348,7 @@ class ReplayController {
       playing,
       speed,
       workload_rate: 0,
+      is_real_time: false,
       has_programs: false,
       nemesis_every_ms: 0,
       seed: "", // the title has it

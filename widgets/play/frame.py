@@ -118,6 +118,7 @@ class Frame(Struct, frozen=True, kw_only=True):
         trace: Covers the whole run, as do `notable_events` and `end_ms`.
         past: Whether the moment is before the end of the run.
         can_continue: Whether the run can advance beyond its current end.
+        is_live: Whether the run is a live cluster.
         events: The events since the previous frame; after a discontinuity, the latest ones.
         position: The number of events up to this moment.
         discontinuity: Counts the jumps in time and between runs.
@@ -137,6 +138,7 @@ class Frame(Struct, frozen=True, kw_only=True):
     end_ms: float = 0.0
     past: bool = False
     can_continue: bool = True
+    is_live: bool = False
     check_report: CheckReport = CheckReport()
     events: tuple[AnyEvent, ...] = ()
     position: int = 0

@@ -181,6 +181,7 @@ class Pane:
             end_ms=moment.end_ms,
             past=moment.at_ms < moment.end_ms,
             can_continue=branch.adapter.can_continue,
+            is_live=branch.adapter.is_live,
             check_report=branch.checker.report_at(position, not lab.playing, view),
             events=events,
             position=position,

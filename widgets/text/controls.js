@@ -7,7 +7,7 @@ export const PAUSED = "it is paused: resume it first";
 /** Why a server does nothing, or "". @param {ServerState} server */
 export function downText(server) {
   if (server.alive) return "";
-  return server.halted ? `it has halted: ${server.halted}` : "it is crashed: restart it first";
+  return server.halted ? `it has halted: ${server.halted}` : "it is down: restart it first";
 }
 
 export const CONTROL_TEXTS = {
@@ -214,7 +214,7 @@ export const REFUSALS = {
   isVoter: "it is already a voter",
   isLearner: "it is already a learner",
   noMember: "it is not a member",
-  crashed: "it has already crashed",
+  crashed: "it is already down",
   running: "it is running",
   paused: "it is already paused",
   notPaused: "it is not paused",

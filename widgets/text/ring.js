@@ -20,7 +20,7 @@ export const SHAPES = {
   asking: "asks for pre-votes",
   candidate: "candidate",
   leader: "leader",
-  crashed: "crashed",
+  crashed: "crashed or killed",
   paused: "paused",
   learner: "learner",
   outsider: "not a member",
@@ -140,6 +140,7 @@ export function votedForText(server) {
 
 /** @param {ServerState} server */
 function conditions(server) {
+  if (server.killed) return ["killed"];
   if (!server.alive) return [server.halted ? `halted: ${server.halted}` : "crashed"];
   return [
     server.role,

@@ -211,6 +211,7 @@ export const PLAYBACK = {
   more: "Recipes, fork, share, load, faults and keys",
   maximise: "Maximise",
   maximiseAbout: "Fill the window. Escape returns.",
+  realTime: "Live servers run in real time. Go to an earlier moment to choose a speed",
   speedTitle: "How much simulated time passes in one second",
   undo: "Take back the latest action up to the moment shown (z)",
   fork: "Start a second run from this moment; this one does not change",
@@ -297,7 +298,7 @@ export const FAULTS = {
 };
 
 export const COMMANDS = {
-  client: "The client that sends the command. Each sends one at a time.",
+  client: "The client that sends the command. While it waits for an answer, an idle one does.",
   submit: "Send the command (Enter)",
   notAllowed: "This challenge does not allow it",
   example: "SET mykey myvalue",

@@ -30,8 +30,7 @@ def line_of(cluster: Cluster) -> str:
 
 
 def write(cluster: Cluster, city: str, through: str | None) -> None:
-    client = state_of(cluster)["free_clients"][0]
-    ClusterAdapter(cluster).execute(SubmitText(client, f"SET city {city}", through))
+    ClusterAdapter(cluster).execute(SubmitText("C1", f"SET city {city}", through))
 
 
 def logs_with(cluster: Cluster, city: str) -> set[str]:
@@ -80,7 +79,6 @@ def test_commands_that_come_faster_than_frames_are_not_queued():
     for number in range(4):
         ClusterAdapter(cluster).execute(SubmitText("C1", f"SET x {number}"))
     assert set(cluster.view.pending) == {"C1", "C2", "C3", "C4"}
-    assert state_of(cluster)["free_clients"] == ["C5"]
     assert client_states(cluster.view)[2]["about"] == Mentions("2 waiting")
 
 

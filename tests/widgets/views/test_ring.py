@@ -451,3 +451,12 @@ def test_a_server_has_its_vote():
     view = cluster_view(server("S1", voted_for="S2"), server("S2"))
     servers = Ring().view_state(Frame(view=view))["servers"]
     assert [one["voted_for"] for one in servers] == ["S2", None]
+
+
+def test_a_server_counts_as_killed_until_it_restarts():
+    cluster = Cluster(size=3)
+    cluster.crash("S1")
+    cluster.crash("S2", "S3", power_loss=False)
+    cluster.restart("S3")
+    servers = Ring().view_state(Frame(view=cluster.view))["servers"]
+    assert [state["killed"] for state in servers] == [False, True, False]

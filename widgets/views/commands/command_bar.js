@@ -1,6 +1,13 @@
 // The faults, a field for a client's command, and below them the latest request.
 
-import { button, html, reconcile, setAttributes, setAvailability } from "../../js/nodes.js";
+import {
+  addOptions,
+  button,
+  html,
+  reconcile,
+  setAttributes,
+  setAvailability,
+} from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { COMMANDS } from "../../text/views.js";
 import { AnswerLine } from "./answer_line.js";
@@ -28,7 +35,6 @@ class CommandBar {
   constructor(root, send) {
     this.send = send;
     this.faults = new Faults(send);
-    this.chosenClient = "";
     this.client = html("select", { "aria-label": "client", title: COMMANDS.client });
     this.field = html("input", {
       type: "text",
@@ -71,16 +77,13 @@ class CommandBar {
 
   listen() {
     this.through.addEventListener("change", () => this.updateTargets(this.state));
-    this.client.addEventListener("change", () => {
-      this.chosenClient = this.client.value;
-    });
     this.field.addEventListener("input", () => this.showHint());
     this.field.addEventListener("blur", () => {
       if (!this.answer.hint.hidden) this.explain("");
     });
     this.field.addEventListener("keydown", (event) => {
       const control = { Enter: this.submitButton, ArrowDown: this.examples.opener }[event.key];
-      if (!control || event.isComposing) return;
+      if (!control) return;
       event.preventDefault();
       control.click();
     });
@@ -119,7 +122,7 @@ class CommandBar {
     if (this.state && state.mistake_count !== this.state.mistake_count) this.explain(state.mistake);
     this.state = state;
     this.faults.update(state);
-    this.updateClients(state);
+    addOptions(this.client, state.clients);
     this.examples.update(
       state.examples.map(({ text, about }) => ({
         label: text,
@@ -143,17 +146,6 @@ class CommandBar {
       { value: "", ...COMMANDS.toGuess },
     ]);
     setAttributes(this.through, { "data-guess": this.through.value === "" });
-  }
-
-  /** A free client stands in while the chosen one is waiting. @param {CommandBarState} state */
-  updateClients({ clients, free_clients }) {
-    const options = clients.map((value) => {
-      const disabled = !free_clients.includes(value);
-      return { value, disabled, text: disabled ? `${value} (waiting)` : value };
-    });
-    setOptions(this.client, options);
-    const client = free_clients.includes(this.chosenClient) ? this.chosenClient : free_clients[0];
-    if (this.client.value !== client) this.client.value = client;
   }
 
   stop() {

@@ -15,7 +15,7 @@ from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.wording import join_with_and
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
-from widgets.play.commands import UiCommand, free_client
+from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.text.commands import answer_text, command_text
 from widgets.text.format import clip
@@ -63,7 +63,6 @@ class CommandBar(View):
         view = frame.view
         # Not view.leader: the screen marks a winner as leader before a majority follows it.
         leader = view.latest_leader
-        clients = list(dict.fromkeys([*CLIENTS, free_client(view, CLIENTS[0])]))
         healthy = view.config.healthy_link
         custom_verbs = dict.fromkeys(command.name for command in frame.custom_commands)
         summaries = {command.usage: command.summary for command in frame.custom_commands}
@@ -76,8 +75,7 @@ class CommandBar(View):
             "sides": sides(view),
             "splits": splits(view),
             "can_heal": any(link != healthy for link in view.links.values()),
-            "clients": clients,
-            "free_clients": [client for client in clients if client not in view.pending],
+            "clients": list(CLIENTS),
             "verbs": [*custom_verbs, *VERBS],
             "usages": list(summaries),
             "examples": examples(view, summaries),

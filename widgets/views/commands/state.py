@@ -51,7 +51,6 @@ class CommandBarState(TypedDict):
 
     Attributes:
         leader: The running leader of the latest term, which gets a command "to leader".
-        free_clients: Those of `clients` that are not waiting; there is at least one.
         verbs: All verbs, those of custom commands first.
         usages: Each custom command with its parameters, such as "INCR key".
         waiting_client: The client that "Why?" asks about. It need not be that of `request`.
@@ -66,7 +65,6 @@ class CommandBarState(TypedDict):
     splits: list[SplitState]
     can_heal: bool
     clients: list[ClientId]
-    free_clients: list[ClientId]
     verbs: list[str]
     usages: list[str]
     examples: list[ExampleState]

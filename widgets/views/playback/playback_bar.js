@@ -124,7 +124,12 @@ class PlaybackBar {
       state.playing ? PLAYBACK.pauseFirst : state.now_ms > 0 ? "" : PLAYBACK.atBeginning,
       PLAYBACK.back,
     );
-    this.speed.update(state.speed);
+    this.speed.update(state.is_real_time ? 1 : state.speed);
+    setAvailability(
+      this.speed.node,
+      state.is_real_time ? PLAYBACK.realTime : "",
+      PLAYBACK.speedTitle,
+    );
     this.load.update(state.has_programs ? PROGRAMS : state.workload_rate, state.can_continue);
     this.faults.update(state.nemesis_every_ms, state.can_continue);
     this.opener.classList.toggle("rl-on", Boolean(state.workload_rate || state.nemesis_every_ms));

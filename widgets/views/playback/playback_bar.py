@@ -206,6 +206,7 @@ class PlaybackBar(View, PlayerTraits):
             "can_continue": frame.can_continue,
             "playing": frame.lab.playing,
             "speed": frame.lab.speed,
+            "is_real_time": frame.is_live and not frame.past,
             "workload_rate": frame.view.workload.rate if frame.view.workload else 0,
             "has_programs": bool(frame.view.workload and frame.view.workload.programs),
             "nemesis_every_ms": frame.view.nemesis.every_ms if frame.view.nemesis else 0,

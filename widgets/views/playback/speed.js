@@ -83,7 +83,6 @@ export class SpeedSelect {
     const onchange = () => change(Number(this.node.value));
     const attributes = {
       "aria-label": "speed",
-      title: PLAYBACK.speedTitle,
       "data-do": "speed",
       onchange,
     };

@@ -23,6 +23,7 @@ class PlaybackState(TypedDict):
 
     Attributes:
         frame: The frame's number.
+        is_real_time: Whether the present of a live cluster is shown, where `speed` has no effect.
         workload_rate, nemesis_every_ms: 0 while none is running.
         has_programs: Whether the workload consists of client programs, which have no rate.
         seed: In decimal digits, or "" if it is not shown.
@@ -36,6 +37,7 @@ class PlaybackState(TypedDict):
     can_continue: bool
     playing: bool
     speed: float
+    is_real_time: bool
     workload_rate: float
     has_programs: bool
     nemesis_every_ms: float

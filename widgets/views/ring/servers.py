@@ -44,6 +44,7 @@ def server_state(
         "alive": server.alive,
         "paused": server.paused,
         "halted": server.halted,
+        "killed": server.killed,
         "role": role_name(server.role or Role.FOLLOWER, server.reports_role),
         "term": server.current_term,
         "leader": server.leader,

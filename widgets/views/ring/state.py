@@ -60,6 +60,7 @@ class ServerState(TypedDict):
     alive: bool
     paused: bool
     halted: str
+    killed: bool
     role: RoleName
     term: Term
     leader: ServerId | None

@@ -11,6 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore.trace.fold import apply_event
+from raftcore.trace.selection import EventTypes
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events
@@ -22,19 +23,21 @@ from widgets.thinning import Values, thinned
 MAX_SPANS = 200
 """The maximum number of terms, and of periods with a leader that can commit."""
 
-QUORUM_EVENTS = (
-    events.RoleChanged,
-    events.ConfigurationChanged,
-    events.Created,
-    events.Started,
-    events.Crashed,
-    events.Halted,
-    events.Restarted,
-    events.Paused,
-    events.Resumed,
-    events.LinkChanged,
-    events.ConfigChanged,
-    events.ClockRateChanged,
+QUORUM_EVENTS: EventTypes = frozenset(
+    {
+        events.RoleChanged,
+        events.ConfigurationChanged,
+        events.Created,
+        events.Started,
+        events.Crashed,
+        events.Halted,
+        events.Restarted,
+        events.Paused,
+        events.Resumed,
+        events.LinkChanged,
+        events.ConfigChanged,
+        events.ClockRateChanged,
+    }
 )
 """The events that can change the answer of `can_commit`."""
 

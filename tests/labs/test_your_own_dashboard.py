@@ -53,16 +53,17 @@ def test_a_server_that_is_crashed_or_in_the_minority_falls_behind_and_catches_up
 
 
 def test_the_measure_shows_the_follower_that_was_cut_off(names):
-    run_cell_with("def entries_behind", names)
+    run_cell_with("def commit_lag", names)
     run_cell_with("cluster.isolate(follower)", names)
-    plot = names["LivePlot"](names["cluster"], names["entries_behind"])
+    plot = names["LivePlot"](names["cluster"], names["commit_lag"])
     assert plot.data.drop(columns="at_ms").max().idxmax() == names["follower"]
 
 
 def test_the_measure_works_while_a_server_is_down(names):
-    run_cell_with("def entries_behind", names)
+    run_cell_with("def commit_lag", names)
     click(names, "Crash or restart")
-    assert names["entries_behind"](names["cluster"])[names["first"]] > 0
+    lags = names["commit_lag"](names["cluster"])
+    assert set(lags) == set(names["cluster"].server_ids) - {names["first"]}
 
 
 def test_time_stops_when_the_next_leader_has_been_elected(names):

@@ -7,9 +7,9 @@ JSON escape, so a view only has to escape its own markup. Traces and tables don'
 import json
 import re
 import unicodedata
+from bisect import bisect_left
 from collections.abc import Sequence
 from functools import lru_cache, partial
-from os.path import commonprefix
 
 import msgspec
 
@@ -31,8 +31,7 @@ _BLANK = re.compile(
 )
 """Python calls these characters printable, but they have no visible form."""
 
-_JSON_STRING = re.compile(r'"(?:[^"\\]++|\\.)*+"')
-_REPEATED_SPACE = re.compile(r"(?<= ) ")
+_REPEATED_SPACE = re.compile(r" (?<=  )")
 _NOT_PLAIN_ASCII = re.compile(r"[^ -~]")
 _RIGHT_TO_LEFT = re.compile(
     r"[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\U00010800-\U00010fff\U0001e800-\U0001efff]"
@@ -51,8 +50,7 @@ def value_text(value: str, limit: int | None = None, *, indent: int = 0) -> str:
     Oslo 1 "1" "" "a b\n" "a\u200b" [1, 2]
     """
     if not is_string(value):
-        text = msgspec.json.format(value, indent=indent)
-        text = _JSON_STRING.sub(lambda string: _escape_hidden(string[0]), text)
+        text = msgspec.json.format(_escape_hidden(value), indent=indent)
     elif value.startswith(('"', "[", "{")) or value in _WORDS_FOR_NO_VALUE:
         text = _quote(as_string(value))
     else:
@@ -85,8 +83,13 @@ def excerpts(texts: tuple[str, ...], visible: int) -> tuple[str, ...]:
 
 def first_differences(text: str, others: Sequence[str]) -> list[int]:
     """The positions at which the text first differs from each of the others, in order."""
-    pairs = ([text, other] for other in others if other != text)
-    return sorted({len(commonprefix(pair)) for pair in pairs})  # noqa: RUF071  they aren't paths
+    return sorted({_first_difference(text, other) for other in others if other != text})
+
+
+def _first_difference(text: str, other: str) -> int:
+    # A value may have a million characters, which are too many for a loop in Python.
+    lengths = range(1, len(text) + 1)
+    return bisect_left(lengths, True, key=lambda length: not other.startswith(text[:length]))
 
 
 def _excerpt(text: str, differences: list[int]) -> str:
@@ -113,18 +116,26 @@ def _quote(string: str) -> str:
 
 def _escape_hidden(text: str) -> str:
     text = _REPEATED_SPACE.sub(r"\\u0020", text)
-    if text.isprintable() and not _BLANK.search(text) and unicodedata.is_normalized("NFC", text):
+    if text.isascii() and text.isprintable():
         return text
-    return _NOT_PLAIN_ASCII.sub(_escape_if_hidden, text)
+    hidden_characters = filter(_is_hidden, set(text))
+    text = text.translate({ord(character): _escape(character) for character in hidden_characters})
+    if unicodedata.is_normalized("NFC", text):
+        return text
+    return _NOT_PLAIN_ASCII.sub(_escape_unless_canonical, text)
 
 
-def _escape_if_hidden(match: re.Match[str]) -> str:
-    character = match[0]
+def _is_hidden(character: str) -> bool:
+    return not character.isprintable() or bool(_BLANK.match(character))
+
+
+def _escape_unless_canonical(match: re.Match[str]) -> str:
     # An e followed by a combining accent looks exactly like the single letter é.
     pair = match.string[max(match.start() - 1, 0) : match.end()]
-    is_canonical = unicodedata.is_normalized("NFC", pair)
-    if character.isprintable() and is_canonical and not _BLANK.match(character):
-        return character
+    return match[0] if unicodedata.is_normalized("NFC", pair) else _escape(match[0])
+
+
+def _escape(character: str) -> str:
     return json.dumps(character)[1:-1]
 
 
@@ -138,4 +149,6 @@ def _cut(text: str, limit: int | None) -> str:
 
 def _keep_order(text: str) -> str:
     """Without a mark between them, a browser would swap a Hebrew key and its value."""
+    if text.isascii():
+        return text
     return _RIGHT_TO_LEFT.sub("\\g<0>\N{LEFT-TO-RIGHT MARK}", text)

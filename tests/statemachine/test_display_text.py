@@ -6,7 +6,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftcore.statemachine.command_text import parse_command
-from raftcore.statemachine.display_text import excerpts, value_text, whole_command_text
+from raftcore.statemachine.display_text import (
+    excerpts,
+    first_differences,
+    value_text,
+    whole_command_text,
+)
 from raftcore.vocabulary.commands import Cas, Set
 from raftcore.vocabulary.values import encode_value
 
@@ -38,3 +43,10 @@ def test_a_number_stays_to_the_right_of_a_hebrew_key():
 @given(st.sets(st.lists(st.sampled_from(["a", "…", "v" * 200])).map("".join), max_size=4))
 def test_the_beginnings_of_excerpts_differ(texts):
     assert len({text[:60] for text in excerpts(tuple(texts), 60)}) == len(texts)
+
+
+@given(st.text(), st.sampled_from(["", "a", "ac"]), st.sampled_from(["b", "bc"]))
+def test_texts_first_differ_after_their_shared_beginning(beginning, end, other_end):
+    texts = [beginning + end, beginning + other_end]
+    for text in texts:
+        assert first_differences(text, texts) == [len(beginning)]

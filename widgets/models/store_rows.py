@@ -113,7 +113,7 @@ def _details(values: list[str], *, is_opened: bool) -> dict[str | None, str]:
         for position in first_differences(value, values):
             character = value[position : position + 1]
             if not character.isascii():
-                lines.append(f"It differs at character {position + 1:,}, U+{ord(character):04X}.")
+                lines.append(f"It differs at {value_text(character)} (U+{ord(character):04X}).")
         details[value] = "\n".join(lines)
     return details
 

@@ -5,7 +5,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
-from raftcore.statemachine.command_text import format_command
+from raftcore.statemachine.display_text import whole_command_text
 from raftcore.vocabulary.commands import (
     MAX_VALUE_BYTES,
     Append,
@@ -91,7 +91,7 @@ def value_or_default(text: str | None, default: object) -> Any:
 
 def short_command(command: Command) -> str:
     """The command as one types it, cut off if it is long."""
-    return short_repr(format_command(command), show=str)
+    return short_repr(whole_command_text(command), show=str)
 
 
 def _unknown_outcome(answer: Completed) -> UnknownOutcomeError:

@@ -8,9 +8,10 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from raftcore._support.reprs import LONGEST_VALUE, MAX_ITEMS, short_repr
+from raftcore.cluster.client_calls import short_command
 from raftcore.fuzz.changed_parts import Part, changed_parts
 from raftcore.fuzz.sent_commands import Execution, SentCommand, sent_commands
-from raftcore.statemachine.display_text import key_text, value_text, whole_command_text
+from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -22,7 +23,7 @@ from raftcore.vocabulary.actions import (
     describe_partition,
 )
 from raftcore.vocabulary.basic_types import Address, ServerId
-from raftcore.vocabulary.commands import Call, Cas, Changes, Command, Get
+from raftcore.vocabulary.commands import Call, Cas, Changes, Get
 from raftcore.vocabulary.events import Acted, LinkChanged, MessageSent
 from raftcore.vocabulary.messages import label_of
 from raftcore.vocabulary.scenario import Scenario
@@ -96,7 +97,7 @@ def _message_text(sent: MessageSent) -> str:
 
 
 def _command_texts(sent: SentCommand) -> Iterator[tuple[int, str]]:
-    request = f"{sent.invoked.client}: {_command_text(sent.invoked.command)}"
+    request = f"{sent.invoked.client}: {short_command(sent.invoked.command)}"
     main = sent.execution or Execution(sent.position)
     yield main.position, f"{request} -> {_outcome(sent)}"
     for other in sent.executions.values():
@@ -152,10 +153,6 @@ def _values(changes: Changes) -> str:
     return ", ".join(texts)
 
 
-def _command_text(command: Command) -> str:
-    return short_repr(whole_command_text(command), show=str)
-
-
 def _short(text: str) -> str:
     return short_repr(text.replace("\n", r"\n"), LONGEST_VALUE, show=str)
 
@@ -168,6 +165,6 @@ def _describe(
         case Partition():
             return describe_partition(action, servers, cut)
         case Submit():
-            return action.describe(_command_text(action.command))
+            return action.describe(short_command(action.command))
         case _:
             return action.describe()

@@ -12,6 +12,7 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Applied
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.values import encode_value
 from widgets import LivePlot
 from widgets.models.log_layout import LogLayout
 from widgets.models.shapes import Space
@@ -63,6 +64,7 @@ def test_every_view_has_the_same_text(value, text):
     cluster = Cluster(size=1)
     cluster.client().set(key, value)
     cluster.client().get(key)
+    operation = Cluster(size=1).submit(Set(key, encode_value(value)))
     view, trace = cluster.view, cluster.trace
     row = key_row(key, stores_of(view))
     request = request_state(view, view.completed[-1])
@@ -71,6 +73,7 @@ def test_every_view_has_the_same_text(value, text):
     for content in (
         request["command"] + request["outcome"],
         request["details"],
+        repr(operation),
         event_text(write),
         event_text(view.completed[-1]),
         "".join(narrations),

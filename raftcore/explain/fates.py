@@ -219,8 +219,12 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
 def _overwritten_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     entry = holder.log[index]
     names = [server.id for server in view.servers.values() if _holds(server, index, entry.term)]
-    holders = join_with_and(names) if len(names) <= MOST_NAMED else f"{len(names)} servers"
-    text = f"Entry {index} of {holders} will be overwritten."
+    if len(names) <= MOST_NAMED:
+        holders = join_with_and(names)
+        text = f"Entry {index} of {holders} will be overwritten."
+    else:
+        holders = f"{len(names)} servers"
+        text = f"Entry {index} will be overwritten on {holders}."
     client = entry.client_id
     if effect := committed_as(view, holder.id, index):
         if _is_safe(view, effect, entry.term):  # the other copy came first

@@ -100,6 +100,15 @@ def test_a_given_entry_can_be_lost_although_all_who_can_win_now_have_it() -> Non
 # ---- an entry and its command
 
 
+def test_many_holders_of_an_overwritten_entry_are_counted() -> None:
+    logs = {f"S{number}": "1 2" if number <= 4 else "1 3" for number in range(1, 10)}
+    cluster = Cluster(size=9, seed=2, logs=logs)
+    cluster.partition({"S1", "S2", "S3", "S4"})
+    cluster.run_until_elected()
+    cluster.run_for(100)
+    assert fate_text(cluster.view, "S1", 2) == Mentions("Entry 2 … overwritten … 4 servers")
+
+
 def test_an_overwritten_entry_says_where_its_command_is_committed() -> None:
     cluster = Cluster(seed=2)
     cluster.client("C1").set("color", "red")

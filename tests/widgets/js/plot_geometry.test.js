@@ -8,6 +8,7 @@ import {
   ROW_PX,
   stepPath,
   stepsBetween,
+  timeTicks,
 } from "../../../widgets/views/commit_plot/plot_geometry.js";
 
 /** @type {[number, number | null][]} */
@@ -80,4 +81,13 @@ test("a fault has a label from its first moment on, and none before", () => {
 
 test("lanes stay within their room", () => {
   for (let count = 1; count < 20; count += 1) assert.ok(laneEdges(count, 70)[count] <= 70);
+});
+
+test("a narrow time axis has two labels that keep apart, wherever it begins", () => {
+  for (const span of [400, 1000, 2000, 3000, 4000, 5000])
+    for (let begin = 0; begin < 30_000; begin += 370) {
+      const least = 0.6 * span;
+      const [first, second] = timeTicks(begin, begin + span, least);
+      assert.ok(begin <= first && first + least <= second && second <= begin + span);
+    }
 });

@@ -24,6 +24,7 @@ import {
   ROW_PX,
   stepPath,
   stepsBetween,
+  timeTicks,
 } from "./plot_geometry.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
@@ -217,7 +218,7 @@ class CommitPlot {
     const labelPx = DIGIT_PX * (secondsText(Math.ceil(last / 1000) * 1000).length + 3);
     const least = Math.max(100, time.span / 8, (time.span * labelPx) / time.width);
     // a label is centred, and must not reach beyond the left edge
-    const moments = roundNumbers(time.begin, last, least).filter(
+    const moments = timeTicks(time.begin, last, least).filter(
       (ms) => (DIGIT_PX * secondsText(ms).length) / 2 <= this.left + time.x(ms),
     );
     setChildren(this.axes, [

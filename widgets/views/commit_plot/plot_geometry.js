@@ -1,6 +1,8 @@
 // The arithmetic of the commit plot: which indexes it shows, the paths of its lines, and where
 // their labels stand.
 
+import { roundNumbers } from "../timeline/time_window.js";
+
 /**
  * @typedef {[at_ms: number, index: number | null]} Step From this moment on, an index; null while
  *   the line has a gap.
@@ -15,6 +17,7 @@ const LANE_PX = 16;
 const THIN_LANE_PX = 3;
 const NAMES_PER_ROW = 3;
 const FEWEST_INDEXES = 3;
+const FINE_DIVISIONS = 5;
 
 /**
  * The steps between two moments, and the last one before.
@@ -30,6 +33,20 @@ export function indexRange(steps) {
   const indexes = steps.flatMap(([, index]) => (index === null ? [] : [index]));
   const low = indexes.length ? Math.min(...indexes) : 0;
   return [low, Math.max(low + FEWEST_INDEXES, ...indexes)];
+}
+
+/**
+ * The moments that the time axis names, at least `least` apart. A single label gives no scale, so a
+ * narrow axis gets the outermost two of a finer division.
+ * @param {number} begin @param {number} end @param {number} least
+ */
+export function timeTicks(begin, end, least) {
+  const ticks = roundNumbers(begin, end, least);
+  if (ticks.length > 1) return ticks;
+  const fineTicks = roundNumbers(begin, end, (end - begin) / FINE_DIVISIONS);
+  const first = Math.min(...fineTicks);
+  const last = Math.max(...fineTicks);
+  return last - first >= least ? [first, last] : ticks;
 }
 
 /**

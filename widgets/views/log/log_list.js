@@ -22,7 +22,11 @@ export function updateList(list, source, cursor, pointed) {
   const style = Object.entries(sizes).map(([name, size]) => `--${name}-size: ${scaled(size)}`);
   setAttributes(list, { style: style.join(";") });
   reconcile(list, lines, lineKey, makeLine, (node, line) => {
-    setAttributes(node, { "data-pointed": line.index === pointed });
+    const previous = lines[lines.indexOf(line) - 1] ?? line;
+    setAttributes(node, {
+      "data-pointed": line.index === pointed,
+      "data-after-gap": line.index > previous.index + 1,
+    });
     updateLine(node, line);
   });
 }

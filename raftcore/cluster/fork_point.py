@@ -1,11 +1,11 @@
 """Where a run was forked from another one, and the check that both have the same past."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 
 from raftcore._support.reprs import summary
+from raftcore.trace.diff import Cursor, advance_to_difference
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.events import ClientPrinted, Event, Printed
 
 
 class ForkPoint:
@@ -28,12 +28,5 @@ class ForkPoint:
 def has_same_past(fork: Trace, origin: Trace, at_ms: float) -> bool:
     """Whether a fork has its origin's events before `at_ms`, apart from printed lines."""
     start = fork.inherited
-    past = origin[start : origin.position_before(at_ms)]
-    if fork[start : start + len(past)] == past:
-        return True
-    expected = _not_printed(past)
-    return _not_printed(fork[start:])[: len(expected)] == expected
-
-
-def _not_printed(events: Iterable[Event]) -> list[Event]:
-    return [event for event in events if not isinstance(event, Printed | ClientPrinted)]
+    difference = advance_to_difference(Cursor(fork, start), Cursor(origin, start))
+    return difference is None or difference.at_ms >= at_ms

@@ -11,6 +11,7 @@ import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
 from collections.abc import Iterable
 from hashlib import sha256
+from itertools import islice
 from typing import Any
 from urllib.parse import unquote
 
@@ -26,6 +27,7 @@ from raftcore.vocabulary.actions import Action, SwapRules
 from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
+from raftcore.vocabulary.events import is_behaviour
 from raftcore.vocabulary.scenario import Scenario, check_scenario
 from raftcore.vocabulary.validation import check_time
 
@@ -152,8 +154,9 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
 
 
 def trace_digest(trace: Trace, at_ms: float) -> str:
-    """A short hash of the events up to this moment."""
-    return sha256(trace.to_bytes(trace.position_at(at_ms))).hexdigest()[:12]
+    """A short hash of the events up to this moment, without printed lines."""
+    events = filter(is_behaviour, islice(trace, trace.position_at(at_ms)))
+    return sha256(b"".join(map(msgspec.msgpack.encode, events))).hexdigest()[:12]
 
 
 def _scheduled_actions(requests: Iterable[RequestedAction], at_ms: float) -> list[Action]:

@@ -30,7 +30,7 @@ from raftcore.trace.view import ClusterView, idle_clients
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.errors import ConditionNotReached
-from raftcore.vocabulary.events import Completed, MessageDropped, Printed
+from raftcore.vocabulary.events import Completed, MessageDropped, is_behaviour
 
 PROBE_KEY = "answered"
 """A key that no other client uses, so that the probes do not change what other clients see."""
@@ -175,7 +175,7 @@ def _submit_and_lose_reply(
 ) -> SubmittedCommand:
     def is_lost(_: ClusterView) -> bool:
         # what a rule prints must not change the run
-        event = next(event for event in reversed(cluster.trace) if type(event) is not Printed)
+        event = next(filter(is_behaviour, reversed(cluster.trace)))
         return type(event) is MessageDropped and event.target == client
 
     cluster.set_link(leader, client, up=False)

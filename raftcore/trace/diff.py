@@ -1,14 +1,15 @@
 """Compares two runs and finds the first event at which they differ."""
 
 from collections.abc import Sequence
-from itertools import zip_longest
+from itertools import islice
 
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore.trace.run import Run, require_run
+from raftcore.trace.trace import Trace
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.events import Event
+from raftcore.vocabulary.events import Event, is_behaviour
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import as_int
 
@@ -17,7 +18,7 @@ BATCH_EVENTS = 4_096
 
 
 class Difference(Struct, frozen=True):
-    """The first event at which two runs differ, at `position` of each trace.
+    """The first event at which two runs differ, at `position` of the first run's trace.
 
     `at_ms` is the simulated time of the earlier event. An event is None if its run has ended.
     """
@@ -33,12 +34,12 @@ class Difference(Struct, frozen=True):
 
 @public_function
 def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
-    """Find the first event at which two runs differ.
+    """Find the first event at which two runs differ, ignoring printed lines and warnings.
 
     Args:
         run_a: A cluster or a recording.
         run_b: The run to compare it with.
-        since: The number of initial events to skip.
+        since: The number of initial events of `run_a` to skip, with their counterparts in `run_b`.
 
     Returns:
         The difference, with `position`, `at_ms`, `event_a` and `event_b`, or None if there is none.
@@ -53,20 +54,53 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
         raise ConfigError(
             f"since={short_repr(since)} is not a number of events; give a whole number, 0 or more"
         )
-    longest = max(len(run_a.trace), len(run_b.trace))
-    for start in range(first, longest, BATCH_EVENTS):
-        batch_a = run_a.trace[start : start + BATCH_EVENTS]
-        batch_b = run_b.trace[start : start + BATCH_EVENTS]
-        if batch_a != batch_b:
-            return _first_difference(start, batch_a, batch_b)
-    return None
+    cursor_a = Cursor(run_a.trace, first)
+    cursor_b = Cursor(run_b.trace, 0)
+    skipped_events = islice(run_a.trace, min(first, len(run_a.trace)))
+    printed_count = sum(not is_behaviour(event) for event in skipped_events)
+    cursor_b.skip(first - printed_count)
+    return advance_to_difference(cursor_a, cursor_b)
 
 
-def _first_difference(
-    start: int, batch_a: Sequence[Event], batch_b: Sequence[Event]
-) -> Difference | None:
-    for position, (event_a, event_b) in enumerate(zip_longest(batch_a, batch_b), start):
+class Cursor:
+    """A position in one of two compared traces. Printed lines make their positions drift apart."""
+
+    def __init__(self, trace: Trace, position: int) -> None:
+        self._trace = trace
+        self.position = position
+
+    def batch(self) -> Sequence[Event]:
+        return self._trace[self.position : self.position + BATCH_EVENTS]
+
+    def advance_to_behaviour(self) -> Event | None:
+        """Move past printed lines, and return the event there; None at the end of the trace."""
+        while self.position < len(self._trace):
+            event = self._trace[self.position]
+            if is_behaviour(event):
+                return event
+            self.position += 1
+        return None
+
+    def skip(self, count: int) -> None:
+        """Move past this many events, not counting printed lines."""
+        for _ in range(count):
+            if self.advance_to_behaviour() is None:
+                return
+            self.position += 1
+
+
+def advance_to_difference(cursor_a: Cursor, cursor_b: Cursor) -> Difference | None:
+    """Move both cursors to the next difference and return it; None if both traces end first."""
+    while (batch := cursor_a.batch()) and batch == cursor_b.batch():
+        cursor_a.position += len(batch)
+        cursor_b.position += len(batch)
+    while True:
+        event_a = cursor_a.advance_to_behaviour()
+        event_b = cursor_b.advance_to_behaviour()
         if event_a != event_b:
             at_ms = min(event.at_ms for event in (event_a, event_b) if event is not None)
-            return Difference(position, at_ms, event_a, event_b)
-    return None
+            return Difference(cursor_a.position, at_ms, event_a, event_b)
+        if event_a is None:
+            return None
+        cursor_a.position += 1
+        cursor_b.position += 1

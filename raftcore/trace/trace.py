@@ -6,7 +6,6 @@ they read the servers' internal state, which no event shows.
 
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
-from itertools import islice
 from math import inf, nextafter
 from threading import RLock
 from typing import Self, overload
@@ -220,12 +219,9 @@ class Trace:
                 self._latest = folded, view
         self._latest = folded, view
 
-    def to_bytes(self, events: int | None = None) -> bytes:
-        """All events, or only the first ones, as MessagePack.
-
-        Two runs are equal if and only if these bytes are equal.
-        """
-        return b"".join(map(_ENCODER.encode, islice(self._events, events)))
+    def to_bytes(self) -> bytes:
+        """All events as MessagePack. Two traces are equal if and only if these bytes are equal."""
+        return b"".join(map(_ENCODER.encode, self._events))
 
 
 def _check_time(at_ms: float) -> float:

@@ -661,6 +661,11 @@ AnyEvent: TypeAlias = (
 )
 
 
+def is_behaviour(event: Event) -> bool:
+    """Whether an event counts when runs are compared. Printed lines and warnings don't."""
+    return not isinstance(event, (Printed, ClientPrinted))
+
+
 def check_kinds(kinds: object) -> frozenset[type[Event]]:
     """The event types in a collection. Raises ConfigError."""
     found = as_list(kinds)

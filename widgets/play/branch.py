@@ -5,10 +5,10 @@ from typing import Self, cast
 
 from msgspec import Struct
 
-from raftcore import Cluster, diff
+from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.run_progress import RunProgress
-from raftcore.trace.diff import Difference
+from raftcore.trace.diff import Cursor, Difference, advance_to_difference
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
@@ -179,22 +179,21 @@ class Divergence:
         self.branches = (one, other)
         unshared = set(one.ancestry) ^ set(other.ancestry)
         forked_ms = min((branch.at_ms for branch in unshared), default=0.0)
-        self._equal_until = one.run.trace.position_before(forked_ms)
-        self._found: Difference | None = None
+        traces = (one.run.trace, other.run.trace)
+        self._cursors = [Cursor(trace, trace.position_before(forked_ms)) for trace in traces]
+        self._difference: Difference | None = None
 
     def first_difference(self) -> Difference | None:
         """The first difference; None while one run is a prefix of the other."""
-        if self._found is not None:
-            return self._found
-        one, other = self.branches
-        difference = diff(one.run, other.run, since=self._equal_until)
+        if self._difference is not None:
+            return self._difference
+        difference = advance_to_difference(*self._cursors)
         if difference is None:
             return None
-        self._equal_until = difference.position
         is_prefix = difference.event_a is None or difference.event_b is None
         if not is_prefix:
-            self._found = difference
-        return self._found
+            self._difference = difference
+        return self._difference
 
 
 def event_at(run: Run, position: object) -> AnyEvent:

@@ -89,23 +89,15 @@ def test_no_difference_is_explained_with_a_rule_that_is_off():
         assert not re.search("stickiness|lease|pre-vote|…", text)
 
 
-def test_only_new_events_are_compared(cluster: Cluster, monkeypatch):
+def test_only_new_events_are_compared(cluster: Cluster):
     fork = cluster.fork()
     one = Branch(1, cluster)
     parting = Divergence(one, Branch(2, fork, one, 2_000.0))
-    compared = []
-    monkeypatch.setattr(
-        "widgets.play.branch.diff",
-        lambda a, b, since: (compared.append(since), diff(a, b, since))[1],
-    )
-    for _ in range(3):
+    assert {cursor.position for cursor in parting._cursors} == {fork.trace.position_before(2_000)}
+    for run in (cluster, fork, cluster, fork):
+        run.run_for(100)
         assert parting.first_difference() is None
-        cluster.run_for(100)
-        ended = len(fork.trace)
-        fork.run_for(100)
-    assert compared[0] == cluster.trace.position_before(2_000)
-    assert compared[-1] <= ended
-    assert compared == sorted(compared)
+        assert {cursor.position for cursor in parting._cursors} == {len(fork.trace)}
 
 
 def test_runs_of_different_seeds_are_compared_from_the_beginning(cluster: Cluster):

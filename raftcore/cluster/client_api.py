@@ -69,8 +69,9 @@ class Client(Named):
     def sleep(self, ms: float) -> None:
         """Run the cluster for this many simulated milliseconds."""
         simulation = self._current_simulation()
-        until_ms = simulation.world.now_ms + check_time("sleep for", ms)
-        simulation.run_to(check_time("sleep until", until_ms))
+        with simulation.own_clock():
+            until_ms = simulation.world.now_ms + check_time("sleep for", ms)
+            simulation.run_to(check_time("sleep until", until_ms))
         require_same_run(simulation, self._current_simulation())
 
     def run(self, command: Command | str, *, through: ServerId | None = None) -> Any:
@@ -147,14 +148,16 @@ class Client(Named):
             >>> client.cas("lock", None, "Ada"), client.cas("lock", None, "Grace")
             (True, False)
         """
-        answer = self._execute(cas_command(key, expected, value))
-        while command := next_cas(answer):
-            answer = self._execute(command)
+        with self._current_simulation().own_clock():
+            answer = self._execute(cas_command(key, expected, value))
+            while command := next_cas(answer):
+                answer = self._execute(command)
         return bool(result_of(answer))
 
     def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
         simulation = self._current_simulation()
-        submitted = simulation.submit(command, client=self._id, through=through)
-        answer = simulation.finish(submitted)
+        with simulation.own_clock():
+            submitted = simulation.submit(command, client=self._id, through=through)
+            answer = simulation.finish(submitted)
         require_same_run(simulation, self._current_simulation())
         return answer

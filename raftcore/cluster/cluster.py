@@ -6,7 +6,7 @@ A cluster is a handle: all that belongs to its run is in one `Simulation`, and a
 cluster at another with `switch_run`. So clients, servers and recordings refer to the cluster.
 
 A lab's thread and a notebook cell may use the same cluster: one lock, held for a few milliseconds
-at a time, puts their actions in order.
+at a time, puts their actions in order. Only one of them advances the clock (`own_clock`).
 
 `Cluster` has what notebooks need. The lab and the fuzzer also use the engine below it,
 `simulation_of(cluster)`, and the functions at the end of this file.
@@ -17,12 +17,12 @@ import weakref
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import nullcontext, suppress
-from functools import partial
+from functools import partial, wraps
 from html import escape
 from itertools import count
 from operator import attrgetter
 from threading import RLock
-from typing import TYPE_CHECKING, Self, TypeAlias, cast
+from typing import TYPE_CHECKING, Self, TypeAlias, TypeVar, cast
 
 from msgspec.structs import replace
 
@@ -89,6 +89,7 @@ DEFAULTS = Config()
 NO_LOGS: Mapping[ServerId, str] = {}
 
 AnyRules: TypeAlias = Rules | Mapping[ServerId, Rules] | Rulebook | None
+Script = TypeVar("Script", bound=Callable[["Cluster"], object])
 
 _HANDLES_LOCK = RLock()
 """Guards the clusters in `RunRelations`. No other lock is taken while it is held."""
@@ -561,12 +562,13 @@ class Cluster(ActionMethods, RunHandle):
         """
         duration_ms = check_time("run for", duration_ms)
         simulation = self._simulation
-        if self.now_ms + duration_ms > LONGEST_MS:
-            raise ConfigError(
-                f"can't run for {duration_ms:g} ms: the run is at {self.now_ms:,g} ms and can't "
-                f"go past {LONGEST_MS:g} ms"
-            )
-        simulation.run_to(simulation.world.now_ms + duration_ms)
+        with simulation.own_clock():
+            if self.now_ms + duration_ms > LONGEST_MS:
+                raise ConfigError(
+                    f"can't run for {duration_ms:g} ms: the run is at {self.now_ms:,g} ms and "
+                    f"can't go past {LONGEST_MS:g} ms"
+                )
+            simulation.run_to(simulation.world.now_ms + duration_ms)
         require_same_run(simulation, self._simulation)
 
     def run_to(self, at_ms: float) -> None:
@@ -580,16 +582,17 @@ class Cluster(ActionMethods, RunHandle):
         """
         at_ms = check_time("run to", at_ms)
         simulation = self._simulation
-        if at_ms < self.now_ms:
-            raise ControlError(
-                f"the run is already at {self.now_ms:,g} ms; fork(at_ms={at_ms:g}) creates a run "
-                "that continues from there"
-            )
-        relations = simulation.relations
-        with unattended() if relations.replayed else nullcontext():
-            simulation.run_to(at_ms)
-        if relations.replayed and relations.origin and relations.origin.at_ms == at_ms:
-            self._complete_fork(relations.replayed)
+        with simulation.own_clock():
+            if at_ms < self.now_ms:
+                raise ControlError(
+                    f"the run is already at {self.now_ms:,g} ms; fork(at_ms={at_ms:g}) creates "
+                    "a run that continues from there"
+                )
+            relations = simulation.relations
+            with unattended() if relations.replayed else nullcontext():
+                simulation.run_to(at_ms)
+            if relations.replayed and relations.origin and relations.origin.at_ms == at_ms:
+                self._complete_fork(relations.replayed)
         require_same_run(simulation, self._simulation)
 
     def _complete_fork(self, parent: "Cluster") -> None:
@@ -618,7 +621,9 @@ class Cluster(ActionMethods, RunHandle):
 
     def step(self) -> bool:
         """Run until the next event, and return False if nothing is left to happen."""
-        return self._simulation.step()
+        simulation = self._simulation
+        with simulation.own_clock():
+            return simulation.step()
 
     def run_until(
         self,
@@ -659,7 +664,8 @@ class Cluster(ActionMethods, RunHandle):
             require_same_run(simulation, self._simulation)
             return result
 
-        simulation.run_until(is_reached_in_this_run, name, limit_ms, check_kinds(after))
+        with simulation.own_clock():
+            simulation.run_until(is_reached_in_this_run, name, limit_ms, check_kinds(after))
 
     def run_until_finished(self, *clients: ClientId, limit_ms: float = 60_000) -> None:
         """Run the cluster until the client programs of its workload have ended.
@@ -689,6 +695,10 @@ class Cluster(ActionMethods, RunHandle):
             'xx'
         """
         limit_ms = check_time("wait for", limit_ms)
+        with self._simulation.own_clock():
+            self._wait_for_programs(clients, limit_ms)
+
+    def _wait_for_programs(self, clients: Sequence[ClientId], limit_ms: float) -> None:
         self.run_for(0)  # a replay may start its workload at this time
         simulation = self._simulation
         programs = self._world.programs
@@ -733,7 +743,8 @@ class Cluster(ActionMethods, RunHandle):
             True
         """
         simulation = self._simulation
-        leader = simulation.run_until_elected(check_time("wait for", limit_ms))
+        with simulation.own_clock():
+            leader = simulation.run_until_elected(check_time("wait for", limit_ms))
         require_same_run(simulation, self._simulation)
         return leader
 
@@ -1054,6 +1065,17 @@ def shared_run_of(cluster: Cluster, at_ms: float | None = None) -> SharedRun:
             simulation.complete_moment()  # a link can't stop between two events of one moment
             at_ms = cluster.now_ms
         return SharedRun.of(cluster, at_ms, simulation.requested_actions, cluster.checks == "full")
+
+
+def owns_clock(script: Script) -> Script:
+    """Decorate a function of a cluster, so that a lab lets no time pass between its calls."""
+
+    @wraps(script)
+    def run_as_owner(cluster: Cluster) -> object:
+        with simulation_of(cluster).own_clock():
+            return script(cluster)
+
+    return cast("Script", run_as_owner)
 
 
 def run_until_view(

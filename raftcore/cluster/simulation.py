@@ -9,6 +9,9 @@ Steps run in batches of at most STEPS_PER_BATCH, inside three context managers:
 - `lock`, so that whatever another thread does, such as a lab's player, falls between two steps.
 - `Uninterrupted`, which delays a keyboard interrupt until the current step is complete.
 - `step_guard`, which ends the run if an error leaves a step half done.
+
+A public call that lets time pass holds `own_clock()` from its first look at the run to its last.
+Between its batches, other threads can read and act, but they can't advance the clock.
 """
 
 import math
@@ -16,7 +19,7 @@ import warnings
 from _thread import RLock
 from collections.abc import Callable, Container, Iterable, Sequence
 from collections.abc import Set as AbstractSet
-from contextlib import closing, suppress
+from contextlib import ExitStack, closing, suppress
 from functools import partial
 from heapq import heappop, heappush
 from typing import Any, NamedTuple, Self, TypeAlias, TypeVar
@@ -90,6 +93,12 @@ def _one_step_per_call(run_one: RunClock) -> RunClock:
         return False
 
     return run
+
+
+def _is_held_here(lock: Any) -> bool:
+    """Whether the current thread holds this RLock."""
+    is_held: bool = lock._is_owned()  # noqa: SLF001  no public method says so
+    return is_held
 
 
 def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
@@ -187,6 +196,8 @@ class Simulation:
             self._run_clock = _one_step_per_call(rules.with_server_limits(self.checks.run))
         self._apply_action: Handler = rules.with_server_limits(apply_action)
         self.lock = RLock()
+        self._clock_lock = RLock()
+        """Held by the clock's owner, who takes it before `lock`."""
 
         self.relations: RunRelations[Any, Simulation] = RunRelations()
         self.replayed_failure: Diagnosis | None = None
@@ -233,6 +244,24 @@ class Simulation:
         return self.step_guard.cause
 
     # ---- time
+
+    def own_clock(self) -> RLock:
+        """The lock that makes its holder the only one to advance the clock. Calls may be nested.
+
+        It is a bare lock, since an interrupt could keep Python code from releasing it.
+        """
+        # The owner may be waiting for `lock`, so a thread that has it must not wait for the owner.
+        return self.lock if _is_held_here(self.lock) else self._clock_lock
+
+    def own_clock_if_free(self, stack: ExitStack) -> bool:
+        """Own the clock until `stack` closes, or return False at once if it has an owner."""
+        # In Pyodide, a lab runs in the owner's thread while a condition sleeps.
+        if _is_held_here(self._clock_lock):
+            return False
+        is_acquired = self._clock_lock.acquire(blocking=False)
+        if is_acquired:
+            stack.push(self._clock_lock)
+        return is_acquired
 
     def run_to(self, until_ms: float) -> None:
         """Execute everything up to and including `until_ms`."""
@@ -363,7 +392,8 @@ class Simulation:
             return submitted.answer
         if isinstance(submitted.command, Get):
             self.warn_without_leases(submitted.command.mode or self.world.config.reads)
-        answer = self._wait_for(lambda: submitted.answer, LONGEST_MS)
+        with self.own_clock():
+            answer = self._wait_for(lambda: submitted.answer, LONGEST_MS)
         if answer is None:
             raise ControlError(
                 f"the run has reached its time limit, {LONGEST_MS:g} ms, and "
@@ -380,7 +410,7 @@ class Simulation:
 
         while True:
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                if is_found():  # another thread may have let time pass
+                if is_found():  # another thread may have acted, or owned the clock before
                     return find()
                 can_continue = self._step_until(is_found, until_ms)
                 if is_found() or not can_continue:

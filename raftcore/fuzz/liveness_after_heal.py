@@ -11,7 +11,7 @@ from raftcore.checks.liveness.convergence import (
     snapshot_ms,
     still_catches_up,
 )
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.explain.eligible_leaders import has_disruptive_server, has_reliable_network
 from raftcore.fuzz.availability import (
     NOT_APPLICABLE,
@@ -97,6 +97,7 @@ def reconnect_all(cluster: Cluster) -> None:
 
 
 @public_function
+@owns_clock
 def why_not_live(cluster: Cluster) -> NotConverged | None:
     """Check liveness while a quorum stays connected, and then after a heal.
 
@@ -111,6 +112,7 @@ def why_not_live(cluster: Cluster) -> NotConverged | None:
 
 
 @public_function
+@owns_clock
 def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
     """Heal the cluster, and check that it recovers.
 

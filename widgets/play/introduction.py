@@ -77,6 +77,11 @@ class Introduction:
         if following is None or self._cluster.now_ms + span_ms < following.at_ms:
             self._head.advance(span_ms)
             return
+        with self._head.own_clocks() as is_owner:
+            if is_owner and not self.is_over:  # a call may have just run past the step
+                self._reach(following)
+
+    def _reach(self, following: Step) -> None:
         self._cluster.run_to(following.at_ms)
         self.story = replace(self.story, index=self.story.index + 1)
         if self.story.index == WRITE_STEP:

@@ -17,6 +17,8 @@ Locks, in the order in which they are taken
        shown. No thread holds those of two playheads.
     3. The cluster's lock is taken by the cluster itself, while it advances, takes an action or is
        switched to another run.
+    A call that lets time pass owns the cluster's clock before all of these, since its condition may
+    use a lab. So a player never waits for the clock: it skips the slice (`Playhead.own_clocks`).
 
 Errors
     - If a command or a view fails, the error becomes the `notice`, and the lab continues.

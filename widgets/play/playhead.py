@@ -2,7 +2,8 @@
 
 Three methods can change a run: `advance`, `step_forward` and `next_notable`. They continue the
 selected cluster if they reach its end, and the compared cluster if it is behind the moment shown.
-All others only change what is shown.
+All others only change what is shown. No cluster is continued while a call from Python runs either
+of them (`own_clocks`).
 
 Each run has an owner: the cluster or recording that the user gave for it, or for the run that it
 was made from. `_control` points the owner at the run that a person selects, and `follow_handle`
@@ -11,7 +12,8 @@ selects the run that another playhead has pointed it at.
 
 from _thread import RLock
 from collections import Counter
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager, suppress
 from itertools import count, pairwise
 from typing import TYPE_CHECKING, cast
 
@@ -49,6 +51,7 @@ MAX_LEFT_BY_UNDO = 3
 """How many runs are kept that one Undo created and a later Undo left."""
 
 END_OF_RECORDING = "the recording ends here; only a fork of a simulated run continues"
+CLOCK_IS_OWNED = "your code is running the cluster; to step, wait for it or interrupt the kernel"
 
 
 class Playhead:
@@ -186,6 +189,21 @@ class Playhead:
 
     # ---- moving
 
+    @contextmanager
+    def own_clocks(self) -> Iterator[bool]:
+        """Hold the lock, try to own the clocks of the runs shown, and yield whether that worked.
+
+        This never waits for their owner, whose condition may be waiting for the lock.
+        """
+        with self.lock, ExitStack() as stack:
+            self.follow_handle()
+            panes = self.panes if self.is_comparing else (self.main,)
+            for cluster in {pane.branch.cluster for pane in panes}:
+                if cluster and not simulation_of(cluster).own_clock_if_free(stack):
+                    yield False
+                    return
+            yield True
+
     def go_to(self, at_ms: float) -> None:
         """Show this moment, or the end if the run has not got that far. Raises ConfigError."""
         with self.lock:
@@ -214,18 +232,21 @@ class Playhead:
     def step_forward(self) -> None:
         """Show the moment of the next event; at the end of a cluster, execute it.
 
-        ControlError at the end of a recording.
+        ControlError at the end of a recording, or of a cluster that a call is running.
         """
-        with self.lock:
+        with self.own_clocks() as is_owner:
             if self.shown_ms < self.main.branch.adapter.end_ms:
                 self.go_to(moment_after(self.main.branch.run, self.shown_ms))
             elif self.main.branch.adapter.is_live:
                 self.main.branch.adapter.read_new_events()
             elif self.main.branch.cluster is None:
                 raise ControlError(END_OF_RECORDING)
-            else:
+            elif is_owner:
                 self.main.branch.cluster.step()
-            self._catch_up()
+            else:
+                raise ControlError(CLOCK_IS_OWNED)
+            if is_owner:
+                self._catch_up()
 
     def previous_notable(self) -> None:
         """Show the moment of the latest notable event before; the beginning if there is none."""
@@ -239,16 +260,18 @@ class Playhead:
 
         If the run has none yet, continue it until one happens.
 
-        Raises ControlError at the end of a recording, and if nothing notable happens within
-        NOTABLE_WITHIN_MS.
+        Raises ControlError at the end of a recording or of a cluster that a call is running, and if
+        nothing notable happens within NOTABLE_WITHIN_MS.
         """
-        with self.lock:
+        with self.own_clocks() as is_owner:
             branch = self.main.branch
             position = self.moments[0].position
             found = branch.notable_events.after(position)
             if found is None:
                 if branch.cluster is None:
                     raise ControlError("nothing notable follows in this run")
+                if not is_owner:
+                    raise ControlError(CLOCK_IS_OWNED)
                 self.go_to_end()
                 until_ms = branch.cluster.now_ms + NOTABLE_WITHIN_MS
                 while branch.notable_events.after(position) is None:
@@ -258,23 +281,24 @@ class Playhead:
                         )
             else:
                 self.go_to(found.at_ms)
-            self._catch_up()
+            if is_owner:
+                self._catch_up()
 
     def advance(self, span_ms: float) -> bool:
         """Move forward by this simulated time; at the end of a cluster, continue it.
 
         Returns False at the end of a recording.
         """
-        with self.lock:
-            self.follow_handle()
+        with self.own_clocks() as is_owner:
             self.main.branch.adapter.read_new_events()
             if self._moment_ms is not None:
                 self.go_to(self._moment_ms + span_ms)
             elif self.main.branch.cluster is None:
                 return self.main.branch.adapter.is_live
-            else:
+            elif is_owner:
                 self.main.branch.cluster.run_for(span_ms)
-            self._catch_up()
+            if is_owner:
+                self._catch_up()
         return True
 
     def _catch_up(self) -> None:

@@ -239,7 +239,8 @@ class ClusterAdapter(RunAdapter):
             case StartWorkload() if command.requests is UNSET and command.programs is UNSET:
                 simulation_of(cluster).act_now(self._with_latest_requests(command))
             case HoldMessages():
-                cluster.run_for(0)  # after a step, some may still arrive at this very moment
+                # After a step, some messages may still arrive at this very moment.
+                simulation_of(cluster).complete_moment()
                 view = cluster.view
                 for message in sorted(set(view.messages) - set(view.held_ms)):
                     cluster.hold_message(message)

@@ -1,6 +1,6 @@
 """A challenge about an application that is built on Raft: a lock that expires."""
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge
 from raftcore.staging import lose_answer
 from raftcore.statemachine.store import Store
@@ -48,6 +48,7 @@ def judge_expired_on_arrival(start: ClusterView) -> Judge:
         latest_token = token
 
 
+@owns_clock
 def solve_expired_on_arrival(cluster: Cluster) -> None:
     cluster.submit("ACQUIRE", client="C1")
     lose_answer(cluster)

@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader, lose_answer
 from raftcore.trace.view import ClusterView
@@ -48,6 +48,7 @@ def judge_old_value(start: ClusterView) -> Judge:
                 )
 
 
+@owns_clock
 def solve_old_value(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
     cluster.set_clock_rate(leader, 0.5)
@@ -77,6 +78,7 @@ def judge_repeated(start: ClusterView) -> Judge:
             )
 
 
+@owns_clock
 def solve_repeated(cluster: Cluster) -> None:
     cluster.submit("SET x 1")
     lose_answer(cluster)
@@ -102,6 +104,7 @@ def judge_applied_twice(start: ClusterView) -> Judge:
                 )
 
 
+@owns_clock
 def solve_applied_twice(cluster: Cluster) -> None:
     cluster.submit("APPEND x 1")
     request = next(number for number, sent in cluster.view.messages.items() if sent.source == "C1")
@@ -127,6 +130,7 @@ def judge_unknown(start: ClusterView) -> Judge:
             return f"{event.client} has given up, although its command took effect"
 
 
+@owns_clock
 def solve_unknown(cluster: Cluster) -> None:
     cluster.submit("SET x 1")
     lose_answer(cluster)

@@ -1,6 +1,6 @@
 """Challenges about elections (§5.2)."""
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -39,6 +39,7 @@ def start_chosen_leader(seed: int) -> Cluster:
     return cluster
 
 
+@owns_clock
 def solve_chosen_leader(cluster: Cluster) -> None:
     leader, wanted, *_ = in_ring_order(cluster.view)
     cluster.crash(leader)
@@ -97,6 +98,7 @@ def start_split_votes(seed: int) -> Cluster:
     return cluster
 
 
+@owns_clock
 def solve_split_votes(cluster: Cluster) -> None:
     running = [server.id for server in cluster.view.servers.values() if server.alive]
     for _ in range(3):
@@ -118,6 +120,7 @@ def judge_two_leaders(start: ClusterView) -> Judge:
             )
 
 
+@owns_clock
 def solve_two_leaders(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
     cluster.isolate(leader)

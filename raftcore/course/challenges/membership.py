@@ -1,6 +1,6 @@
 """Challenges about membership changes (§6)."""
 
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -48,6 +48,7 @@ def judge_halfway(start: ClusterView) -> Judge:
             return "The change waits for a majority of the new voters"
 
 
+@owns_clock
 def solve_halfway(cluster: Cluster) -> None:
     cluster.change_membership((*OLD, *NEW))
     run_until_view(cluster, lambda view: view.configuration.is_joint)
@@ -70,6 +71,7 @@ def judge_all_replaced(start: ClusterView) -> Judge:
             return "All the original servers are down, and clients are still served"
 
 
+@owns_clock
 def solve_all_replaced(cluster: Cluster) -> None:
     cluster.change_membership((*OLD, *NEW))
     run_until_view(
@@ -109,6 +111,7 @@ def judge_removed_server(start: ClusterView) -> Judge:
                 )
 
 
+@owns_clock
 def solve_removed_server(cluster: Cluster) -> None:
     _, other, *_ = in_ring_order(cluster.view)
     cluster.isolate(other)

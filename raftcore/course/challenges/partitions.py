@@ -2,7 +2,7 @@
 
 from itertools import combinations
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -38,6 +38,7 @@ def judge_no_majority(start: ClusterView) -> Judge:
             return "All servers are running, and for two seconds none of them could lead"
 
 
+@owns_clock
 def solve_no_majority(cluster: Cluster) -> None:
     one, two, three, *_ = cluster.server_ids
     cluster.partition([one, two])
@@ -59,6 +60,7 @@ def judge_one_cut_link(start: ClusterView) -> Judge:
     return "One cut link has changed the leader twice"
 
 
+@owns_clock
 def solve_one_cut_link(cluster: Cluster) -> None:
     leader, other, *_ = in_ring_order(cluster.view)
     cluster.cut(leader, other)
@@ -78,6 +80,7 @@ def judge_deaf_leader(start: ClusterView) -> Judge:
             return f"{leader} could send to all servers, but heard from too few and stepped down"
 
 
+@owns_clock
 def solve_deaf_leader(cluster: Cluster) -> None:
     leader, *others = in_ring_order(cluster.view)
     for other in others[:3]:
@@ -102,6 +105,7 @@ def judge_two_links(start: ClusterView) -> Judge:
             return "Two links are left, and the cluster still commits"
 
 
+@owns_clock
 def solve_two_links(cluster: Cluster) -> None:
     _, one, other, four, five = in_ring_order(cluster.view)
     cluster.isolate(four)

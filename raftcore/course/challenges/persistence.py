@@ -4,7 +4,7 @@ server answers).
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.course.challenges.judges import judge_lost_write
 from raftcore.staging import cluster_with_leader
@@ -30,6 +30,7 @@ def judge_slow_disk(start: ClusterView) -> Judge:
             return f"{view.leader} has replaced {first}, which is still running"
 
 
+@owns_clock
 def solve_slow_disk(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
     cluster.set_disk(leader, sync_ms=80)
@@ -47,6 +48,7 @@ def start_false_disks(seed: int) -> Cluster:
     return cluster
 
 
+@owns_clock
 def solve_false_disks(cluster: Cluster) -> None:
     leader, one, other = in_ring_order(cluster.view)
     cluster.submit("SET x 1")
@@ -76,6 +78,7 @@ def judge_full_disk(start: ClusterView) -> Judge:
             return f"{event.client} has its answer, though {leader} could not store the command"
 
 
+@owns_clock
 def solve_full_disk(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
     cluster.set_disk(leader, capacity_bytes=0)
@@ -93,6 +96,7 @@ def judge_damaged_disk(start: ClusterView) -> Judge:
             return f"{event.server} refuses to start: {event.reason}"
 
 
+@owns_clock
 def solve_damaged_disk(cluster: Cluster) -> None:
     _, other, *_ = in_ring_order(cluster.view)
     cluster.flip_bit(other)

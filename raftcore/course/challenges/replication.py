@@ -1,6 +1,6 @@
 """Challenges about replication and commitment (§5.3)."""
 
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import removed_entries
 from raftcore.staging import cluster_with_leader
@@ -39,6 +39,7 @@ def judge_removed_entries(start: ClusterView) -> Judge:
     return "A server has removed three commands that were never committed"
 
 
+@owns_clock
 def solve_removed_entries(cluster: Cluster) -> None:
     leader, other, *_ = in_ring_order(cluster.view)
     cluster.partition([leader, other])
@@ -59,6 +60,7 @@ def judge_missing_entry(start: ClusterView) -> Judge:
             return f"{event.server} has no entry {event.prev_log_index}, so it refuses what follows"
 
 
+@owns_clock
 def solve_missing_entry(cluster: Cluster) -> None:
     cluster.submit("SET x 1")
     run_until_view(

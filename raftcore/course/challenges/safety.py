@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from raftcore.bugs.replication import count_any_term
-from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.course.challenges.judges import judge_lost_write, removed_entries
@@ -45,6 +45,7 @@ def judge_figure_7(start: ClusterView) -> Judge:
             return f"{event.server} leads with {entries}"
 
 
+@owns_clock
 def solve_figure_7(cluster: Cluster) -> None:
     cluster.time_out("S2")
     cluster.run_for(100)
@@ -79,6 +80,7 @@ def judge_figure_8(start: ClusterView) -> Judge:
         before = view
 
 
+@owns_clock
 def solve_figure_8(cluster: Cluster) -> None:
     cluster.time_out("S5")
     run_until_view(cluster, lambda view: view.servers["S5"].role is LEADER)
@@ -107,6 +109,7 @@ def judge_figure_8_e(start: ClusterView) -> Judge:
             return f"Entry 2 is committed, since entry {event.index} of a new term follows it"
 
 
+@owns_clock
 def solve_figure_8_e(cluster: Cluster) -> None:
     cluster.time_out("S1")
     cluster.run_for(200)
@@ -132,6 +135,7 @@ def judge_two_commits(start: ClusterView) -> Judge:
         before = view
 
 
+@owns_clock
 def solve_two_commits(cluster: Cluster) -> None:
     cluster.time_out("S1")
     cluster.run_until(lambda cluster: cluster.leader == "S1")
@@ -142,6 +146,7 @@ def solve_two_commits(cluster: Cluster) -> None:
     cluster.run_for(300)
 
 
+@owns_clock
 def solve_vote_for_any_log(cluster: Cluster) -> None:
     leader, other, *_ = in_ring_order(cluster.view)
     cluster.set_link(leader, other, up=False)
@@ -161,6 +166,7 @@ def judge_vote_for_all(start: ClusterView) -> Judge:
                 return f"{first} and {event.server} were both elected in term {event.term}"
 
 
+@owns_clock
 def solve_vote_for_all(cluster: Cluster) -> None:
     _, one, other, *_ = in_ring_order(cluster.view)
     cluster.time_out(one)

@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -38,6 +38,7 @@ def judge_needed_snapshot(start: ClusterView) -> Judge:
             )
 
 
+@owns_clock
 def solve_needed_snapshot(cluster: Cluster) -> None:
     leader, other, *_ = in_ring_order(cluster.view)
     cluster.isolate(other)
@@ -90,6 +91,7 @@ def start_interrupted_snapshot(seed: int) -> Cluster:
     return cluster
 
 
+@owns_clock
 def solve_interrupted_snapshot(cluster: Cluster) -> None:
     _, other, _ = in_ring_order(cluster.view)
     cluster.restart(other)

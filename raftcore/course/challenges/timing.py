@@ -1,6 +1,6 @@
 """Challenges about time (§5.6: broadcast time ≪ election timeout ≪ MTBF)."""
 
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
@@ -42,6 +42,7 @@ def judge_fast_failover(start: ClusterView) -> Judge:
                 status = f"{leader} leads, but only after {took_ms:.0f} ms"
 
 
+@owns_clock
 def solve_fast_failover(cluster: Cluster) -> None:
     cluster.set_config(delay_ms=(0.0, 10.0))
     cluster.set_config(election_timeout_ms=(70.0, 220.0))
@@ -69,6 +70,7 @@ def judge_endless_elections(start: ClusterView) -> Judge:
     return "Ten terms have begun, and none had a leader"
 
 
+@owns_clock
 def solve_endless_elections(cluster: Cluster) -> None:
     cluster.set_config(delay_ms=(200.0, 210.0))
     cluster.run_for(5_000)
@@ -113,6 +115,7 @@ def start_lossy(seed: int) -> Cluster:
     return cluster
 
 
+@owns_clock
 def solve_availability(cluster: Cluster) -> None:
     cluster.set_config(election_timeout_ms=(1_000.0, 1_150.0))
     cluster.run_for(3_000)
@@ -142,6 +145,7 @@ def judge_slow_clock(start: ClusterView) -> Judge:
             )
 
 
+@owns_clock
 def solve_slow_clock(cluster: Cluster) -> None:
     leader, *_ = in_ring_order(cluster.view)
     cluster.set_clock_rate(leader, 0.5)

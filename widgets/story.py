@@ -16,6 +16,10 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.times import (
+    is_later,
+    precise_time,
+)
 from raftcore.vocabulary.validation import as_list
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box
@@ -75,7 +79,7 @@ class Story:
             earliest_ms = self.steps[index - 1].at_ms if index else 0.0
             problem = _problem(run, step, earliest_ms)
             if problem:
-                raise ConfigError(f"step {index + 1}, at {step.at_ms:,g} ms, {problem}")
+                raise ConfigError(f"step {index + 1}, at {precise_time(step.at_ms)}, {problem}")
 
     def __repr__(self) -> str:
         return summary(self, "title", steps=len(self.steps))
@@ -141,11 +145,13 @@ class Story:
 
 def _problem(run: Run, step: Step, earliest_ms: float) -> str:
     """Why this step does not fit the run; "" if it does."""
-    if step.at_ms < earliest_ms:
-        return f"is earlier than the step before it, at {earliest_ms:,g} ms; sort the steps by time"
-    if step.at_ms > run.now_ms:
-        return f"is after the end of the run, at {run.now_ms:,g} ms; let the cluster run longer"
-    servers = run.trace.view_after(run.trace.position_at(step.at_ms)).servers
+    if is_later(earliest_ms, step.at_ms):
+        earliest = precise_time(earliest_ms)
+        return f"is earlier than the step before it, at {earliest}; sort the steps by time"
+    if is_later(step.at_ms, run.now_ms):
+        end = precise_time(run.now_ms)
+        return f"is after the end of the run, at {end}; let the cluster run longer"
+    servers = run.trace.view_at(step.at_ms).servers
     if unknown := [name for name in step.servers if name not in servers]:
         return f"names the server {short_repr(unknown[0])}; choose from {', '.join(servers)}"
     last = max(servers[name].log.last_index for name in step.servers or servers)

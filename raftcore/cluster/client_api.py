@@ -70,8 +70,9 @@ class Client(Named):
         """Run the cluster for this many simulated milliseconds."""
         simulation = self._current_simulation()
         with simulation.own_clock():
-            until_ms = simulation.world.now_ms + check_time("sleep for", ms)
-            simulation.run_to(check_time("sleep until", until_ms))
+            duration_ms = check_time("sleep for", ms)
+            check_time("sleep until", simulation.world.now_ms + duration_ms)
+            simulation.run_for(duration_ms)
         require_same_run(simulation, self._current_simulation())
 
     def run(self, command: Command | str, *, through: ServerId | None = None) -> Any:

@@ -80,6 +80,10 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable
+from raftcore.vocabulary.times import (
+    is_later,
+    precise_time,
+)
 from raftcore.vocabulary.validation import check_time, sorted_names
 
 if TYPE_CHECKING:
@@ -355,7 +359,9 @@ class Cluster(ActionMethods, RunHandle):
             200.0
         """
         parent = self._fixed()
-        moment = parent.now_ms if at_ms is None else at_ms
+        moment = parent.now_ms
+        if at_ms is not None:
+            moment = simulation_of(parent).intended_time(check_time("fork at", at_ms))
         fork = begin_fork(parent, moment, reference=reference)
         fork.run_to(moment)
         return fork
@@ -568,7 +574,7 @@ class Cluster(ActionMethods, RunHandle):
                     f"can't run for {duration_ms:g} ms: the run is at {self.now_ms:,g} ms and "
                     f"can't go past {LONGEST_MS:g} ms"
                 )
-            simulation.run_to(simulation.world.now_ms + duration_ms)
+            simulation.run_for(duration_ms)
         require_same_run(simulation, self._simulation)
 
     def run_to(self, at_ms: float) -> None:
@@ -583,14 +589,14 @@ class Cluster(ActionMethods, RunHandle):
         at_ms = check_time("run to", at_ms)
         simulation = self._simulation
         with simulation.own_clock():
-            if at_ms < self.now_ms:
+            if is_later(self.now_ms, at_ms):
                 raise ControlError(
-                    f"the run is already at {self.now_ms:,g} ms; fork(at_ms={at_ms:g}) creates "
-                    "a run that continues from there"
+                    f"the run is already at {precise_time(self.now_ms)}; "
+                    f"fork(at_ms={at_ms:.13g}) creates a run that continues from there"
                 )
             relations = simulation.relations
             with unattended() if relations.replayed else nullcontext():
-                simulation.run_to(at_ms)
+                simulation.run_to(max(at_ms, simulation.world.now_ms))
             if relations.replayed and relations.origin and relations.origin.at_ms == at_ms:
                 self._complete_fork(relations.replayed)
         require_same_run(simulation, self._simulation)
@@ -637,6 +643,7 @@ class Cluster(ActionMethods, RunHandle):
             condition: A function that takes the cluster, or no arguments.
             limit_ms: How long to wait, in simulated milliseconds.
             after: The event types after which to test the condition. The default is all events.
+                It is also tested between the last event and the limit.
 
         Raises:
             ConditionNotReached: The condition is still false after `limit_ms`.
@@ -645,6 +652,15 @@ class Cluster(ActionMethods, RunHandle):
             >>> cluster = Cluster(size=3)
             >>> cluster.run_until(lambda cluster: cluster.servers["S1"].commit_index == 1)
         """
+        self._run_until(condition, limit_ms, after, runs_to_limit=True)
+
+    def _run_until(
+        self,
+        condition: Callable[["Cluster"], object] | Callable[[], object],
+        limit_ms: float,
+        after: AbstractSet[type[Event]],
+        runs_to_limit: bool,
+    ) -> None:
         limit_ms = check_time("wait for", limit_ms)
         # This comes first, so that the cluster never replaces a default, as in `lambda old=old: …`.
         if takes_no_arguments(condition):
@@ -665,7 +681,9 @@ class Cluster(ActionMethods, RunHandle):
             return result
 
         with simulation.own_clock():
-            simulation.run_until(is_reached_in_this_run, name, limit_ms, check_kinds(after))
+            simulation.run_until(
+                is_reached_in_this_run, name, limit_ms, check_kinds(after), runs_to_limit
+            )
 
     def run_until_finished(self, *clients: ClientId, limit_ms: float = 60_000) -> None:
         """Run the cluster until the client programs of its workload have ended.
@@ -717,7 +735,7 @@ class Cluster(ActionMethods, RunHandle):
         while any(program.is_unfinished for program in awaited):
             if self.now_ms >= end_ms:
                 raise ConditionNotReached(
-                    f"the client programs have not finished after {limit_ms:,.0f} ms: "
+                    f"the client programs have not finished after {precise_time(limit_ms)}: "
                     f"{describe_waits(programs)}"
                 )
             self.run_to(min(self.now_ms + PROGRAM_POLL_MS, end_ms))
@@ -976,7 +994,8 @@ def begin_fork(
     cluster = fixed_run(cluster)
     if at_ms > cluster.now_ms:
         raise ConfigError(
-            f"can't fork at {at_ms:,g} ms: the run has only reached {cluster.now_ms:,g} ms"
+            f"can't fork at {precise_time(at_ms)}: the run has only reached "
+            f"{precise_time(cluster.now_ms)}"
         )
     simulation = simulation_of(cluster)
     if reference is None:
@@ -1084,13 +1103,16 @@ def run_until_view(
     limit_ms: float = 60_000,
     after: AbstractSet[type[Event]] = frozenset(),
 ) -> None:
-    """Call `Cluster.run_until` with a condition on the cluster's view."""
+    """Call `Cluster.run_until` with a condition on the cluster's view.
+
+    If the wait fails, the clock stays at the last step before the limit. Hunts continue from there.
+    """
 
     def is_reached() -> object:
         return condition(cluster.view)
 
     is_reached.__name__ = getattr(condition, "__name__", "it")  # for ConditionNotReached
-    cluster.run_until(is_reached, limit_ms, after)
+    cluster._run_until(is_reached, limit_ms, after, runs_to_limit=False)  # noqa: SLF001  private to this module
 
 
 @unattended()

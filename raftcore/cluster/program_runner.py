@@ -27,6 +27,9 @@ from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWork
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.errors import Refused, RuleError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, ProgramFailed
+from raftcore.vocabulary.times import (
+    time_after,
+)
 
 Apply: TypeAlias = Callable[[Action], SubmittedCommand | None]
 
@@ -183,7 +186,8 @@ class ProgramRunner:
             self._check_time_passes(wait)
             self._state.sleep = wait.subject, wait.line
             self._state.longest_sleep_ms = max(self._state.longest_sleep_ms, wait.subject)
-            self._world.clock.call_after(wait.subject, self._step, None)
+            wake_ms = time_after(self._world.now_ms, wait.subject)
+            self._world.clock.call_at(wake_ms, self._step, None)
             return
         assert isinstance(wait.subject, Submit)
         self._state.command = wait.subject.command, wait.line

@@ -76,9 +76,9 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
         full_checks: bool,
     ) -> "SharedRun":
         """Describe the run up to `at_ms`. Raises ControlError if it can't be shared."""
-        past = run.scenario.until(at_ms)
-        actions = (*past.actions, *_scheduled_actions(requests, at_ms))
-        scenario = replace(past, actions=actions)
+        past_actions = (action for action in run.scenario.actions if action.at_ms <= at_ms)
+        actions = (*past_actions, *_scheduled_actions(requests, at_ms))
+        scenario = replace(run.scenario, actions=actions)
         if scenario.application or scenario.programs:
             raise ControlError(
                 "this run uses your own commands, invariants or client programs, which a link "
@@ -87,7 +87,7 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
         swapped = (
             name for action in actions if isinstance(action, SwapRules) for name in action.rules
         )
-        for name in (*past.rules, *swapped):
+        for name in (*scenario.rules, *swapped):
             if name.rule == NODE or not name.is_builtin:
                 raise ControlError(
                     f"this run uses {name.display_name}, which a link can't carry; "

@@ -70,12 +70,20 @@ from raftcore.vocabulary.errors import (
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.times import (
+    is_same_time,
+    precise_time,
+    time_after,
+)
 from raftcore.vocabulary.validation import check_time
 
 T = TypeVar("T")
 
 STEPS_PER_BATCH = 256
 """How many steps run before another thread may act."""
+
+IDLE_POLL_MS = 10.0
+"""How often a wait tests its condition once no event is left before its limit."""
 
 
 RunClock: TypeAlias = Callable[[VirtualClock, float, int], bool]
@@ -263,6 +271,26 @@ class Simulation:
             stack.push(self._clock_lock)
         return is_acquired
 
+    def intended_time(self, at_ms: float) -> float:
+        """The moment of this run that a user means by a time that may have a rounding error."""
+        now_ms = self.world.now_ms
+        if self._trace is not None:
+            return self._trace.intended_time(at_ms, now_ms)
+        return now_ms if is_same_time(at_ms, now_ms) else at_ms
+
+    def run_for(self, duration_ms: float) -> None:
+        """Execute everything in this period, and what it misses only by a rounding error."""
+        until_ms = time_after(self.world.now_ms, duration_ms)
+        self.run_to(until_ms)
+        while True:
+            with self.lock:
+                # Whole milliseconds often end beside a heartbeat. Including it would change the
+                # runs of existing scripts and seeds.
+                due_ms = self._next_action_ms if duration_ms.is_integer() else self._next_ms
+            if not is_same_time(until_ms, due_ms):
+                return
+            self.run_to(due_ms)
+
     def run_to(self, until_ms: float) -> None:
         """Execute everything up to and including `until_ms`."""
         with closing(RunProgress(until_ms)) as progress:
@@ -301,20 +329,37 @@ class Simulation:
         name: str,
         limit_ms: float,
         after: AbstractSet[type[Event]],
+        runs_to_limit: bool,
     ) -> None:
         """Run until the condition with this name holds. Raises ConditionNotReached.
 
         It is checked after events of these kinds (of any kind if empty), and after each batch.
+        Without `runs_to_limit`, the wait gives up at the last step before the limit.
         """
         self.require_trace()
-        until_ms = self.world.now_ms + limit_ms
+        until_ms = self._end_of_wait(limit_ms)
         while not is_reached():
             with self.lock, Uninterrupted(self.world.clock.stop), self.step_guard:
-                # a condition that calls a client lets time pass too
-                has_time = self.world.now_ms <= until_ms
-                has_advanced = has_time and self._step_to_event_of(after, until_ms)
+                tested_ms = self.world.now_ms  # a condition that calls a client lets time pass too
+                has_advanced = tested_ms <= until_ms and self._step_to_event_of(after, until_ms)
+                if runs_to_limit and not has_advanced and tested_ms < until_ms:
+                    self._pass_idle_time(until_ms)
+                    has_advanced = True
             if not has_advanced:
                 raise self._not_reached(f"the condition ({name}) did not hold", limit_ms)
+
+    def _end_of_wait(self, limit_ms: float) -> float:
+        """When a wait that begins now gives up. Rounding never shortens it."""
+        now_ms = self.world.now_ms
+        end_ms = max(now_ms + limit_ms, time_after(now_ms, limit_ms))
+        return min(end_ms, LONGEST_MS)
+
+    def _pass_idle_time(self, until_ms: float) -> None:
+        """Move towards a time before which nothing is due, since a condition may read the clock."""
+        now_ms = self.world.now_ms
+        idle_ms = now_ms - self.require_trace().end_ms
+        step_ms = max(IDLE_POLL_MS, idle_ms // 100)  # The steps grow, since a limit may be years.
+        self._advance_time(min(now_ms + step_ms, until_ms), 1)
 
     def run_until_elected(self, limit_ms: float) -> ServerId:
         """Run until a majority follows a new leader, and return its name."""
@@ -337,8 +382,10 @@ class Simulation:
             )
         else:
             failure = "no election gave a leader that a majority follows"
-        elected = self._wait_for(new_leader, limit_ms)
+        until_ms = self._end_of_wait(limit_ms)
+        elected = self._wait_for(new_leader, until_ms)
         if elected is None:
+            self.run_to(until_ms)
             raise self._not_reached(failure, limit_ms)
         return elected
 
@@ -352,7 +399,9 @@ class Simulation:
         former_term = max(
             (state.current_term for state in states if state.role is LEADER), default=0
         )
-        winner = self._wait_for(partial(self._winner_after, former_term), limit_ms)
+        winner = self._wait_for(
+            partial(self._winner_after, former_term), self._end_of_wait(limit_ms)
+        )
         if winner is None:
             raise self._not_reached("nobody won an election", limit_ms)
         return winner
@@ -368,10 +417,22 @@ class Simulation:
         world = self.world
         with self.lock:
             state = f"the run is at {world.now_ms:,.0f} ms and the leader is {world.leader}"
-        return ConditionNotReached(
-            f"{what} within {limit_ms:,g} ms; {state}. If a fault is the cause, repair it; if the "
-            "cluster needs more time, pass a longer limit_ms"
-        )
+            is_idle = self._next_ms == math.inf
+        if world.now_ms >= LONGEST_MS:
+            return ConditionNotReached(
+                f"{what} before the run reached its time limit, {LONGEST_MS:g} ms"
+            )
+        if is_idle:
+            advice = (
+                "Nothing is left to happen, so more time would change no server; restart or "
+                "resume those that have stopped"
+            )
+        else:
+            advice = (
+                "If a fault is the cause, repair it; if the cluster needs more time, pass a longer "
+                "limit_ms"
+            )
+        return ConditionNotReached(f"{what} within {precise_time(limit_ms)}; {state}. {advice}")
 
     def submit(
         self, command: Command | str, *, client: ClientId = "C1", through: ServerId | None = None
@@ -401,9 +462,8 @@ class Simulation:
             )
         return answer
 
-    def _wait_for(self, find: Callable[[], T | None], limit_ms: float) -> T | None:
-        """Run until `find` has a result, and return it; None if there is none within `limit_ms`."""
-        until_ms = self.world.now_ms + limit_ms
+    def _wait_for(self, find: Callable[[], T | None], until_ms: float) -> T | None:
+        """Run until `find` has a result, and return it; None if there is none by `until_ms`."""
 
         def is_found() -> bool:
             return find() is not None
@@ -449,6 +509,10 @@ class Simulation:
             if is_done():
                 break
         return True
+
+    @property
+    def _next_action_ms(self) -> float:
+        return self._scheduled[0].due_ms if self._scheduled else math.inf
 
     @property
     def _next_ms(self) -> float:
@@ -636,10 +700,12 @@ class Simulation:
         action = check_action(parse_action(action, world.scenario.commands))
         with self.lock:
             world.check_names(action)
+            if is_same_time(action.at_ms, world.now_ms):
+                action = replace(action, at_ms=world.now_ms)
             if action.at_ms < world.now_ms:
                 raise ControlError(
-                    f"the run is already at {world.now_ms:g} ms, so it is too late to act at "
-                    f"{action.at_ms:g} ms"
+                    f"the run is already at {precise_time(world.now_ms)}, so it is too late to "
+                    f"act at {precise_time(action.at_ms)}"
                 )
             if action.at_ms > world.now_ms:
                 # otherwise a fork could take an action that this run never scheduled

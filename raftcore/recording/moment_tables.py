@@ -7,6 +7,12 @@ from raftcore._support.reprs import short_repr
 from raftcore.recording.event_rows import Array
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scalars import as_float
+from raftcore.vocabulary.times import (
+    MAX_ERROR_MS,
+    RELATIVE_ERROR,
+    is_later,
+    is_same_time,
+)
 
 MAX_MOMENTS = 1_000_000
 
@@ -15,7 +21,7 @@ def moments(at_ms: float | None, every_ms: float | None, now_ms: float) -> Array
     """The times that these arguments ask for. Raises ConfigError."""
     if every_ms is None:
         moment_ms = now_ms if at_ms is None else as_float(at_ms)
-        if moment_ms is None or not 0 <= moment_ms <= now_ms:
+        if moment_ms is None or not moment_ms >= 0 or is_later(moment_ms, now_ms):
             raise ConfigError(
                 f"at_ms={short_repr(at_ms)} is not a time in this run; give a number from 0 to "
                 f"{now_ms}, or every_ms for a grid"
@@ -29,13 +35,18 @@ def moments(at_ms: float | None, every_ms: float | None, now_ms: float) -> Array
             f"every_ms={short_repr(every_ms)} must be a finite number of milliseconds above "
             f"{now_ms / MAX_MOMENTS:g}, such as 100"
         )
+    steps = round(now_ms / step_ms)
+    if is_same_time(steps * step_ms, now_ms):
+        return np.append(np.arange(steps) * step_ms, now_ms)
     return np.arange(now_ms // step_ms + 1) * step_ms
 
 
 def sample(table: pd.DataFrame, times_ms: Array, order: list[str]) -> pd.DataFrame:
     """Repeat each row for every one of these times in its interval [from_ms, to_ms)."""
-    first = times_ms.searchsorted(table["from_ms"])
-    counts = times_ms.searchsorted(table["to_ms"].fillna(np.inf)) - first
+    # A time includes the events that it misses only by a rounding error.
+    latest_ms = times_ms + np.minimum(times_ms * RELATIVE_ERROR, MAX_ERROR_MS)
+    first = latest_ms.searchsorted(table["from_ms"])
+    counts = latest_ms.searchsorted(table["to_ms"].fillna(np.inf)) - first
     # With counts [2, 0, 3], `rows` is [0, 0, 2, 2, 2] and `repetition` is [0, 1, 0, 1, 2].
     rows = np.repeat(np.arange(len(table)), counts)
     repetition = np.arange(len(rows)) - (counts.cumsum() - counts)[rows]

@@ -25,6 +25,9 @@ from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.scalars import as_float
+from raftcore.vocabulary.times import (
+    is_same_time,
+)
 
 KEYFRAME_EVERY = 256
 """The number of events between two keyframes, which are the views that a trace stores.
@@ -179,8 +182,26 @@ class Trace:
         Raises:
             ConfigError: The time is invalid.
         """
-        moment_ms = _check_time(at_ms)
+        moment_ms = self.intended_time(at_ms)
         return replace(self.view_after(self.position_at(moment_ms)), at_ms=moment_ms)
+
+    def intended_time(self, at_ms: float, end_ms: float = inf) -> float:
+        """The moment that a user means by `at_ms`, in a run that ends at `end_ms`.
+
+        That is the end, or the time of an event, if only a rounding error makes `at_ms` miss it.
+        The exact time of an event stands for itself, so that the lab can step to each one.
+
+        Raises:
+            ConfigError: The time is invalid.
+        """
+        at_ms = _check_time(at_ms)
+        position = self.position_before(at_ms)
+        next_ms = self._events[position].at_ms if position < len(self) else inf
+        if next_ms == at_ms:
+            return at_ms
+        if is_same_time(at_ms, end_ms):
+            return end_ms
+        return next_ms if is_same_time(at_ms, next_ms) else at_ms
 
     def view_after(self, position: int) -> ClusterView:
         """The cluster after the first `position` events."""

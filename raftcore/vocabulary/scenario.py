@@ -33,6 +33,9 @@ from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.server_names import store_plain_names
+from raftcore.vocabulary.times import (
+    is_same_time,
+)
 from raftcore.vocabulary.validation import is_valid_name
 
 MAX_SERVERS = 9
@@ -148,10 +151,12 @@ class Scenario(
                 f"at_ms={short_repr(at_ms)} is not a time in a run; "
                 "give simulated milliseconds since its start"
             )
-        return replace(
-            self,
-            actions=tuple(action for action in self.actions[:actions] if action.at_ms <= until_ms),
+        past_actions = (
+            action
+            for action in self.actions[:actions]
+            if action.at_ms <= until_ms or is_same_time(action.at_ms, until_ms)
         )
+        return replace(self, actions=tuple(past_actions))
 
     @property
     def latest_config(self) -> Config:

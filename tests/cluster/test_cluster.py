@@ -100,7 +100,7 @@ def test_a_condition_that_never_holds_raises_an_error_and_the_run_can_continue()
         match=(r"\(pigs_fly\).* 500 ms;.*limit_ms"),
     ):
         cluster.run_until(pigs_fly, limit_ms=500)
-    assert cluster.now_ms <= 500
+    assert cluster.now_ms == 500
     cluster.run_for(2_000)
     assert cluster.leader
 

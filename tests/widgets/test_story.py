@@ -10,9 +10,11 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.vocabulary.errors import ConfigError
 from widgets import Lab, Step, Story
 from widgets.play import player as player_module
+from widgets.play.frame import Frame, LabState
 from widgets.play.pacer import start_pacer
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
+from widgets.views.caption.caption import has_arrived
 
 STEPS = [Step(100, "No leader."), Step(300, "S2 leads.", servers=["S2"]), Step(900, "S2 is down.")]
 
@@ -58,6 +60,15 @@ def test_next_plays_to_the_moment_of_the_step_and_back_jumps(cluster: Cluster, a
         assert (lab.shown_ms, run.now_ms) == (900, 900)
         handle_command(player, {"type": "GoToStep", "index": 0, "play": False})
         assert (lab.shown_ms, lab.playing) == (100, False)
+
+
+@pytest.mark.parametrize("at_ms", [399.9999999999999, 900.0000000000001])
+def test_it_arrives_at_a_step_despite_a_rounding_error(cluster: Cluster, at_ms: float):
+    with Story("A crash", cluster, [Step(at_ms, "S2 is down.")]).lab() as lab:
+        player = Player.of(cluster)
+        play(player)
+        assert (lab.shown_ms, lab.playing) == (round(at_ms), False)
+        assert has_arrived(Frame(view=player.playhead.view, lab=LabState(story=player.story)))
 
 
 def test_a_violation_does_not_stop_the_way_to_a_step():

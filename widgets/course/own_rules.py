@@ -8,7 +8,7 @@ from IPython.display import display
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore._support.console import unattended
-from raftcore.cluster.cluster import run_until_view
+from raftcore.cluster.cluster import begin_fork, run_until_view
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.first_difference import run_before_difference
@@ -115,16 +115,18 @@ def _differs_soon(run: Cluster) -> bool:
 def _fork_for_try(cluster: Cluster) -> Cluster:
     """A fork that compares custom rules with Raft's own."""
     difference = cluster.rule_difference
+    at_ms = nextafter(difference.at_ms, 0.0) if difference else cluster.now_ms
     try:
-        return cluster.fork(
-            max(0.0, nextafter(difference.at_ms, 0.0)) if difference else None, reference=Rules()
-        )
+        # Cluster.fork would take this time for that of the difference, with a rounding error.
+        fork = begin_fork(cluster, at_ms, reference=Rules())
+        fork.run_to(at_ms)
     except RuleError:  # an earlier rule depends on a variable or a function that has changed since
         first_try_ms = next(
             (action.at_ms for action in cluster.scenario.actions if isinstance(action, SwapRules)),
             0.0,
         )
         return cluster.fork(first_try_ms, reference=Rules())
+    return fork
 
 
 def _open_lab() -> Lab:

@@ -36,6 +36,7 @@ from raftcore.trace.handle import is_same_run
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.times import is_later
 from widgets.play.commands import ClusterCommand, Question, SubmitText
 from widgets.play.forks import ForkBuilder, Forks, PendingAction, undo_fork
 from widgets.play.frame import AnsweredQuestion, ClipboardText, LabState
@@ -520,7 +521,7 @@ class Player:
     def _advance_story(self, span_ms: float, step_ms: float) -> None:
         """Move towards the story's step, and pause there. A violation does not stop a story."""
         self.playhead.go_to(min(self.playhead.shown_ms + span_ms, step_ms))
-        if self.playhead.shown_ms >= step_ms:
+        if not is_later(step_ms, self.playhead.shown_ms):
             self._state = PlayState.PAUSED
 
     def _advance_run(self, span_ms: float) -> None:

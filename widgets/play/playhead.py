@@ -209,11 +209,11 @@ class Playhead:
         with self.lock:
             self.follow_handle()
             branch = self.main.branch
-            branch.run.trace.position_at(at_ms)  # refuses an invalid time
+            at_ms = branch.run.trace.intended_time(at_ms, branch.adapter.end_ms)
             known_number, _ = self._known_actions
             if self._moment_ms is None or known_number != branch.number:
                 self._known_actions = (branch.number, len(branch.adapter.requested_actions))
-            self._moment_ms = float(at_ms) if at_ms < branch.adapter.end_ms else None
+            self._moment_ms = at_ms if at_ms < branch.adapter.end_ms else None
 
     def go_to_event(self, position: int) -> None:
         """Show the moment of the event at this position of the trace. Raises ConfigError."""
@@ -275,10 +275,12 @@ class Playhead:
                 self.go_to_end()
                 until_ms = branch.cluster.now_ms + NOTABLE_WITHIN_MS
                 while branch.notable_events.after(position) is None:
-                    if branch.cluster.now_ms >= until_ms or not branch.cluster.step():
+                    if branch.cluster.now_ms >= until_ms:
                         raise ControlError(
                             f"nothing notable happened in the last {NOTABLE_WITHIN_MS:,.0f} ms"
                         )
+                    if not branch.cluster.step():
+                        raise ControlError("nothing is left to happen until you act on the cluster")
             else:
                 self.go_to(found.at_ms)
             if is_owner:

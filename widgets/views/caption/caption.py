@@ -1,5 +1,6 @@
 """The caption of a story's step, with buttons for the other steps."""
 
+from raftcore.vocabulary.times import is_same_time
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
 from widgets.play.story_steps import StoryProgress
@@ -24,7 +25,8 @@ class Caption(View):
 
 def has_arrived(frame: Frame) -> bool:
     """Whether the frame shows the moment of the story's step."""
-    return frame.lab.story is not None and frame.view.at_ms == frame.lab.story.step.at_ms
+    story = frame.lab.story
+    return story is not None and is_same_time(frame.view.at_ms, story.step.at_ms)
 
 
 def caption_state(story: StoryProgress, *, arrived: bool) -> CaptionState:

@@ -2,12 +2,11 @@
 
 from importlib.util import find_spec
 
-from IPython.display import DisplayHandle, display
-
 from raftcore.trace.run import Run
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
+from widgets.jupyter.updatable_output import UpdatableOutput
 from widgets.live_plot.live_plot import LivePlot
 from widgets.models.timeline import browser_data, draw
 from widgets.models.window import Window
@@ -46,7 +45,7 @@ class Timeline(View):
         """What `drawing` was computed from. While it stays equal, nothing is drawn again."""
         self._next_number = 0
         """While the run plays, the number of the first frame that may send new shapes."""
-        self._figure: DisplayHandle | None = None
+        self._figure: UpdatableOutput | None = None
         """The output that is reserved for the live plot."""
         self._plot: LivePlot | None = None
         super().__init__(run, layout=layout)
@@ -90,17 +89,18 @@ class Timeline(View):
         if not (find_spec("pandas") and find_spec("plotly")):
             return
         with self._lock:
-            self._figure = display({"text/html": ""}, raw=True, display_id=True)
+            self._figure = UpdatableOutput()
+            self._figure.display({"text/html": ""})
             if self._latest_frame is not None:
                 self.state = dict(self.view_state(self._latest_frame))
 
     def _show_figure(self, player: Player) -> None:
         if self._figure is None:
             return
-        self._figure.update({"text/plain": "Loading plotly …"}, raw=True)
+        self._figure.update({"text/plain": "Loading plotly …"})
         earlier = self._plot
         self._plot = LivePlot(player.playhead.run)
-        self._figure.update(self._plot.output_data(), raw=True)
+        self._figure.update(self._plot.output_data())
         if earlier is not None:
             earlier.close()
         player.confirmation = "The plot is in the notebook, below the cell of this lab."

@@ -40,7 +40,7 @@ saved.metadata.kernelspec = {"name": "python3", "display_name": "Python 3"}
 saved.metadata.widgets = {"application/vnd.jupyter.widget-state+json": Widget.get_manager_state()}
 nbformat.sign.NotebookNotary().sign(saved)
 nbformat.write(saved, "saved.ipynb")"""
-BE_IMPATIENT = "from widgets.views.playback import playback_bar\nplayback_bar.MAX_SILENCE_S = 3"
+BE_IMPATIENT = "from widgets.views import presence\npresence.MAX_SILENCE_S = 5"
 
 
 def ask_kernel(jupyter: Jupyter, expression: str, code: str = "") -> str:
@@ -61,6 +61,18 @@ def ask_kernel(jupyter: Jupyter, expression: str, code: str = "") -> str:
         return str(reply["content"]["user_expressions"]["it"]["data"]["text/plain"])
     finally:
         client.stop_channels()
+
+
+def is_quiet(page: Page, jupyter: Jupyter, path: str) -> bool:
+    """Whether the server sees no activity of this notebook's kernel for two heartbeats."""
+
+    def last_activity() -> str:
+        kernels = {session["path"]: session["kernel"] for session in jupyter.ask("api/sessions")}
+        return str(kernels[path]["last_activity"])
+
+    before = last_activity()
+    page.wait_for_timeout(2_000)
+    return last_activity() == before
 
 
 def test_after_a_kernel_restart_the_picture_stays_until_a_new_lab_takes_its_place(
@@ -238,9 +250,17 @@ def test_the_lab_of_a_copied_notebook_stops_while_its_tab_is_closed(
     ask_kernel(jupyter, "lab.playing", BE_IMPATIENT)
     notebook.evaluate(CLOSE, copy)
     wait_for_kernel(lambda: ask_kernel(jupyter, "lab.playing") == "False")
+    wait_for_kernel(lambda: is_quiet(notebook, jupyter, copy))
     notebook.evaluate(OPEN_BESIDE, copy)
     leader(second)
     before = clock_ms(second)
     wait_until(notebook, lambda: clock_ms(second) > before)
+
+    # As after a reload, JupyterLab no longer knows the display id of the picture.
+    now_ms = float(ask_kernel(jupyter, "lab.cluster.now_ms", "lab.pause()"))
+    description = f"The lab at {now_ms:,.0f} ms"
+    expect(second.locator(".rl-static")).to_have_attribute("alt", description, timeout=LIMIT_MS)
+    notebook.evaluate(SAVE)
+    assert description in (jupyter.folder / copy).read_text(encoding="utf-8")
 
     dock_in_turn(notebook, jupyter)

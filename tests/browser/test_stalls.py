@@ -13,7 +13,7 @@ from playwright.sync_api import Page, expect
 from browser.jupyter_server import Jupyter
 from browser.lab_page import LIMIT_MS, button, clock_ms, wait_until
 from browser.notebook_page import EXECUTE, put
-from widgets.views.playback.playback_bar import MAX_SILENCE_S
+from widgets.views.presence import MAX_SILENCE_S
 
 STALL_MS = 1_000 * (MAX_SILENCE_S + 1)
 """Longer than the kernel waits for the browser, and than a view waits for the kernel."""
@@ -49,7 +49,7 @@ STALL_FIRST_SCRIPTS = f"""() => {{
     URL.createObjectURL = (blob) => {{
         count += 1;
         if (count === 3) URL.createObjectURL = create;
-        const isCode = blob.size > 5000; // view_loader.js is shorter
+        const isCode = blob.size > 5000; // heartbeat.js and view_loader.js are shorter
         if (isCode !== (count === 2)) console.error("the scripts load in another order");
         if (!isCode) ({BE_BUSY})(2200);
         // without a delay, a model's script may still win the race with anywidget's overdue timer

@@ -78,7 +78,9 @@ def test_a_live_plot_is_shown_on_request_and_closes_with_the_timeline():
 
 
 def test_a_figure_is_offered_only_with_a_place_in_a_notebook_and_with_plotly(monkeypatch):
-    monkeypatch.setattr("widgets.timeline_view.display", lambda *_, **__: SimpleNamespace())
+    monkeypatch.setattr(
+        "widgets.jupyter.updatable_output.display", lambda *_, **__: SimpleNamespace()
+    )
     timeline = Timeline()
     timeline.show(frame_of(Cluster(), 1))
     with monkeypatch.context() as without:

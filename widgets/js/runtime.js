@@ -2,7 +2,7 @@
 
 import { LAB_KEYS } from "../text/keys.js";
 import { LAB } from "../text/views.js";
-import { canDraw, followState, isKernelGone, parseTexts } from "./kernel_model.js";
+import { canDraw, followState, isKernelGone, parseTexts, widgetOf } from "./kernel_model.js";
 import { html, setAttributes, viewOf } from "./nodes.js";
 import { showPending } from "./pending.js";
 import { answerQuestions } from "./why.js";
@@ -21,7 +21,7 @@ import { answerQuestions } from "./why.js";
  */
 /**
  * @typedef {KernelCommand | ViewCommand | CourseCommand | { type: "ChooseNext",
- *   index: number }} Command
+ *   index: number } | { type: "ConfirmPresence", outputs: object[] }} Command
  */
 /** @typedef {(command: Command) => void} Send Sends a command to the kernel. */
 /**
@@ -38,6 +38,7 @@ import { answerQuestions } from "./why.js";
  */
 
 const MAX_MISSED_HEARTBEATS = 6;
+const MISSED_HEARTBEATS_PER_REMINDER = 3;
 const INPUT_METHOD_KEY_CODE = 229;
 
 // ---- keys
@@ -184,6 +185,9 @@ function watchKernel(model, heartbeat, root) {
   };
   const check = () => {
     missed = document.hidden ? 0 : missed + 1;
+    // A kernel that thinks this page has left stays silent until it hears from it (heartbeat.js).
+    const isReminderDue = missed > 0 && missed % MISSED_HEARTBEATS_PER_REMINDER === 0;
+    if (isReminderDue && !model.get("ended")) widgetOf(heartbeat).trigger("rl-silence");
     show();
   };
   heartbeat.on("change:second", onMessage);

@@ -1,6 +1,5 @@
-// The script of each view's own model, and of the heartbeat. It takes a view's code from the model
-// that holds it once for all views of the kind, and lifts anywidget's two time limits, which a busy
-// browser exceeds.
+// The script of each view's own model. It takes a view's code from the model that holds it once for
+// all views of the kind, and lifts anywidget's two time limits, which a busy browser exceeds.
 // It is short because the browser keeps one copy for each view that ever was in the page.
 
 import { widgetOf } from "./kernel_model.js";

@@ -43,6 +43,7 @@ from widgets.text.error_text import error_text
 from widgets.views.base import View
 from widgets.views.commit_plot.commit_lines import SPAN_MS
 from widgets.views.log.log_svg import log_svg
+from widgets.views.presence import presence
 from widgets.views.stores.stores_svg import stores_svg
 from widgets.views.svg import column, text_svg
 
@@ -269,7 +270,8 @@ class LivePlot(View):
     def beat(self, count: int) -> None:
         """Also look for changes that the user has made to the figure."""
         super().beat(count)
-        self._is_stale = True
+        if not presence.is_deserted:
+            self._is_stale = True
 
     def handle_locally(self, command: UiCommand) -> bool:
         """Remember the time span or the width that the browser reports."""

@@ -90,6 +90,10 @@ def players_showing(runs: Sequence[Run | None]) -> "list[Player]":
     ]
 
 
+def playing_players() -> "list[Player]":
+    return [player for player in list(_players.values()) if player.playing]
+
+
 def paused_players() -> "list[Player]":
     return [player for player in list(_players.values()) if not player.playing]
 

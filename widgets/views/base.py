@@ -242,13 +242,17 @@ class View(BrowserWidget, FrameObserver):
             raise
 
     def _follow_while_open(self, is_open: bool) -> None:
-        """Let a standalone view follow its run only while open, so a closed one needs no thread."""
+        """Let a standalone view follow its run only while open, so a closed one needs no thread.
+
+        If its page has left, the view keeps its player, which may hold the only reference to the
+        run.
+        """
         run = self._run()
         if run is None:
             return
-        if not is_open:
+        if not self.watched:
             self.release()
-        elif self._player is None:
+        elif is_open and self._player is None:
             self.follow(self.player_of(run))
 
     # ---- the output of a cell

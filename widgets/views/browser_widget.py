@@ -4,16 +4,19 @@ Nothing here knows of runs or frames.
 """
 
 from abc import abstractmethod
+from collections import Counter
 from collections.abc import Callable, Iterable
 from threading import RLock
 
 import anywidget
 import traitlets
 
+from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import OptionalLayout
 from widgets.jupyter.unsendable import Unsendable
 from widgets.play.commands import UiCommand
 from widgets.play.player import LIFECYCLE_LOCK
+from widgets.views.presence import PageId, presence
 from widgets.views.shared_models import LOADER, heartbeat, view_code
 
 
@@ -40,8 +43,13 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
         )
         super().__init__(code=code, heartbeat=shared)
         self._watchers: list[Callable[[bool], None]] = []
-        self._open_count: int | None = None
-        """How many copies of the view are open in browsers; None until that is known."""
+        self._open_copies: Counter[PageId] | None = None
+        """How many copies of the view each page has open; None until that is known.
+
+        A page that has left keeps its copies, since it may only have lost its connection.
+        """
+        self._showing_pages: set[PageId] = set()
+        """The pages that have a copy open, and have not left."""
         self.on_msg(self._on_message)
         # A comm fires IPython's hooks for cells around each message. With them, matplotlib closes
         # the figure that a cell is drawing.
@@ -59,17 +67,17 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
             super().send_state(key)
 
     def on_watch(self, callback: Callable[[bool], None]) -> None:
-        """Call `callback(True)` when a browser opens the view, and with False once none has it."""
+        """Call `callback(True)` when a page shows the view, and with False once none does."""
         self._watchers.append(callback)
 
     @property
     def watched(self) -> bool:
         """False once the view is closed in all browsers."""
-        return self._open_count != 0
+        return self._open_copies is None or bool(self._open_copies)
 
     def start_hidden(self) -> None:
         """Skip frames until the user opens the view."""
-        self._open_count = 0
+        self._open_copies = Counter()
 
     @abstractmethod
     def _handle(self, command: UiCommand) -> None:
@@ -78,24 +86,44 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
     def _on_message(self, _widget: object, content: object, _buffers: object) -> None:
         if not isinstance(content, dict) or not isinstance(content.get("type"), str):
             return
+        page = cell_outputs.current_page()
+        presence.hear(page)
         if content["type"] in ("OpenView", "CloseView"):
             with LIFECYCLE_LOCK:
                 if self.comm is not None:  # a cell may have closed it since the message came
-                    self._count_open(1 if content["type"] == "OpenView" else -1)
+                    self._count_open(page, 1 if content["type"] == "OpenView" else -1)
             return
         try:
             self._handle(content)
         finally:
             self.handled += 1
 
-    def _count_open(self, change: int) -> None:
-        before = self._open_count or 0
-        self._open_count = max(0, before + change)
-        if bool(before) != bool(self._open_count):
+    def _count_open(self, page: PageId, change: int) -> None:
+        copies = self._open_copies or Counter()
+        self._open_copies = copies + Counter({page: change})  # The sum keeps only positive counts.
+        if self._open_copies:
+            presence.listeners.add(self._follow_presence)
+        else:
+            presence.listeners.discard(self._follow_presence)
+        self._update_showing_pages()
+
+    def _follow_presence(self) -> None:
+        """Handle a page that has left or returned. One that returns may have missed states."""
+        earlier_pages = self._showing_pages
+        self._update_showing_pages()
+        if self._showing_pages - earlier_pages:
+            self.send_state()
+
+    def _update_showing_pages(self) -> None:
+        was_shown = bool(self._showing_pages)
+        self._showing_pages = set(filter(presence.has_page, self._open_copies or ()))
+        is_shown = bool(self._showing_pages)
+        if is_shown != was_shown:
             for callback in self._watchers:
-                callback(self._open_count > 0)
+                callback(is_shown)
 
     def _close_open_copies(self) -> None:
         """Tell the watchers that no browser shows the view any more."""
-        if self._open_count:
-            self._count_open(-self._open_count)
+        if self._open_copies:
+            for page, count in self._open_copies.items():
+                self._count_open(page, -count)

@@ -8,29 +8,56 @@ small.
 
 import time
 from collections.abc import Callable
+from typing import Any
 
 from anywidget import AnyWidget
 from traitlets import Int
 
 from widgets.assets import read_assets
+from widgets.jupyter import cell_outputs
+from widgets.jupyter.updatable_output import refresh_output
+from widgets.views.presence import can_hear_pages, presence
 
 LOADER = read_assets("js/dist/view_loader.js")
-"""The script of each model that the kernel updates. With it, a model survives a slow start."""
+"""The script of each view's model. With it, a model survives a slow start."""
+
+ROLL_CALL_INTERVAL_S = 3
 
 
 class Heartbeat(AnyWidget):
-    """Changes once a second while a view is open, which shows that the kernel is alive.
+    """Shows the pages that the kernel is alive, and asks whether they are still there.
 
     Also has the styles that all views share.
+
+    Attributes:
+        second: Changes once a second while a view is open.
+        roll_call: Each page answers when this changes.
     """
 
-    _esm = LOADER
+    _esm = read_assets("js/dist/heartbeat.js")
     _css = read_assets("js/runtime.css", "js/layout.css")
     second = Int(0).tag(sync=True)
+    roll_call = Int(0).tag(sync=True)
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.on_msg(self._on_answer)
+        self.comm.handle_msg = self._handle_msg  # This skips IPython's hooks, as views do.
 
     def beat(self) -> None:
-        """Send one message for each second, however many views call this."""
-        self.second = int(time.monotonic())
+        """Beat once for each second, however many views call this, unless all pages have left."""
+        second = int(time.monotonic())
+        presence.count_second(second)
+        if presence.is_deserted:
+            return
+        self.second = second
+        if can_hear_pages():
+            self.roll_call = second // ROLL_CALL_INTERVAL_S
+
+    def _on_answer(self, _widget: object, content: dict[str, Any], _buffers: object) -> None:
+        presence.hear(cell_outputs.current_page())
+        for output in content["outputs"]:
+            refresh_output(output["id"], output["version"])
 
 
 _models: dict[type[AnyWidget], AnyWidget] = {}

@@ -8,10 +8,9 @@ first, because JupyterLab shows the first line of a collapsed output, and that o
 
 from collections.abc import Callable
 
-from IPython.display import DisplayHandle, display
-
 from raftcore.trace.view import ClusterView
 from widgets.jupyter import cell_outputs
+from widgets.jupyter.updatable_output import UpdatableOutput
 from widgets.play.frame import Frame
 from widgets.play.pane import FrameObserver
 from widgets.play.player import paused_players
@@ -39,7 +38,7 @@ class StaticOutput(FrameObserver):
     def __init__(self, draw: Callable[[ClusterView], str], name: str) -> None:
         self._draw = draw
         self._name = name
-        self._handle: DisplayHandle | None = None
+        self._output = UpdatableOutput()
         self._latest: Frame | None = None
         self._drawn: Frame | None = None
         self._drawn_at = 0
@@ -48,15 +47,9 @@ class StaticOutput(FrameObserver):
         """The picture that the notebook has now."""
 
     def display(self, view: ClusterView) -> None:
-        """Display it in the cell that runs.
-
-        All its outputs have one display id, so one message updates them.
-        """
+        """Display it in the cell that runs."""
         self._svg = self._draw(view)
-        if self._handle is None:
-            self._handle = display(self._bundle(view), raw=True, display_id=True)
-        else:
-            self._handle.display(self._bundle(view), raw=True)
+        self._output.display(self._bundle(view))
         cell_outputs.call_after_cells(_flush_paused_players)
 
     def _bundle(self, view: ClusterView) -> dict[str, str]:
@@ -82,13 +75,13 @@ class StaticOutput(FrameObserver):
     def flush(self) -> None:
         """Draw the latest frame, unless it is drawn."""
         frame = self._latest
-        if self._handle is None or frame is None or frame is self._drawn:
+        if not self._output.is_displayed or frame is None or frame is self._drawn:
             return
         self._drawn = frame
         svg = self._draw(frame.view)
         if svg != self._svg:  # a story's picture has all its steps, and rarely changes
             self._svg = svg
-            self._handle.update(self._bundle(frame.view), raw=True)
+            self._output.update(self._bundle(frame.view))
 
 
 def _flush_paused_players(_result: object) -> None:

@@ -146,7 +146,10 @@ def test_the_question_comes_before_the_picture_that_its_style_hides(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     laid: list[dict[str, object]] = []
-    for module in ("widgets.views.static_output", "widgets.course.prediction.prediction_widget"):
+    for module in (
+        "widgets.jupyter.updatable_output",
+        "widgets.course.prediction.prediction_widget",
+    ):
         monkeypatch.setattr(f"{module}.display", lambda data, **_: laid.append(data))
     predict(QUESTION, cluster)._ipython_display_()
     assert ["image/svg+xml" in data for data in laid] == [False, True]

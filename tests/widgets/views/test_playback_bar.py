@@ -1,4 +1,4 @@
-"""The playback bar stops time when no browser confirms the frames any more."""
+"""The playback bar holds frames back while the browser is behind."""
 
 import weakref
 from collections.abc import Iterator
@@ -8,13 +8,11 @@ from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from widgets import Lab
-from widgets.jupyter import cell_outputs
 from widgets.play.schedule import DRAWING_SHARE
 from widgets.views.playback import playback_bar
 from widgets.views.playback.playback_bar import (
     FRAMES_PER_CONFIRMATION,
-    MAX_SILENCE_S,
-    PROBE_INTERVAL_S,
+    MAX_WAIT_S,
     PlaybackBar,
 )
 
@@ -39,48 +37,11 @@ def pass_seconds(bar: PlaybackBar, seconds: int) -> None:
         bar.beat(second)
 
 
-def test_time_stops_when_the_browser_is_gone_and_goes_on_when_it_returns(shown: Screen):
-    lab, bar = shown
-    pass_seconds(bar, MAX_SILENCE_S + 1)
-    assert not lab.playing
-    confirm(bar)
-    assert lab.playing
-
-
-def test_a_silent_browser_gets_new_frames_in_case_the_last_ones_were_lost(shown: Screen):
+def test_frames_go_on_if_a_confirmation_was_lost(shown: Screen):
     _, bar = shown
-    pass_seconds(bar, MAX_SILENCE_S + 1)
-    for _ in range(3):
-        lost = bar.state["frame"]
-        pass_seconds(bar, PROBE_INTERVAL_S)
-        assert bar.state["frame"] > lost
-
-
-def test_time_goes_on_while_the_browser_confirms_frames(shown: Screen):
-    lab, bar = shown
-    for _ in range(2 * MAX_SILENCE_S):
-        pass_seconds(bar, 1)
-        confirm(bar)
-        assert lab.playing
-
-
-def test_time_goes_on_while_a_cell_keeps_the_kernel_from_reading_messages(
-    shown: Screen, monkeypatch: pytest.MonkeyPatch
-):
-    lab, bar = shown
-    with monkeypatch.context() as cell:
-        cell.setattr(cell_outputs, "is_cell_running", lambda: True)
-        pass_seconds(bar, 10 * MAX_SILENCE_S)
-    pass_seconds(bar, 1)  # the messages that have waited are read now
-    assert lab.playing
-
-
-def test_a_lab_that_was_paused_meanwhile_stays_paused(shown: Screen):
-    lab, bar = shown
-    pass_seconds(bar, MAX_SILENCE_S + 1)
-    lab.pause()
-    confirm(bar)
-    assert not lab.playing
+    wait_until(lambda: bar.is_behind)
+    pass_seconds(bar, MAX_WAIT_S + 1)
+    assert not bar.is_behind
 
 
 def test_frames_wait_for_a_slow_browser_while_time_goes_on(
@@ -115,13 +76,6 @@ def test_few_frames_are_sent_ahead_of_a_browser_that_draws_slowly(shown: Screen)
             assert not bar.is_behind  # or it would wait for a confirmation that never comes
             lab._player.publish()
         assert bar.is_behind
-
-
-def test_time_passes_without_any_browser():
-    with Lab(Cluster(size=3, seed=2)) as lab:
-        (bar,) = (one for one in lab._player.playhead.observers if isinstance(one, PlaybackBar))
-        pass_seconds(bar, 10 * MAX_SILENCE_S)
-        assert lab.playing
 
 
 def test_the_end_of_a_run_calls_no_code_in_which_an_interrupt_would_be_lost(shown: Screen):

@@ -19,7 +19,8 @@ class Shown:
         self.pictures: list[str] = []
 
     def display(self, data: dict[str, Any], **_: object) -> "Shown":
-        self.pictures.append(data["text/plain"])
+        if "image/svg+xml" in data:  # A lab also reserves an output for a plot.
+            self.pictures.append(data["text/plain"])
         return self
 
     def update(self, data: dict[str, Any], **_: object) -> None:
@@ -29,7 +30,7 @@ class Shown:
 @pytest.fixture
 def shown(monkeypatch: pytest.MonkeyPatch) -> Shown:
     output = Shown()
-    monkeypatch.setattr("widgets.views.static_output.display", output.display)
+    monkeypatch.setattr("widgets.jupyter.updatable_output.display", output.display)
     return output
 
 
@@ -125,7 +126,7 @@ def test_a_widget_without_its_kernel_is_replaced_by_a_sentence(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     laid: list[dict[str, Any]] = []
-    for module in ("widgets.views.static_output", "widgets.views.base", "widgets.lab"):
+    for module in ("widgets.jupyter.updatable_output", "widgets.views.base", "widgets.lab"):
         monkeypatch.setattr(f"{module}.display", lambda data, **_: laid.append(data))
     ring = Ring()
     ring.show(Frame(view=Cluster(size=3).view))

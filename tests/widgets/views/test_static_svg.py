@@ -12,7 +12,11 @@ from widgets import Lab, ModelExplorer, Ring
 
 def test_views_display_a_static_picture(monkeypatch):
     laid: list[dict] = []
-    for module in ("widgets.views.static_output", "widgets.views.base", "widgets.model_explorer"):
+    for module in (
+        "widgets.jupyter.updatable_output",
+        "widgets.views.base",
+        "widgets.model_explorer",
+    ):
         monkeypatch.setattr(sys.modules[module], "display", lambda data, **_: laid.append(data))
     cluster = Cluster(size=3)
     cluster.run_for(1_000)

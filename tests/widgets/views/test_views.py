@@ -120,7 +120,7 @@ def test_a_command_reaches_every_callback():
 
 def test_a_static_picture_is_displayed_right_after_the_view(monkeypatch):
     laid: list[dict] = []
-    for module in ("widgets.views.static_output", "widgets.views.base"):
+    for module in ("widgets.jupyter.updatable_output", "widgets.views.base"):
         monkeypatch.setattr(f"{module}.display", lambda data, **_: laid.append(data))
     ring, sessions = Ring(), Sessions()
     for part in (ring, sessions):

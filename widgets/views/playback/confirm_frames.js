@@ -1,5 +1,5 @@
 // Tells the kernel that a browser shows the lab, up to which frame, and how long it takes to draw
-// one. A tab that is closed says nothing, and then time must stop. A slow browser gets fewer frames.
+// one. A slow browser gets fewer frames.
 
 import { isOpenInPage } from "../../js/runtime.js";
 

@@ -1,7 +1,7 @@
 """The playback bar: play, pause, single steps, speed, and a scrubber for the whole run.
 
 The browser confirms the frames that this view receives. From that, the bar tells the player when
-the browser falls behind or is gone.
+the browser falls behind.
 """
 
 from collections.abc import Iterable
@@ -28,6 +28,7 @@ from widgets.text.events import event_text
 from widgets.views.base import View, json_dict
 from widgets.views.playback.overview import Overview
 from widgets.views.playback.state import OverviewState, PlaybackState, RecipeState
+from widgets.views.presence import presence
 
 FRAMES_PER_OVERVIEW = 5
 """While time passes, a changed overview is sent with every fifth frame only."""
@@ -35,11 +36,8 @@ FRAMES_PER_OVERVIEW = 5
 MAX_FAULTS = 200
 """The maximum number of faults that the scrubber marks."""
 
-MAX_SILENCE_S = 10
-"""A browser that confirms no frame for this long counts as gone (confirm_frames.js)."""
-
-PROBE_INTERVAL_S = 3
-"""A browser that is gone gets a frame this often, so that it can confirm one when it is back."""
+MAX_WAIT_S = 10
+"""Frames wait at most this long for a confirmation (confirm_frames.js)."""
 
 MAX_UNCONFIRMED = 8
 """New frames wait if more than this many are unconfirmed, so that a slow browser can catch up."""
@@ -103,7 +101,7 @@ class PlaybackBar(View, PlayerTraits):
         """While the run plays, the same overview is not sent again before this frame."""
         self._confirmed: int | None = None
         """The latest frame that the browser has confirmed; None while there is no browser."""
-        self._silence_s = 0
+        self._waiting_s = 0
         """How long the bar has been waiting for the next confirmation."""
         self._draw_s = 0.0
         super().__init__(run, layout=layout)
@@ -134,27 +132,17 @@ class PlaybackBar(View, PlayerTraits):
         self.overview = dict(overview_state(frame.trace, overview, faults, frame.check_report))
 
     def beat(self, count: int) -> None:
-        """Pause if the browser is silent: the only sign of a closed tab or a lost connection."""
+        """Stop waiting for an overdue confirmation, which a broken connection may have lost."""
         super().beat(count)
-        player = self._player
-        if player is None or cell_outputs.is_cell_running():
-            return
-        if self._silence_s > MAX_SILENCE_S:
-            # A broken connection loses frames and confirmations, and only a new frame is confirmed.
-            if count % PROBE_INTERVAL_S == 0:
-                player.publish()
-            return
-        if self._confirmed is None or not (player.playing or self.is_behind):
-            return
-        self._silence_s += 1
-        if self._silence_s > MAX_SILENCE_S:
-            self._confirmed = None
-            player.set_visible(False)
+        if self.is_behind:
+            self._waiting_s += 1
+            if self._waiting_s > MAX_WAIT_S:
+                self._confirmed = None
 
     def release(self) -> None:
         """Leave the player, and pause it unless it has another playback bar.
 
-        Other views can't stop time, and don't notice a closed tab.
+        Other views can't stop time.
         """
         player = self._player
         super().release()
@@ -187,8 +175,9 @@ class PlaybackBar(View, PlayerTraits):
     def _on_message(self, widget: object, content: object, buffers: object) -> None:
         match content:
             case {"type": "ConfirmFrame", "frame": int(number), **details}:
+                presence.hear(cell_outputs.current_page())
                 self._confirmed = number
-                self._silence_s = 0
+                self._waiting_s = 0
                 draw_ms = details.get("draw_ms")
                 if isinstance(draw_ms, int | float):
                     self._draw_s = draw_ms / 1000

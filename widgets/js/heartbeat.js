@@ -1,0 +1,58 @@
+// The script of the heartbeat's model, of which a page has one. It tells the kernel that the page
+// is there (presence.py), and keeps the notebook's pictures current (updatable_output.py).
+// It needs no timer, since browsers slow down those of tabs in the background.
+
+import { isKernelGone, parseTexts } from "./kernel_model.js";
+import loader from "./view_loader.js";
+
+/** All views miss the heartbeat at about the same time, and one message is enough. */
+const MIN_INTERVAL_MS = 1000;
+
+/**
+ * The notebook's outputs that the kernel updates. Only front ends built on JupyterLab reveal them.
+ * @param {any} manager
+ */
+function* updatableOutputs(manager) {
+  for (const { outputs } of manager?.context?.model?.cells ?? []) {
+    for (let index = 0; index < (outputs?.length ?? 0); index += 1) {
+      const tag = outputs.get(index).metadata.raft_lab;
+      if (tag) yield { outputs, index, tag };
+    }
+  }
+}
+
+/**
+ * Applies an update to the outputs that JupyterLab has left out, as it does after a reload.
+ * @param {any} manager @param {any} message
+ */
+function applyUpdate(manager, { header, content: { data, metadata } }) {
+  if (header.msg_type !== "update_display_data" || !metadata?.raft_lab) return;
+  const { id, version } = metadata.raft_lab;
+  for (const { outputs, index, tag } of updatableOutputs(manager)) {
+    if (tag.id === id && tag.version < version)
+      outputs.set(index, { output_type: "display_data", data, metadata });
+  }
+}
+
+export default {
+  /** @param {{ model: any }} context */
+  initialize({ model }) {
+    loader.initialize({ model });
+    const manager = model.widget_manager;
+    const { send } = parseTexts(model);
+    let confirmedAt = Number.NEGATIVE_INFINITY;
+    const confirmPresence = () => {
+      if (isKernelGone(model) || performance.now() - confirmedAt < MIN_INTERVAL_MS) return;
+      confirmedAt = performance.now();
+      const outputs = Array.from(updatableOutputs(manager), ({ tag }) => tag);
+      send({ type: "ConfirmPresence", outputs });
+    };
+    const onMessage = (/** @type {unknown} */ _kernel, /** @type {unknown} */ message) =>
+      applyUpdate(manager, message);
+    const messages = manager?.kernel?.iopubMessage;
+    messages?.connect(onMessage);
+    model.on("destroy", () => messages?.disconnect(onMessage));
+    model.on("change:roll_call rl-silence", confirmPresence);
+    confirmPresence();
+  },
+};

@@ -292,7 +292,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         return not self.is_closed and self._visibility is not _Visibility.HIDDEN
 
     def undo(self) -> None:
-        """Undo the latest action, by continuing in a fork from just before it.
+        """Undo the latest call or click that acted, by continuing in a fork from just before it.
 
         The cluster, its clients and its recording follow. The run with the action stays in `runs`.
 

@@ -6,6 +6,7 @@ from typing import Any
 
 from raftcore._support.reprs import summary
 from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
+from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import Simulation
 from raftcore.trace.handle import require_same_run
 from raftcore.vocabulary.basic_types import ClientId, ServerId
@@ -149,16 +150,25 @@ class Client(Named):
             >>> client.cas("lock", None, "Ada"), client.cas("lock", None, "Grace")
             (True, False)
         """
-        with self._current_simulation().own_clock():
-            answer = self._execute(cas_command(key, expected, value))
-            while command := next_cas(answer):
-                answer = self._execute(command)
+        command = cas_command(key, expected, value)
+        simulation = self._current_simulation()
+        with simulation.own_clock():
+            with simulation.one_gesture() as gesture:
+                submitted = simulation.submit(command, client=self._id)
+            answer = self._finish(simulation, submitted)
+            while retry := next_cas(answer):
+                with simulation.one_gesture(resume=gesture):
+                    submitted = simulation.submit(retry, client=self._id)
+                answer = self._finish(simulation, submitted)
         return bool(result_of(answer))
 
     def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
         simulation = self._current_simulation()
         with simulation.own_clock():
             submitted = simulation.submit(command, client=self._id, through=through)
-            answer = simulation.finish(submitted)
+            return self._finish(simulation, submitted)
+
+    def _finish(self, simulation: Simulation, submitted: SubmittedCommand) -> Completed:
+        answer = simulation.finish(submitted)
         require_same_run(simulation, self._current_simulation())
         return answer

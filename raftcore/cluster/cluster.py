@@ -43,7 +43,7 @@ from raftcore.cluster.program_state import describe_waits
 from raftcore.cluster.run_relations import RunRelations, living
 from raftcore.cluster.servers import Servers
 from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
-from raftcore.cluster.simulation import RequestedAction, Simulation
+from raftcore.cluster.simulation import Simulation, scenario_requests
 from raftcore.cluster.workload import clients_needed
 from raftcore.cluster.world import SimWorld, Totals
 from raftcore.consensus.rule_table import Rules
@@ -79,7 +79,7 @@ from raftcore.vocabulary.events import Event, check_kinds
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
-from raftcore.vocabulary.scenario import Scenario, check_repeatable
+from raftcore.vocabulary.scenario import Scenario, check_repeatable, number_gestures
 from raftcore.vocabulary.times import (
     is_later,
     precise_time,
@@ -263,9 +263,8 @@ class Cluster(ActionMethods, RunHandle):
         )
         custom = cluster.scenario.commands
         parsed = [parse_action(action, custom) for action in scenario.actions]
-        simulation_of(cluster).repeat(
-            [RequestedAction(action.at_ms, action) for action in map(check_action, parsed)]
-        )
+        scenario = replace(scenario, actions=tuple(map(check_action, parsed)))
+        simulation_of(cluster).repeat(scenario_requests(scenario))
         return cluster
 
     def close(self) -> None:
@@ -320,18 +319,19 @@ class Cluster(ActionMethods, RunHandle):
         past = shared.scenario.until(shared.at_ms)
         checks: CheckLevel = "full" if shared.full_checks else True
         cluster = cls.from_scenario(replace(past, actions=()), checks=checks)
-        taken = [RequestedAction(action.at_ms, action) for action in past.actions]
+        requests = scenario_requests(shared.scenario, shared.at_ms)
         try:
             # a rule's error may have ended the run at this moment
             with suppress(RuleError):
-                simulation_of(cluster).repeat(taken)
+                simulation_of(cluster).repeat(requests[: len(past.actions)])
                 cluster.run_to(shared.at_ms)
         except ControlError as error:
             raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
         if trace_digest(cluster.trace, shared.at_ms) != shared.digest:
             raise FileError(f"{OTHER_VERSION}: its run would be different here")
-        for action in shared.scenario.actions[len(past.actions) :]:
-            cluster.act(action)
+        for request in requests[len(past.actions) :]:
+            with simulation_of(cluster).one_gesture(resume=request.gesture):
+                cluster.act(request.action)
         return cluster
 
     # ---- forks
@@ -489,6 +489,7 @@ class Cluster(ActionMethods, RunHandle):
             return replace(
                 self._world.scenario,
                 actions=self._world.rules.as_taken(self._simulation.taken_actions),
+                gestures=number_gestures(self._simulation.taken_gestures),
             )
 
     def files(self, server: ServerId) -> dict[str, bytes]:
@@ -830,7 +831,7 @@ class Cluster(ActionMethods, RunHandle):
         self._set_both(one, other, up=True)
 
     def _set_both(self, one: Address, other: Address, up: bool) -> None:
-        with self._lock:
+        with self._simulation.one_gesture():
             self.set_link(one, other, up=up)
             self.set_link(other, one, up=up)
 
@@ -903,7 +904,7 @@ class Cluster(ActionMethods, RunHandle):
             ControlError: It is already a voter or can't be created, or no leader can start the
                 change now.
         """
-        with self._lock:
+        with self._simulation.one_gesture("add a server"):
             current = self._world.configuration
             if isinstance(server, str) and server in current.voters:
                 raise ControlError(
@@ -1083,7 +1084,13 @@ def shared_run_of(cluster: Cluster, at_ms: float | None = None) -> SharedRun:
         if at_ms is None or at_ms >= cluster.now_ms:
             simulation.complete_moment()  # a link can't stop between two events of one moment
             at_ms = cluster.now_ms
-        return SharedRun.of(cluster, at_ms, simulation.requested_actions, cluster.checks == "full")
+        return SharedRun.of(
+            cluster,
+            at_ms,
+            simulation.requested_actions,
+            cluster.checks == "full",
+            simulation.taken_gestures,
+        )
 
 
 def owns_clock(script: Script) -> Script:

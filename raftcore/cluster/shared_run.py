@@ -9,7 +9,7 @@ A link omits the settings that equal those of `PRODUCTION`. It never contains co
 import re
 import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from hashlib import sha256
 from itertools import islice
 from typing import Any
@@ -20,15 +20,16 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, shortened
+from raftcore.cluster.gestures import Gesture
 from raftcore.cluster.simulation import RequestedAction
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.actions import Action, SwapRules
+from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.config import PRODUCTION
 from raftcore.vocabulary.custom_rule import NODE
 from raftcore.vocabulary.errors import CommandError, ConfigError, ControlError, FileError
 from raftcore.vocabulary.events import is_behaviour
-from raftcore.vocabulary.scenario import Scenario, check_scenario
+from raftcore.vocabulary.scenario import Scenario, check_scenario, gesture_numbers, number_gestures
 from raftcore.vocabulary.validation import check_time
 
 MAX_JSON_BYTES = 1 << 20
@@ -74,11 +75,17 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
         at_ms: float,
         requests: Iterable[RequestedAction],
         full_checks: bool,
+        taken_gestures: Sequence[Gesture] = (),
     ) -> "SharedRun":
         """Describe the run up to `at_ms`. Raises ControlError if it can't be shared."""
-        past_actions = (action for action in run.scenario.actions if action.at_ms <= at_ms)
-        actions = (*past_actions, *_scheduled_actions(requests, at_ms))
-        scenario = replace(run.scenario, actions=actions)
+        past_count = sum(action.at_ms <= at_ms for action in run.scenario.actions)
+        past = run.scenario.until(at_ms, past_count)
+        later_requests = _scheduled_requests(requests, at_ms)
+        actions = (*past.actions, *(request.action for request in later_requests))
+        # A scheduled action may belong to the gesture of a past one, as when a link flaps.
+        past_gestures = taken_gestures[:past_count] or gesture_numbers(past)
+        gestures = [*past_gestures, *(request.gesture for request in later_requests)]
+        scenario = replace(past, actions=actions, gestures=number_gestures(gestures))
         if scenario.application or scenario.programs:
             raise ControlError(
                 "this run uses your own commands, invariants or client programs, which a link "
@@ -159,14 +166,14 @@ def trace_digest(trace: Trace, at_ms: float) -> str:
     return sha256(b"".join(map(msgspec.msgpack.encode, events))).hexdigest()[:12]
 
 
-def _scheduled_actions(requests: Iterable[RequestedAction], at_ms: float) -> list[Action]:
+def _scheduled_requests(requests: Iterable[RequestedAction], at_ms: float) -> list[RequestedAction]:
     """The actions that were requested by `at_ms` for a later time, earliest first."""
     scheduled = [
-        request.action
+        request
         for request in requests
         if request.requested_ms <= at_ms < request.action.at_ms and not request.is_undone
     ]
-    return sorted(scheduled, key=lambda action: action.at_ms)
+    return sorted(scheduled, key=lambda request: request.action.at_ms)
 
 
 def _decompress(fragment: str) -> bytes:

@@ -17,9 +17,9 @@ Between its batches, other threads can read and act, but they can't advance the 
 import math
 import warnings
 from _thread import RLock
-from collections.abc import Callable, Container, Iterable, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from collections.abc import Set as AbstractSet
-from contextlib import ExitStack, closing, suppress
+from contextlib import ExitStack, closing, contextmanager, suppress
 from functools import partial
 from heapq import heappop, heappush
 from typing import Any, NamedTuple, Self, TypeAlias, TypeVar
@@ -34,6 +34,7 @@ from raftcore.cluster.apply_action import Handler, ProcessAction, apply_action, 
 from raftcore.cluster.client_calls import short_command
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
+from raftcore.cluster.gestures import Gesture, GestureTracker
 from raftcore.cluster.run_progress import RunProgress
 from raftcore.cluster.run_relations import RunRelations
 from raftcore.cluster.savepoints import (
@@ -69,7 +70,7 @@ from raftcore.vocabulary.errors import (
 )
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.scalars import LONGEST_MS
-from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.scenario import Scenario, gesture_numbers
 from raftcore.vocabulary.times import (
     is_same_time,
     precise_time,
@@ -129,6 +130,7 @@ class RequestedAction(Struct, gc=False):
 
     requested_ms: float
     action: Action
+    gesture: Gesture
     is_undone: bool = False
     was_refused: bool = False
 
@@ -144,6 +146,17 @@ class RequestedAction(Struct, gc=False):
             is_undone=self.is_undone or undone,
             was_refused=self.was_refused and self.action.at_ms <= at_ms,
         )
+
+
+def scenario_requests(scenario: Scenario, latest_ms: float = math.inf) -> list[RequestedAction]:
+    """A request for each action of a scenario: at its own time, but by `latest_ms`."""
+    gestures: dict[int, Gesture] = {}
+    requests = []
+    for action, number in zip(scenario.actions, gesture_numbers(scenario), strict=True):
+        requested_ms = min(action.at_ms, latest_ms)
+        gesture = gestures.setdefault(number, Gesture(requested_ms))
+        requests.append(RequestedAction(requested_ms, action, gesture))
+    return requests
 
 
 class _Scheduled(NamedTuple):
@@ -183,6 +196,9 @@ class Simulation:
 
         self.taken_actions: list[Action] = []
         """The actions that were applied so far, in that order. They form the run's scenario."""
+        self.taken_gestures: list[Gesture] = []
+        """The gesture of each action in `taken_actions`."""
+        self._gestures = GestureTracker()
         self.requested_actions: list[RequestedAction] = []
         """All actions in the order of request, including scheduled, refused and undone ones."""
         self._scheduled: list[_Scheduled] = []
@@ -670,6 +686,7 @@ class Simulation:
         # later actions may swap in functions that were not known yet
         self.world.rules = replace(self.world.rules, functions=self.initial_rules.functions)
         self.taken_actions = parent.taken_actions[: savepoint.taken]
+        self.taken_gestures = parent.taken_gestures[: savepoint.taken]
         self._supervise_world()
         for request in requests[: savepoint.requested]:
             if request.action.at_ms > self.world.now_ms:
@@ -691,6 +708,24 @@ class Simulation:
         if self._scheduled and self._scheduled[0].due_ms <= self.world.now_ms:
             self._run_due_steps()
 
+    @contextmanager
+    def one_gesture(
+        self, text: str = "", *, is_click: bool = False, resume: Gesture | None = None
+    ) -> Iterator[Gesture]:
+        """Make the block's actions a new gesture, or add them to the gesture `resume`.
+
+        Neither another thread nor an interrupt comes between them, so the block must not wait.
+        """
+        with self.lock, Uninterrupted():
+            own_gesture = resume or Gesture(self.world.now_ms, text, is_click)
+            with self._gestures.group(own_gesture) as gesture:
+                yield gesture
+
+    def _new_request(self, action: Action) -> RequestedAction:
+        now_ms = self.world.clock.now_ms
+        gesture = self._gestures.assign(action, now_ms, self.world.config)
+        return RequestedAction(now_ms, action, gesture)
+
     def act(self, action: Action) -> None:
         """Take an action now, or schedule it for a later `at_ms`.
 
@@ -710,7 +745,7 @@ class Simulation:
             if action.at_ms > world.now_ms:
                 # otherwise a fork could take an action that this run never scheduled
                 with Uninterrupted():
-                    self._request(RequestedAction(world.now_ms, action))
+                    self._request(self._new_request(action))
             else:
                 self._take(action)
 
@@ -726,7 +761,7 @@ class Simulation:
 
     def act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
         """Take actions on different servers now, or none of them if one is refused."""
-        with self.lock:
+        with self.one_gesture():
             if len(planned) > 1:
                 self._run_due_steps()  # they come first, and may crash or restart a server
                 for action in planned:
@@ -756,7 +791,7 @@ class Simulation:
             if self.expects_undo and self._is_undo_savepoint_due(UNDO_SHARE) and self._is_quiet:
                 self.expects_undo = False
                 self._take_undo_savepoint()
-            request = RequestedAction(now_ms, action)
+            request = self._new_request(action)
             self.requested_actions.append(request)
             return self._apply(request)
 
@@ -778,6 +813,7 @@ class Simulation:
     def _apply(self, request: RequestedAction) -> SubmittedCommand | None:
         """Apply an action. It counts as taken unless it is refused, even if a rule then fails."""
         self.taken_actions.append(request.action)
+        self.taken_gestures.append(request.gesture)
         self.world.has_begun_action = False
         try:
             return self._apply_action(self.world, request.action)
@@ -786,6 +822,7 @@ class Simulation:
                 self.world.rules.note_server_error(error)
             if is_refusal(error):
                 self.taken_actions.pop()
+                self.taken_gestures.pop()
                 request.was_refused = True
             raise
         finally:

@@ -44,7 +44,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.scenario import Scenario, select_actions
 
 _Getter = TypeVar("_Getter", bound=Callable[["Recording"], pd.DataFrame])
 
@@ -456,8 +456,8 @@ class Recording(RunHandle):
             # The run may have gone on, and the events also have what a workload or nemesis did.
             scenario = run.scenario
             saved = iter(actions)
-            given = tuple(action for action in scenario.actions if action in saved)
-            scenario = replace(scenario, actions=given)
+            positions = [place for place, action in enumerate(scenario.actions) if action in saved]
+            scenario = select_actions(scenario, positions)
             return Header(
                 made_with=versions(),
                 scenario=scenario,

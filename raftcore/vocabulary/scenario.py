@@ -3,12 +3,13 @@
 The same scenario produces the same trace, byte for byte.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import count
 from pathlib import Path
 
 import msgspec
 from msgspec import UNSET, Struct, UnsetType
-from msgspec.structs import force_setattr, replace
+from msgspec.structs import asdict, force_setattr, replace
 
 from raftcore._support.atomic_files import save_atomically
 from raftcore._support.reprs import BriefTuple, numbered_lines, short_repr, shortened, summary
@@ -63,6 +64,9 @@ class Scenario(
         actions: The actions, in chronological order.
         live: Whether the run used real processes. Such a run can't be repeated.
         application: The names of the custom commands and invariants, if there are any.
+        gestures: A number for each action, if a call or click took several: those have the same
+            number. Only Undo and challenges use them, so `==` ignores them. They no longer apply
+            if you add or remove actions.
     """
 
     size: int
@@ -74,6 +78,17 @@ class Scenario(
     actions: tuple[Action, ...] = ()
     live: bool = False
     application: Application | UnsetType = UNSET
+    gestures: tuple[int, ...] | UnsetType = UNSET
+
+    __hash__ = None  # type: ignore[assignment]  # `logs` is a dict
+
+    def __eq__(self, other: object) -> bool:
+        if not isinstance(other, Scenario):
+            return NotImplemented
+        return asdict(self) | {"gestures": other.gestures} == asdict(other)
+
+    def __ne__(self, other: object) -> bool:  # Struct's own method would compare all fields
+        return not self == other
 
     @property
     def commands(self) -> tuple[CustomCommand, ...]:
@@ -120,6 +135,8 @@ class Scenario(
         force_setattr(self, "term", term)
         self._check_tuple("rules", frozenset({CustomRule}), "CustomRule")
         self._check_tuple("actions", ACTION_TYPES, "actions, for example (Crash(100.0, 'S1'),)")
+        if self.gestures is not UNSET:
+            self._check_tuple("gestures", frozenset({int}), "whole numbers, one for each action")
         if not isinstance(self.application, Application | UnsetType):
             raise ConfigError(
                 f"application={short_repr(self.application)} must come from another scenario; "
@@ -151,12 +168,12 @@ class Scenario(
                 f"at_ms={short_repr(at_ms)} is not a time in a run; "
                 "give simulated milliseconds since its start"
             )
-        past_actions = (
-            action
-            for action in self.actions[:actions]
+        positions = [
+            position
+            for position, action in enumerate(self.actions[:actions])
             if action.at_ms <= until_ms or is_same_time(action.at_ms, until_ms)
-        )
-        return replace(self, actions=tuple(past_actions))
+        ]
+        return select_actions(self, positions)
 
     @property
     def latest_config(self) -> Config:
@@ -237,6 +254,34 @@ class Scenario(
                 f"{path} is larger than {LARGEST_FILE:,} bytes, which is too large for a scenario"
             )
         return cls.from_json(text, str(path))
+
+
+def number_gestures(gestures: Iterable[object]) -> tuple[int, ...] | UnsetType:
+    """`Scenario.gestures` for actions with these gestures.
+
+    >>> number_gestures("aabca"), number_gestures("abc")
+    ((0, 0, 2, 3, 0), UNSET)
+    """
+    first_positions: dict[object, int] = {}
+    numbers = tuple(map(first_positions.setdefault, gestures, count()))
+    return numbers if len(first_positions) < len(numbers) else UNSET
+
+
+def gesture_numbers(scenario: Scenario) -> Sequence[int]:
+    """The number of each action's gesture. If they are unknown, each action has its own."""
+    if scenario.gestures is UNSET or len(scenario.gestures) != len(scenario.actions):
+        return range(len(scenario.actions))
+    return scenario.gestures
+
+
+def select_actions(scenario: Scenario, positions: Sequence[int]) -> Scenario:
+    """A copy with only the actions at these positions, which keep their gestures."""
+    numbers = gesture_numbers(scenario)
+    return replace(
+        scenario,
+        actions=tuple(scenario.actions[position] for position in positions),
+        gestures=number_gestures(numbers[position] for position in positions),
+    )
 
 
 def check_repeatable(scenario: object) -> None:

@@ -32,10 +32,15 @@ def expect_running(lab: Page, name: str) -> None:
 def test_undo_takes_back_the_latest_action_also_while_time_passes(notebook: Page):
     lab = opened(notebook, PAUSED)
     crash(lab, "S1")
-    crash(lab, "S2")
+    server(lab, "S2").click()
+    server(lab, "S5").click(modifiers=["Shift"])
+    lab.keyboard.press("c")
+    expect(server(lab, "S5")).to_have_attribute(
+        "aria-label", re.compile("crashed"), timeout=LIMIT_MS
+    )
     button(lab, "undo").click()
     toast = lab.locator(".rl-note")
-    expect(toast).to_contain_text("Taken back: crash S2.", timeout=LIMIT_MS)
+    expect(toast).to_contain_text(re.compile("Taken back: crash S2.*S5"), timeout=LIMIT_MS)
     expect_running(lab, "S2")
     expect(server(lab, "S1")).to_have_attribute("aria-label", re.compile("crashed"))
 

@@ -16,6 +16,7 @@ import pytest
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.seeds import seeds
 from msgspec import UNSET, Struct
+from msgspec.structs import asdict
 
 from raftcore import Cluster, Config, Rules
 from raftcore._support.copying import copy_state
@@ -65,6 +66,12 @@ def random_run(seed: int) -> Cluster:
     return run.cluster
 
 
+def requests_of(cluster: Cluster) -> list[object]:
+    """The requests, with the fields of each gesture, since gestures compare by identity."""
+    requests = cluster._simulation.requested_actions
+    return [asdict(request) | {"gesture": asdict(request.gesture)} for request in requests]
+
+
 def assert_equal_runs(one: Cluster, other: Cluster) -> None:
     assert one.trace.to_bytes() == other.trace.to_bytes()
     assert one.view == copy(other.trace).view_at(other.now_ms)  # folded from the start
@@ -72,7 +79,8 @@ def assert_equal_runs(one: Cluster, other: Cluster) -> None:
     assert one.situations == other.situations
     assert one.scenario == other.scenario
     assert one.totals == other.totals
-    assert one._simulation.requested_actions == other._simulation.requested_actions
+    assert requests_of(one) == requests_of(other)
+    assert one.scenario.gestures == other.scenario.gestures
     assert list(map(one.files, one.server_ids)) == list(map(other.files, other.server_ids))
 
 

@@ -61,6 +61,13 @@ def test_the_ring_offers_only_the_actions_of_the_model(explorer: ModelExplorer) 
     assert Ring(Cluster(3)).state["available_commands"] is None
 
 
+def test_an_action_on_two_selected_servers_chooses_both(explorer: ModelExplorer) -> None:
+    timeouts = [{"type": "TimeOut", "server": server} for server in ("S1", "S2")]
+    ask(explorer, type="TakeActions", actions=timeouts)
+    servers = explorer.model_path.view.servers
+    assert servers["S1"].current_term == servers["S2"].current_term == 1
+
+
 def test_an_action_on_the_ring_chooses_its_transition_if_it_is_enabled(
     explorer: ModelExplorer,
 ) -> None:

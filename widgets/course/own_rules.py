@@ -8,7 +8,7 @@ from IPython.display import display
 
 from raftcore import FIGURE_2, Cluster, Rules
 from raftcore._support.console import unattended
-from raftcore.cluster.cluster import begin_fork, run_until_view
+from raftcore.cluster.cluster import begin_fork, run_until_view, simulation_of
 from raftcore.course.grading import EXERCISES
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.first_difference import run_before_difference
@@ -59,9 +59,10 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     playing = lab.playing
     lab.pause()
     run = _fork_for_try(lab.cluster)
-    if server is not None:
-        run.swap_rules(Rules())  # the others may still follow rules of an earlier try
-    run.swap_rules(table, server)
+    with simulation_of(run).one_gesture():
+        if server is not None:
+            run.swap_rules(Rules())  # the others may still follow rules of an earlier try
+        run.swap_rules(table, server)
     needs_search = server is None and _needs_search(run, table)
     other = _other_run(table) if needs_search else None
     if other is None:

@@ -42,7 +42,7 @@ type KernelCommand =
   | { type: "AddServer"; voter: boolean }
   | { type: "SetMembership"; servers: string[]; become: "voter" | "learner" | "outsider" }
   | { type: "SubmitText"; client: string; text: string; through?: string | null }
-  | { type: "TakeActions"; actions: unknown[]; what: string }
+  | { type: "TakeActions"; actions: unknown[]; what?: string }
   | { type: "HoldMessages" }
   | { type: "ReleaseMessages" }
   | { type: "PlayRun" }

@@ -1,5 +1,6 @@
 """The runs of a lab: the one that it was opened with, its forks, and runs to compare with."""
 
+from bisect import bisect_left
 from contextlib import closing
 from typing import Self, cast
 
@@ -7,6 +8,7 @@ from msgspec import Struct
 
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
+from raftcore.cluster.gestures import slider_setting
 from raftcore.cluster.run_progress import RunProgress
 from raftcore.trace.diff import Cursor, Difference, advance_to_difference
 from raftcore.trace.handle import fixed_run
@@ -14,20 +16,18 @@ from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.scalars import as_int
-from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import BranchInfo
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_adapter import adapt_run
 from widgets.play.run_checker import RunChecker
 from widgets.play.trace_reader import SAVEPOINT_EVERY
-from widgets.text.commands import action_text, done_text
+from widgets.text.commands import action_text, actions_text, done_text
 
 
-class ExecutedCommand(Struct, frozen=True):
-    """The actions of one user command: `count` of `requested_actions`, starting at `first`."""
+class GestureActions(Struct, frozen=True):
+    """The positions of one gesture's actions in `requested_actions`, and what they do."""
 
-    first: int
-    count: int
+    positions: frozenset[int]
     text: str
 
 
@@ -60,16 +60,13 @@ class Branch:
         self.number = number
         self.run = run
         self.adapter = adapt_run(run)
-        self.seed = None if run.scenario.live else run.scenario.seed
-        self.custom_commands = run.scenario.commands
+        scenario = run.scenario
+        self.seed = None if scenario.live else scenario.seed
+        self.custom_commands = scenario.commands
         self.parent = parent
         self.at_ms = at_ms
         self._title = title or (f"run {number}" if parent is None else f"fork at {at_ms:,.0f} ms")
         self._inherited = inherited
-        known = parent._executed if parent else []  # noqa: SLF001  of the same class
-        self._executed: list[ExecutedCommand] = [
-            executed for executed in known if executed.first < self._inherited
-        ]
         self._is_named = False
         self.is_undo = False
         self.recipe = ""
@@ -116,35 +113,26 @@ class Branch:
     def name(self) -> str:
         """The name in the lab. A fork is named after its first action: "S3 crashed at 275 ms"."""
         if self.parent and not self._is_named and self.has_own_actions:
-            requested = self.adapter.requested_actions[self._inherited]
-            executed = self.command_of(self._inherited)
-            self._title = (
-                f"{done_text(requested.action) if executed.count == 1 else executed.text} at "
-                f"{requested.action.at_ms:,.0f} ms"
-            )
+            action = self.adapter.requested_actions[self._inherited].action
+            gesture = self.gesture_at(self._inherited)
+            text = done_text(action) if len(gesture.positions) == 1 else gesture.text
+            self._title = f"{text} at {action.at_ms:,.0f} ms"
             self._is_named = True
         return self._title
 
-    def execute(self, command: ClusterCommand) -> None:
-        """Execute a command, and record its actions so that Undo removes them together.
-
-        Raises what Cluster.act raises.
-        """
-        first = len(self.adapter.requested_actions)
-        try:
-            self.adapter.execute(command)
-        finally:  # of several actions, a later one may be refused
-            count = len(self.adapter.requested_actions) - first
-            self._executed.append(ExecutedCommand(first, count, describe_command(command)))
-
-    def command_of(self, place: int) -> ExecutedCommand:
-        """The command that caused `requested_actions[place]`. An action in code counts as one."""
-        executed = next(
-            (executed for executed in reversed(self._executed) if executed.first <= place), None
-        )
-        if executed and place < executed.first + executed.count:
-            return executed
-        return ExecutedCommand(place, 1, action_text(self.adapter.requested_actions[place].action))
+    def gesture_at(self, position: int) -> GestureActions:
+        """The gesture that `requested_actions[position]` belongs to."""
+        requests = self.adapter.requested_actions
+        gesture = requests[position].gesture
+        start = bisect_left(requests, gesture.at_ms, key=lambda request: request.requested_ms)
+        positions = [
+            place for place in range(start, len(requests)) if requests[place].gesture is gesture
+        ]
+        actions = [requests[place].action for place in positions if not requests[place].is_void]
+        settings = set(map(slider_setting, actions))
+        is_slider = len(settings) == 1 and None not in settings
+        text = action_text(actions[-1]) if is_slider else gesture.text or actions_text(actions)
+        return GestureActions(frozenset(positions), text)
 
     @property
     def info(self) -> BranchInfo:

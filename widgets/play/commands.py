@@ -19,7 +19,7 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.validation import sorted_names
-from widgets.text.commands import action_text
+from widgets.text.commands import action_text, actions_text
 from widgets.text.format import clip
 
 UiCommand: TypeAlias = Mapping[str, Any]
@@ -55,11 +55,11 @@ class TakeActions(Struct, frozen=True, tag=True):
 
     Attributes:
         actions: The `at_ms` of each counts from now.
-        what: Their description, such as "cut everything that S1 sends".
+        what: Their description, such as "cut everything that S1 sends". By default, a list.
     """
 
     actions: tuple[Action, ...]
-    what: str
+    what: str = ""
 
 
 class HoldMessages(Struct, frozen=True, tag=True):
@@ -295,7 +295,7 @@ def describe_command(command: ClusterCommand) -> str:
         case Submit():
             return f"let {action_text(command)}"
         case TakeActions():
-            return clip(command.what, 60)
+            return clip(command.what, 60) or actions_text(command.actions)
         case HoldMessages():
             return "hold all messages"
         case ReleaseMessages():

@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
-from widgets.play.branch import Branch, ExecutedCommand
+from widgets.play.branch import Branch, GestureActions
 from widgets.play.commands import ClusterCommand, describe_command
 from widgets.play.frame import ForkProgress
 from widgets.play.pane import RunMoment
@@ -57,7 +57,7 @@ class ForkBuilder:
     Attributes:
         cluster: The fork. It starts at a savepoint, and is complete once `advance` returns True.
         pending_action: The command to execute in the complete fork, if any.
-        undone: For an Undo, the command that the fork leaves out.
+        undone: For an Undo, the gesture that the fork leaves out.
     """
 
     def __init__(
@@ -65,13 +65,13 @@ class ForkBuilder:
         origin: Branch,
         at_ms: float,
         pending_action: ClusterCommand | None = None,
-        undone: ExecutedCommand | None = None,
+        undone: GestureActions | None = None,
     ) -> None:
         self.origin = origin
         self.at_ms = at_ms
         self.pending_action = pending_action
         self.undone = undone
-        left_out = range(undone.first, undone.first + undone.count) if undone else ()
+        left_out = undone.positions if undone else ()
         self.cluster = origin.adapter.begin_fork(at_ms, left_out)
 
     def complete(self) -> None:
@@ -96,23 +96,22 @@ class ForkBuilder:
 
 
 def undo_fork(shown: RunMoment) -> ForkBuilder:
-    """The fork of this run just before the latest command up to this moment, without it.
+    """The fork of this run just before the latest gesture up to this moment, without it.
 
     Raises ControlError if nothing was done.
     """
     if shown.branch.run.scenario.live:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
-    actions = shown.branch.adapter.requested_actions
-    taken = (
-        place
-        for place in reversed(range(len(actions)))
-        if not actions[place].is_void and actions[place].action.at_ms <= shown.at_ms
-    )
-    latest = next(taken, None)
-    if latest is None:
-        raise ControlError("nothing has been done in this run yet")
-    executed = shown.branch.command_of(latest)
-    return ForkBuilder(shown.branch, actions[executed.first].action.at_ms, undone=executed)
+    requests = shown.branch.adapter.requested_actions
+    for position in reversed(range(len(requests))):
+        request = requests[position]
+        begins_gesture = request.requested_ms == request.gesture.at_ms
+        if begins_gesture and not request.is_void and request.requested_ms <= shown.at_ms:
+            gesture = shown.branch.gesture_at(position)
+            first_ms = min(requests[place].action.at_ms for place in gesture.positions)
+            # An action that is still scheduled is cancelled without going back in time.
+            return ForkBuilder(shown.branch, min(first_ms, shown.at_ms), undone=gesture)
+    raise ControlError("nothing has been done in this run yet")
 
 
 class Forks:
@@ -139,7 +138,7 @@ class Forks:
         self.pending = None
 
     def begin_undo(self, shown: RunMoment) -> None:
-        """Begin the fork that takes back the latest command. Raises ControlError."""
+        """Begin the fork that takes back the latest gesture. Raises ControlError."""
         self.require_none()
         self.builder = undo_fork(shown)
         self.pending = None

@@ -85,7 +85,7 @@ class Introduction:
         self._cluster.run_to(following.at_ms)
         self.story = replace(self.story, index=self.story.index + 1)
         if self.story.index == WRITE_STEP:
-            self._branch.execute(_write(following.servers[0]))
+            self._branch.adapter.execute(_write(following.servers[0]))
             self._action_count = len(simulation_of(self._cluster).requested_actions)
 
 

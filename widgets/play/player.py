@@ -356,7 +356,7 @@ class Player:
                 self._forks.pending = PendingAction(self.playhead.moment_of(pane), command)
                 return
             self._forks.pending = None
-            pane.branch.execute(command)
+            pane.branch.adapter.execute(command)
             if isinstance(command, SubmitText):
                 self._submitted += 1
 
@@ -554,7 +554,7 @@ class Player:
         # The fork of an Undo may have replaced its origin.
         self._forks.forget_deleted(self.playhead.branches)
         if builder.pending_action is not None:
-            branch.execute(builder.pending_action)
+            branch.adapter.execute(builder.pending_action)
         if builder.undone and branch.parent:
             self.dismiss()  # the notice is about the run that is no longer shown
             self.confirmation = (

@@ -30,7 +30,7 @@ from raftcore.vocabulary.scalars import as_int
 from widgets.play.branch import (
     Branch,
     Divergence,
-    ExecutedCommand,
+    GestureActions,
     event_at,
     moment_after,
     moment_before,
@@ -336,7 +336,7 @@ class Playhead:
             self.go_to(fork.at_ms)
             return branch
 
-    def _add_undone(self, fork: ForkBuilder, undone: ExecutedCommand) -> Branch:
+    def _add_undone(self, fork: ForkBuilder, undone: GestureActions) -> Branch:
         """Add the fork made by Undo. It replaces an origin that was itself only an Undo."""
         origin = fork.origin
         is_replaced = origin.parent is not None and origin.is_undo and not origin.has_own_actions

@@ -19,14 +19,14 @@ from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import begin_fork, shared_run_of, simulation_of
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.shared_run import SharedRun
-from raftcore.cluster.simulation import RequestedAction
+from raftcore.cluster.simulation import RequestedAction, scenario_requests
 from raftcore.statemachine.command_text import parse_command
 from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
 from raftcore.user_code.rule_code import ProgramSources
 from raftcore.vocabulary.actions import Action, StartWorkload, Submit
 from raftcore.vocabulary.errors import ControlError
-from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
+from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE, select_actions
 from widgets.play.commands import (
     AddServer,
     ClusterCommand,
@@ -134,7 +134,7 @@ class RunAdapter:
 
     @cached_property
     def _recorded_actions(self) -> Sequence[RequestedAction]:
-        return [RequestedAction(action.at_ms, action) for action in self.run.scenario.actions]
+        return scenario_requests(self.run.scenario)
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> Cluster:
         """A cluster at a savepoint, or at time 0, that will repeat this run up to `at_ms`.
@@ -145,10 +145,8 @@ class RunAdapter:
         if self._source:
             return begin_fork(self._source, at_ms, without)
         scenario = self.run.scenario.until(at_ms)
-        repeated = tuple(
-            action for place, action in enumerate(scenario.actions) if place not in without
-        )
-        return Cluster.from_scenario(replace(scenario, actions=repeated))
+        positions = [place for place in range(len(scenario.actions)) if place not in without]
+        return Cluster.from_scenario(select_actions(scenario, positions))
 
     def as_code(self, at_ms: float) -> str:
         """Python for a notebook cell that repeats the run up to `at_ms`."""
@@ -216,6 +214,10 @@ class ClusterAdapter(RunAdapter):
         return self._cluster
 
     def execute(self, command: ClusterCommand) -> None:
+        with simulation_of(self._cluster).one_gesture(describe_command(command), is_click=True):
+            self._take_actions(command)
+
+    def _take_actions(self, command: ClusterCommand) -> None:
         cluster = self._cluster
         match command:
             case AddServer(voter=True):

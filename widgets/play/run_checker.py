@@ -172,10 +172,11 @@ class RunChecker(TraceReader[_Savepoint]):
         self._first_violations: dict[str, ViolationReport] = {}  # by property
         self._situations: Mapping[str, int] = {}
         self._liveness = LivenessChecker(run)
+        scenario = run.scenario
         self._history = ClientHistory(
-            run.trace.server_ids, run.scenario.config, bool(run.scenario.commands)
+            run.trace.server_ids, scenario.config, bool(scenario.commands)
         )
-        self._application = ApplicationChecks(run.scenario)
+        self._application = ApplicationChecks(scenario)
         self._not_linearizable: tuple[ViolationReport, ...] = ()
         """The latest violation of linearizability that was found; empty if there is none."""
         self._history_checker = HistoryChecker()

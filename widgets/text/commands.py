@@ -26,12 +26,15 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import (
     Entry,
 )
-from raftcore.vocabulary.wording import describe_configuration
+from raftcore.vocabulary.wording import describe_configuration, join_with_and
 from widgets.text.format import LONGEST_DETAIL, clip, printable, span
 from widgets.text.reasons import reason_suffix
 
 MAX_ARGUMENTS = 6
 """How many arguments of a custom command are shown."""
+
+MAX_LISTED_ACTIONS = 3
+"""How many actions of one call or click are named."""
 
 ONE_WORD = re.compile(r"[^\s\[{]\S*")
 """An argument of a custom command that may be a key: it has no spaces, and is no list or dict."""
@@ -245,6 +248,13 @@ def action_text(action: actions.Action) -> str:
             return f"change the timing: {timing_text(action)}"
         case _:
             return action.label()
+
+
+def actions_text(group: Sequence[actions.Action]) -> str:
+    """What several actions do: "crash S1 and crash S2"."""
+    if len(group) > MAX_LISTED_ACTIONS:
+        return f"{action_text(group[0])} and {len(group) - 1} more actions"
+    return join_with_and([action_text(action) for action in group] or ["do nothing"])
 
 
 def done_text(action: actions.Action) -> str:

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore._support.source_lines import line_of, user_frame
+from raftcore.cluster.gestures import can_continue
 from raftcore.course.challenges.challenge import (
     LIMIT_MS,
     GoalMissed,
@@ -17,13 +18,14 @@ from raftcore.trace.fold import apply_event
 from raftcore.trace.run import Run
 from raftcore.vocabulary.actions import Action, SetLink
 from raftcore.vocabulary.events import Acted, Event
-from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.scenario import Scenario, gesture_numbers
 
 
 class Judgement(Struct, frozen=True):
     """The state of an attempt.
 
-    text: the status in words, or why the attempt does not count. actions: how many were used.
+    text: the status in words, or why the attempt does not count. actions: how many calls or
+    clicks were used.
     """
 
     text: str
@@ -36,6 +38,44 @@ class Judgement(Struct, frozen=True):
     def __bool__(self) -> bool:
         """Whether the challenge is solved."""
         return self.solved
+
+
+class _GestureCounter:
+    """Counts a student's gestures, from the actions in a trace."""
+
+    def __init__(self, run: Run, position: int) -> None:
+        self._run = run
+        self._scenario = run.scenario
+        self._position = position
+        """The position of the student's next action in the scenario."""
+        self._actions_by_gesture: dict[int, list[Action]] = {}
+        self._latest_counted: Action | None = None
+        self.count = 0
+
+    def absorb(self, action: Action) -> bool:
+        """Read the trace's next action. Return False if a workload or a nemesis took it."""
+        if self._position >= len(self._scenario.actions):
+            self._scenario = self._run.scenario
+        if self._position >= len(self._scenario.actions):
+            return False
+        own_action = self._scenario.actions[self._position]
+        # The two need not be equal, since a scenario corrects the names of swapped rules.
+        if type(own_action) is not type(action) or own_action.at_ms != action.at_ms:
+            return False
+        self._add(own_action, gesture_numbers(self._scenario)[self._position])
+        self._position += 1
+        return True
+
+    def _add(self, action: Action, gesture: int) -> None:
+        gesture_actions = self._actions_by_gesture.get(gesture)
+        previous = self._latest_counted
+        self._latest_counted = None
+        if gesture_actions and can_continue(gesture_actions, action):
+            gesture_actions.append(action)
+        elif previous is None or not is_other_direction(previous, action):
+            self._actions_by_gesture[gesture] = [action]
+            self._latest_counted = action
+            self.count += 1
 
 
 class Attempt:
@@ -51,7 +91,7 @@ class Attempt:
         self._judge = start.new_judge()
         self._view = start.view
         self._position = start.position
-        self._latest_action: Action | None = None
+        self._counter = _GestureCounter(run, len(start.scenario.actions))
         self.error: Exception | None = None
         # each with the position from which it holds
         self._judgements = [(0, Judgement(next(self._judge)))]
@@ -113,13 +153,12 @@ class Attempt:
     def _count(self, judged: Judgement, action: Action) -> Judgement:
         """The judgement after one more action, which may end the attempt."""
         challenge = self._challenge
+        is_students = self._counter.absorb(action)
+        if not is_students:
+            return judged
         if not isinstance(action, challenge.allowed):
             return refuse(action, judged)
-        is_same = self._latest_action is not None and is_other_direction(
-            self._latest_action, action
-        )
-        self._latest_action = None if is_same else action
-        used = judged.actions + (not is_same)
+        used = self._counter.count
         if not challenge.is_within_budget(used):
             text = (
                 f"That was action {used}, but the limit is {challenge.budget}. Undo it, or start "
@@ -145,7 +184,7 @@ def refuse(action: Action, judged: Judgement) -> Judgement:
 def is_other_direction(one: Action, other: Action) -> bool:
     """Whether these actions, taken in a row, change both directions of a link alike.
 
-    That counts as one action.
+    That counts once even as two gestures, which is how copied code and older files cut a link.
     """
     return (
         isinstance(one, SetLink)

@@ -52,8 +52,13 @@ def solve_no_majority(cluster: Cluster) -> None:
 def judge_one_cut_link(start: ClusterView) -> Judge:
     leader = start.leader
     changes = 0
+    links = set[frozenset[str]]()
     while changes < 2:
         event, _ = yield f"{changes} of 2 leader changes"
+        if isinstance(event, LinkChanged):
+            links.add(frozenset((event.source, event.target)))
+        if len(links) > 1:
+            raise GoalMissed("Only one link may change.")
         if isinstance(event, RoleChanged) and event.role is LEADER and event.server != leader:
             leader = event.server
             changes = changes + 1

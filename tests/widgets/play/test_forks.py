@@ -159,7 +159,6 @@ def test_undo_takes_back_one_action_after_the_other(cluster: Cluster):
         assert branches(lab) == ["run 1", "without: stop S2"]
         assert lab._player.confirmation == Mentions("Taken back … stop S2 … run 1")
         lab.undo()
-        lab.undo()
         assert not lab.cluster.view.links
         assert not lab.cluster.view.servers["S1"].alive
         lab.undo()

@@ -43,6 +43,9 @@ class Choices(View):
                 self.model_path.choose(index)
             case {"type": "StepBack"}:
                 self.model_path.back()
+            case {"type": "TakeActions", "actions": list(actions)}:
+                for action in actions:
+                    self._dispatch(action)
             case {"type": kind, "server": server} if kind in SERVER_CHOICES:
                 self._choose(f"{server} {SERVER_CHOICES[kind]}")
             case {"type": kind, "message": int(message)} if (

@@ -92,8 +92,10 @@ export class ServerMenu {
 
   /** @param {Control[]} controls */
   act(controls) {
-    for (const control of controls)
-      for (const command of control.commands(this.selected, this.state)) this.send(command);
+    const commands = controls.flatMap((control) => control.commands(this.selected, this.state));
+    // One message is one step for Undo and for challenges.
+    if (commands.length > 1) this.send({ type: "TakeActions", actions: commands });
+    else if (commands.length) this.send(commands[0]);
     this.selection.closeMenu();
   }
 

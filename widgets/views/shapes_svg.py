@@ -7,14 +7,13 @@ from widgets.views.svg import BAD, INK, LINE, PANEL, SOFT, attributes, box, circ
 
 TEXT_PX = 11
 TITLE_PX = 18
-COLOURS = {"ink": INK, "soft": SOFT, "bad": BAD, "line": LINE, "paper": PANEL}
+COLOURS = {"ink": INK, "soft": SOFT, "bad": BAD, "line": LINE, "paper": PANEL, "none": "none"}
 
 
 def shapes_svg(drawn: Picture) -> str:
     """The picture below its title."""
     title = text(MARGIN_PX, 14, drawn.title, bold=True, anchor="start")
-    boxes = [shape for shape in drawn.boxes if shape.fill != "none"]  # An image has no hover text.
-    shapes = [*map(_box, boxes), *map(_disc, drawn.discs), *map(_text, drawn.texts)]
+    shapes = [*map(_box, drawn.boxes), *map(_disc, drawn.discs), *map(_text, drawn.texts)]
     content = f'<g transform="translate(0,{TITLE_PX})">{"".join(shapes)}</g>'
     return picture(drawn.width, TITLE_PX + drawn.height + 4, title, content)
 

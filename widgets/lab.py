@@ -71,7 +71,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
     End a cell with the lab to show it there, or call `dock` to show it beside the notebook.
     `playing`, `speed` and `shown_ms` are traits that you can set, observe and link. The read-only
-    traits `view`, `leader` and `commit_index` follow the moment on display.
+    traits `servers`, `leader` and `commit_index` follow the moment on display.
 
     Args:
         run: A cluster or a recording. A new cluster skips ahead to 20 ms before its first election

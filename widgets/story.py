@@ -16,10 +16,7 @@ from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_int
-from raftcore.vocabulary.times import (
-    is_later,
-    precise_time,
-)
+from raftcore.vocabulary.times import is_later, precise_time
 from raftcore.vocabulary.validation import as_list
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box

@@ -80,10 +80,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable, number_gestures
-from raftcore.vocabulary.times import (
-    is_later,
-    precise_time,
-)
+from raftcore.vocabulary.times import is_later, precise_time
 from raftcore.vocabulary.validation import check_time, sorted_names
 
 if TYPE_CHECKING:
@@ -763,7 +760,11 @@ class Cluster(ActionMethods, RunHandle):
         """
         simulation = self._simulation
         with simulation.own_clock():
-            leader = simulation.run_until_elected(check_time("wait for", limit_ms))
+            try:
+                leader = simulation.run_until_elected(check_time("wait for", limit_ms))
+            except ConditionNotReached:
+                require_same_run(simulation, self._simulation)  # Undo may have removed the cause.
+                raise
         require_same_run(simulation, self._simulation)
         return leader
 

@@ -114,8 +114,11 @@ def can_continue(gesture_actions: Sequence[Action], action: Action) -> bool:
     previous = gesture_actions[-1]
     is_same_moment = action.at_ms == previous.at_ms
     match previous, action:
-        case act.Submit(command=Cas() as first_try), act.Submit(command=Cas() as retry):
-            return replace(first_try, expected=retry.expected) == retry
+        case (
+            act.Submit(command=Cas() as first_try, client=first_client),
+            act.Submit(command=Cas() as retry, client=client),
+        ):
+            return client == first_client and replace(first_try, expected=retry.expected) == retry
         case act.SetLink() as earlier, act.SetLink() as later:
             is_same_link = {earlier.source, earlier.target} == {later.source, later.target}
             is_flapping = is_same_link and isinstance(gesture_actions[0], act.Heal)

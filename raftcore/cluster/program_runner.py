@@ -27,9 +27,7 @@ from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, Action, StartWork
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.errors import Refused, RuleError, UnknownOutcomeError
 from raftcore.vocabulary.events import Completed, ProgramFailed
-from raftcore.vocabulary.times import (
-    time_after,
-)
+from raftcore.vocabulary.times import time_after
 
 Apply: TypeAlias = Callable[[Action], SubmittedCommand | None]
 

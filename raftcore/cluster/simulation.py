@@ -71,11 +71,7 @@ from raftcore.vocabulary.errors import (
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, gesture_numbers
-from raftcore.vocabulary.times import (
-    is_same_time,
-    precise_time,
-    time_after,
-)
+from raftcore.vocabulary.times import is_same_time, precise_time, time_after
 from raftcore.vocabulary.validation import check_time
 
 T = TypeVar("T")

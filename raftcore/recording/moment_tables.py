@@ -7,12 +7,7 @@ from raftcore._support.reprs import short_repr
 from raftcore.recording.event_rows import Array
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.scalars import as_float
-from raftcore.vocabulary.times import (
-    MAX_ERROR_MS,
-    RELATIVE_ERROR,
-    is_later,
-    is_same_time,
-)
+from raftcore.vocabulary.times import MAX_ERROR_MS, RELATIVE_ERROR, is_later, is_same_time
 
 MAX_MOMENTS = 1_000_000
 

@@ -25,9 +25,7 @@ from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.scalars import as_float
-from raftcore.vocabulary.times import (
-    is_same_time,
-)
+from raftcore.vocabulary.times import is_same_time
 
 KEYFRAME_EVERY = 256
 """The number of events between two keyframes, which are the views that a trace stores.

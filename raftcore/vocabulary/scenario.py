@@ -34,9 +34,7 @@ from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float, as_int
 from raftcore.vocabulary.server_names import store_plain_names
-from raftcore.vocabulary.times import (
-    is_same_time,
-)
+from raftcore.vocabulary.times import is_same_time
 from raftcore.vocabulary.validation import is_valid_name
 
 MAX_SERVERS = 9

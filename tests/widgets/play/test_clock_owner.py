@@ -258,3 +258,30 @@ def test_a_rule_that_runs_its_own_cluster_is_refused_while_another_thread_owns_t
     cluster.time_out("S1")
     with pytest.raises(RaftLabError, match="own run"):
         during_a_call(cluster, elsewhere, cluster.heal)
+
+
+@pytest.mark.parametrize(
+    "wait",
+    [
+        lambda cluster: cluster.run_until(lambda: False, 500),
+        lambda cluster: cluster.run_until_elected(500),
+        lambda cluster: cluster.client().get("lock"),
+        lambda cluster: cluster.submit("GET lock").result(),
+    ],
+)
+def test_a_failed_wait_does_not_blame_a_fault_that_was_undone_meanwhile(wait):
+    cluster = led_cluster()
+    cluster.crash("S1", "S2")
+    crash_ms = cluster.now_ms
+    lock = simulation_of(cluster).lock = LockWithGaps()
+
+    def undo_the_crash() -> None:
+        if cluster.now_ms > crash_ms:
+            while not cluster.servers["S1"].alive:
+                lab.undo()
+
+    with Lab(cluster, playing=False) as lab:
+        lock.in_gap = undo_the_crash
+        with pytest.raises(RaftLabError, match="another run"):
+            wait(cluster)
+        lock.in_gap = None

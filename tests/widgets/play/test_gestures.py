@@ -15,6 +15,7 @@ from raftcore import Cluster, Recording, Rules, Scenario
 from raftcore.actions import Crash
 from raftcore.cluster.client_api import Client
 from raftcore.course import CHALLENGES, ChallengeSpec, verify
+from raftcore.vocabulary.scenario import gesture_numbers
 from widgets import Lab
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
@@ -247,3 +248,12 @@ def test_one_click_that_cuts_several_links_is_not_one_cut_link():
         cuts = [cut | {"source": source} for source in cluster.server_ids[1:]]
         click(cluster, "TakeActions", actions=cuts, what="cut all that S1 hears")
     assert verify(cluster, "One cut link").over
+
+
+def test_a_file_can_not_claim_that_two_clients_made_one_call():
+    cluster = prepared()
+    for client in ("C1", "C2"):
+        cluster.client(client).cas("lock", "Ada", "Grace")
+    *earlier, first_call, _ = gesture_numbers(cluster.scenario)
+    forgery = replace(cluster.scenario, gestures=(*earlier, first_call, first_call))
+    assert verify(Recording(InMemorySource(cluster.trace, forgery)), ENDLESS).actions == 2

@@ -58,7 +58,7 @@ class PlaybackBar(View, PlayerTraits):
     """The playback controls: play, pause, step, speed, the scrubber, recipes, forks and sharing.
 
     Use it to advance time for views outside a lab. It has the traits of a `Lab`: `playing`,
-    `speed`, `shown_ms`, `view`, `leader` and `commit_index`.
+    `speed`, `shown_ms`, `servers`, `leader` and `commit_index`.
 
     Args:
         run: The cluster or recording to follow. Only a lab omits it, for its own views.

@@ -76,6 +76,10 @@ from raftcore.vocabulary.validation import check_time
 
 T = TypeVar("T")
 
+WAIT_ADVICE = (
+    "If a fault is the cause, repair it; if the cluster needs more time, pass a longer limit_ms"
+)
+
 STEPS_PER_BATCH = 256
 """How many steps run before another thread may act."""
 
@@ -388,17 +392,19 @@ class Simulation:
             return leader if is_new else None
 
         if former:
-            failure = (
-                f"{former} was the leader already (read cluster.leader to get it), and no election "
-                "replaced it"
+            failure = f"{former} was the leader already, and no election replaced it"
+            advice = (
+                "To accept the current leader too, write "
+                f"`cluster.leader or cluster.run_until_elected()`. {WAIT_ADVICE}"
             )
         else:
             failure = "no election gave a leader that a majority follows"
+            advice = WAIT_ADVICE
         until_ms = self._end_of_wait(limit_ms)
         elected = self._wait_for(new_leader, until_ms)
         if elected is None:
             self.run_to(until_ms)
-            raise self._not_reached(failure, limit_ms)
+            raise self._not_reached(failure, limit_ms, advice)
         return elected
 
     def run_until_won(self, limit_ms: float = 60_000) -> ServerId:
@@ -425,7 +431,9 @@ class Simulation:
                 return name
         return None
 
-    def _not_reached(self, what: str, limit_ms: float) -> ConditionNotReached:
+    def _not_reached(
+        self, what: str, limit_ms: float, advice: str = WAIT_ADVICE
+    ) -> ConditionNotReached:
         world = self.world
         with self.lock:
             state = f"the run is at {world.now_ms:,.0f} ms and the leader is {world.leader}"
@@ -438,11 +446,6 @@ class Simulation:
             advice = (
                 "Nothing is left to happen, so more time would change no server; restart or "
                 "resume those that have stopped"
-            )
-        else:
-            advice = (
-                "If a fault is the cause, repair it; if the cluster needs more time, pass a longer "
-                "limit_ms"
             )
         return ConditionNotReached(f"{what} within {precise_time(limit_ms)}; {state}. {advice}")
 

@@ -392,6 +392,16 @@ def test_run_until_elected_completes_an_election_that_was_just_won() -> None:
         cluster.run_until_elected(1_000)
 
 
+def test_wait_for_an_election_that_is_over_suggests_a_wait_that_succeeds() -> None:
+    cluster = Cluster(5, seed=3)
+    cluster.crash(cluster.run_until_elected())
+    cluster.run_for(1_000)  # A playing lab does this between two cells.
+    with pytest.raises(ConditionNotReached) as raised:
+        cluster.run_until_elected(1_000)
+    assert "cluster.leader or cluster.run_until_elected()" in str(raised.value)
+    assert cluster.leader is not None
+
+
 def test_leader_without_a_trace_needs_a_majority() -> None:
     cluster = Cluster(5, seed=4, trace=False)
     old = cluster.run_until_elected()

@@ -93,6 +93,7 @@ def test_after_a_kernel_restart_the_picture_stays_until_a_new_lab_takes_its_plac
     lab.keyboard.press("Space")
 
     # Of several views in sight, only one says so.
+    notebook.set_viewport_size({"width": 1366, "height": 1000})
     opened(
         notebook,
         DOCKED,

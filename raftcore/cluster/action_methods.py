@@ -84,8 +84,8 @@ class ActionMethods(ABC):
                 choose their own commands, so only `clients` applies: by default 3, or one for each
                 program if that is more.
             clients: The number of clients, named C101, C102 and so on. Each sends one command at a
-                time and queues the rest, so a high rate needs many clients. The default is as many
-                as the rate needs with the delays in `config`, and at least 10.
+                time. A command goes to an idle client, or waits if all are busy. The default is as
+                many as the rate needs with the delays in `config`, and at least 10.
             rate: Commands per simulated second, from all clients together, at random times.
             read_share: The fraction of commands that are GET. The others SET a unique value.
             keys: The number of keys, named order:1, order:2 and so on.

@@ -106,6 +106,7 @@ class SimClient:
         "_wake_ms",
         "config",
         "id",
+        "on_idle",
     )
 
     def __init__(
@@ -138,6 +139,8 @@ class SimClient:
         """When the current command will have taken `client_limit_ms`. No wait lasts longer."""
         self._attempts = 0
         """How often the current command has been sent."""
+        self.on_idle: Callable[[ClientId], None] | None = None
+        """This is called once, with the client's name, when it next runs out of commands."""
 
         # ---- the session
         self._session_id: Index = 0
@@ -177,6 +180,10 @@ class SimClient:
         """When the client stops waiting, and asks the next server."""
         self._wake_ms = inf
         """When the clock will call `_wake`, which checks whether the deadline has moved since."""
+
+    @property
+    def is_idle(self) -> bool:
+        return self._current is None
 
     def submit(self, command: Command, through: ServerId | None) -> SubmittedCommand:
         """Submit a command, first to `through`, or to the leader that this client knows."""
@@ -397,6 +404,9 @@ class SimClient:
         self._current = None
         if self._waiting:
             self._begin()
+        elif self.on_idle:
+            self.on_idle(self.id)
+            self.on_idle = None
 
 
 def _end_of(start_ms: float, duration_ms: float) -> float:

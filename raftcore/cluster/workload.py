@@ -3,6 +3,7 @@
 The commands follow from the seed, so a scenario has only the workload's start and stop.
 """
 
+from collections import deque
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 from math import ceil
@@ -11,12 +12,13 @@ from statistics import fmean
 from raftcore._support.portable_math import ln
 from raftcore.cluster.world import SimWorld
 from raftcore.vocabulary.actions import (
-    FIRST_WORKLOAD_CLIENT,
     MAX_WORKLOAD_CLIENTS,
     Action,
     StartWorkload,
     Submit,
+    client_names,
 )
+from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import Command, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
 
@@ -26,10 +28,10 @@ PROGRAM_CLIENTS = 3
 """The default number of clients that run programs."""
 
 USUAL_BUSY_SHARE = 1 / 3
-"""By default a client is busy for at most this share of the time, so most commands don't wait."""
+"""By default at most this share of the clients is busy on average, so commands rarely wait."""
 
 MAX_BUSY_SHARE = 0.8
-"""Above this share, a command waits at its client at least twice as long as Raft takes for it."""
+"""Above this share, bursts of commands may find all clients busy, and queues drain slowly."""
 
 
 def clients_needed(workload: StartWorkload, config: Config, size: int) -> int:
@@ -52,7 +54,7 @@ def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> s
     return (
         f"clients={workload.clients} is too few for {workload.rate:g} commands a second. Each "
         "client sends one command at a time, so together they manage at most about "
-        f"{workload.rate / busy_share:.0f} a second, and latencies will mostly be time spent "
+        f"{workload.rate / busy_share:.0f} a second, and latencies may mostly be time spent "
         f"waiting in a client. {advice}"
     )
 
@@ -94,9 +96,12 @@ def _mean(quantiles: Sequence[float], default: float) -> float:
 
 
 class Workload:
-    """Submits commands at random times (a Poisson process), by calling `apply`."""
+    """Submits commands at random times (a Poisson process), by calling `apply`.
 
-    __slots__ = ("_apply", "_is_stopped", "_random", "_settings", "_world")
+    Neither the times nor the commands depend on the answers, so overload shows in the latency.
+    """
+
+    __slots__ = ("_apply", "_is_stopped", "_pool", "_random", "_settings", "_turns", "_world")
 
     def __init__(
         self, world: SimWorld, settings: StartWorkload, apply: Callable[[Action], object]
@@ -105,6 +110,10 @@ class Workload:
         self._settings = settings
         self._apply = apply
         self._random = world.stream("workload")
+        self._turns = deque(client_names(settings))
+        """While all clients are busy, they get commands in this order."""
+        self._pool = list(reversed(self._turns))
+        """This stack has every idle client. Any other client returns to it when it is idle."""
         self._is_stopped = False
         self._schedule()
 
@@ -120,9 +129,24 @@ class Workload:
         if self._is_stopped:
             return
         command = self._draw_command()
-        client = f"C{FIRST_WORKLOAD_CLIENT + self._random.randrange(self._settings.clients)}"
+        client = self._take_client()
         self._apply(Submit(self._world.now_ms, client, command))
         self._schedule()
+
+    def _take_client(self) -> ClientId:
+        """Take the client that became idle last, or the next in turn if all are busy.
+
+        That idle client is the most likely to have a session and to know the leader.
+        """
+        while self._pool:
+            client = self._world.client(self._pool.pop())
+            client.on_idle = self._pool.append
+            # A person or an earlier workload may have given it a command.
+            if client.is_idle:
+                return client.id
+        name = self._turns.popleft()
+        self._turns.append(name)
+        return name
 
     def _draw_command(self) -> Command:
         world = self._world

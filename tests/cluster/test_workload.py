@@ -8,9 +8,9 @@ from helpers.answers import answer_to
 from raftcore import Cluster, Config, ConfigError, ControlError, ReadMode, Recording
 from raftcore.actions import StartWorkload, Submit
 from raftcore.cluster.cluster import begin_fork
-from raftcore.vocabulary.actions import FAULT_KINDS
+from raftcore.vocabulary.actions import FAULT_KINDS, client_names
 from raftcore.vocabulary.commands import Get, Set
-from raftcore.vocabulary.events import Acted
+from raftcore.vocabulary.events import Acted, Completed, Invoked, Queued
 
 
 def submitted(cluster):
@@ -81,6 +81,53 @@ def test_too_few_clients_get_one_warning_with_the_rate_that_they_manage(size, co
     assert answered / 2 == pytest.approx(promised, rel=0.25)
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_a_command_is_queued_only_if_all_clients_are_busy(seed):
+    cluster = busy(seed, size=3, config=Config(client_limit_ms=400))
+    for clients in (6, 3, 8):  # A new workload inherits clients that are still busy.
+        cluster.act(StartWorkload(cluster.now_ms, clients, rate=30))
+        for name in ("C101", "C102", "C103"):
+            cluster.run_for(400)
+            cluster.act(Submit(cluster.now_ms, name, Get("by_hand")))
+    busy_clients = set()
+    queued_count = 0
+    for event in cluster.trace:
+        match event:
+            case Acted(action=StartWorkload() as workload):
+                all_clients = set(client_names(workload))
+            case Invoked():
+                busy_clients.add(event.client)
+            case Completed():
+                busy_clients.remove(event.client)
+            case Queued() if event.command != Get("by_hand"):
+                assert all_clients <= busy_clients
+                queued_count += 1
+    assert queued_count > 0
+
+
+@pytest.mark.parametrize("rate, clients", [(10, None), (50, None), (50, 500)])
+def test_the_tail_latency_of_a_calm_cluster_is_two_round_trips_and_two_syncs(rate, clients):
+    cluster = Cluster(3, seed=1)
+    cluster.run_until_elected()
+    cluster.start_workload(rate=rate, clients=clients, read_share=0)
+    cluster.run_for(400 * 1_000 / rate)
+    slowest_ms = 4 * max(cluster.config.delay_ms) + 2 * cluster.config.sync_ms
+    assert cluster.recording.operations["latency_ms"].quantile(0.95) <= slowest_ms
+
+
+def test_under_overload_commands_keep_arriving_and_their_wait_counts_as_latency():
+    tables = []
+    for clients in (2, 50):
+        cluster = Cluster(3, seed=1)
+        cluster.run_until_elected()
+        cluster.act(StartWorkload(cluster.now_ms, clients, rate=100))
+        cluster.run_for(1_500)
+        tables.append(cluster.recording.operations)
+    overloaded, calm = tables
+    assert list(overloaded["submitted_at_ms"]) == list(calm["submitted_at_ms"])
+    assert overloaded["latency_ms"].median() > 5 * calm["latency_ms"].median()
+
+
 def test_an_action_without_clients_keeps_its_ten_also_in_generated_code():
     """Scenario files may leave the field out."""
     cluster = Cluster(3)
@@ -114,7 +161,8 @@ def test_undoing_the_nemesis_leaves_the_same_load():
     undone = begin_fork(cluster, 1_000, without={1})
     undone.run_to(1_000)
     assert undone.view.nemesis is None
-    assert submitted(undone) == submitted(cluster)
+    for action, original in zip(submitted(undone), submitted(cluster), strict=True):
+        assert (action.at_ms, action.command) == (original.at_ms, original.command)
 
 
 def test_the_run_depends_on_the_seed_but_not_on_slices_or_the_trace():

@@ -1,13 +1,15 @@
 """The definition of an outage: a time in which no command could be committed in time (§5.6).
 
 Either no leader had a quorum (`quorum_periods.py`), or the leader stalled: it had an entry to
-commit, and nothing was committed for an election timeout or until it was deposed.
-Each outage belongs to at most one fault. docs/use/reference/tables.md states the limits.
+commit, and nothing was committed for an election timeout, or it was deposed first.
+Each outage belongs to at most one fault. That is an estimate, so the outage's times never depend
+on it. docs/use/reference/tables.md states the limits.
 """
 
 from collections.abc import Iterator, Sequence
-from itertools import zip_longest
+from itertools import groupby, zip_longest
 from math import inf
+from operator import attrgetter
 from typing import Any
 
 import numpy as np
@@ -15,7 +17,7 @@ from msgspec import Struct
 from msgspec.structs import asdict
 
 from raftcore.recording.event_rows import Array, EventRows
-from raftcore.recording.quorum_periods import LATER_TERM, QuorumPeriod, Trigger, find_quorum_periods
+from raftcore.recording.quorum_periods import QuorumPeriod, Trigger, find_quorum_periods
 from raftcore.trace.faults import Fault
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
@@ -34,7 +36,8 @@ class _Outage(Struct, kw_only=True):
     leader: ServerId | None = None
     next_leader: ServerId | None = None
     fault: int | None = None
-    ends_with_commit: bool = False
+    is_sudden: bool = False
+    """Whether an event such as a crash began it, rather than a wait or a timeout."""
 
 
 class Commits:
@@ -53,23 +56,31 @@ class Commits:
         self.times_ms = rows.numbers("at_ms")[positions[rose]]
         self._index_before = np.append(0, highest[rose])
 
-    def latest_until(self, at_ms: float) -> float:
-        """The time of the last commit up to this moment; minus infinity if there is none."""
-        count = self.times_ms.searchsorted(at_ms, side="right")
-        return float(self.times_ms[count - 1]) if count else -inf
+    def count_until(self, times_ms: Array) -> Array:
+        """The number of commits up to each of these moments."""
+        return self.times_ms.searchsorted(times_ms, side="right")
+
+    def oldest_uncommitted_ms(self, period: QuorumPeriod, at_ms: float) -> float:
+        """When the leader appended its oldest entry not committed before `at_ms`, or infinity."""
+        commit_index = self._index_before[self.times_ms.searchsorted(at_ms)]
+        return float(self._next_append_ms(period, commit_index))
 
     def waits(self, period: QuorumPeriod) -> tuple[Array, Array]:
         """The starts and ends of the times without a commit in which the leader waited for one."""
         to_ms = min(period.to_ms, self._rows.now_ms)
         first, last = self.times_ms.searchsorted([period.from_ms, to_ms], side="right")
         bounds_ms = np.concatenate([[period.from_ms], self.times_ms[first:last], [to_ms]])
-        appends = self._appends_of_leader(period)
-        indexes = self._rows.numbers("index")[appends]
-        oldest_uncommitted = indexes.searchsorted(self._index_before[first : last + 1], "right")
-        appended_ms = np.append(self._rows.numbers("at_ms")[appends], inf)
-        starts_ms = np.maximum(bounds_ms[:-1], appended_ms[oldest_uncommitted])
+        appended_ms = self._next_append_ms(period, self._index_before[first : last + 1])
+        starts_ms = np.maximum(bounds_ms[:-1], appended_ms)
         has_waited = starts_ms < bounds_ms[1:]
         return starts_ms[has_waited], bounds_ms[1:][has_waited]
+
+    def _next_append_ms(self, period: QuorumPeriod, indexes: Array) -> Array:
+        """When the leader first appended beyond each index; infinity if it did not."""
+        appends = self._appends_of_leader(period)
+        last_indexes = self._rows.numbers("index")[appends]
+        appended_ms = np.append(self._rows.numbers("at_ms")[appends], inf)
+        return appended_ms[last_indexes.searchsorted(indexes, "right")]
 
     def _appends_of_leader(self, period: QuorumPeriod) -> Array:
         """The positions at which the leader appended, from its election until the period's end."""
@@ -88,80 +99,104 @@ def find_outages(
     if not len(rows):
         return []
     periods = find_quorum_periods(rows, config)
-    _extend_to_late_commits(periods, commits)
     blame = _Blame(faults)
-    outages = [_Outage(from_ms=0.0, to_ms=inf, cause="start")]
-    for period in periods:
-        if outages[-1].to_ms == inf:
-            outages[-1].to_ms = period.from_ms
-            outages[-1].next_leader = period.leader
-        outages += _outages_of(period, commits, blame, rows.now_ms)
+    start = _Outage(from_ms=0.0, to_ms=inf, cause="start")
+    if periods:
+        start.to_ms = periods[0].from_ms
+        start.next_leader = periods[0].leader
+    parts: list[_Outage] = []
+    for _, leadership in groupby(periods, key=attrgetter("elected")):
+        parts += _stalls(list(leadership), commits, blame, rows.now_ms)
+    parts += _between_periods(periods, commits, blame)
     return [
         asdict(outage) | {"to_ms": outage.to_ms if outage.to_ms < inf else None}
-        for outage in _joined(outages)
+        for outage in _join([start, *parts], commits)
     ]
 
 
-def _extend_to_late_commits(periods: list[QuorumPeriod], commits: Commits) -> None:
-    """A leader whose majority is in a later term still commits with the replies on their way."""
-    for period, following in zip_longest(periods, periods[1:]):
-        if period.cause != LATER_TERM:
-            continue
-        limit_ms = period.to_ms + period.timeout_ms
-        if following is not None:
-            limit_ms = min(limit_ms, following.from_ms)
-        period.to_ms = max(period.to_ms, commits.latest_until(limit_ms))
-
-
-def _outages_of(
-    period: QuorumPeriod, commits: Commits, blame: "_Blame", now_ms: float
+def _stalls(
+    periods: list[QuorumPeriod], commits: Commits, blame: "_Blame", now_ms: float
 ) -> Iterator[_Outage]:
-    """The stalls in a period, and then the outage that follows it, whose end is not known yet."""
-    leader = period.leader
-    starts_ms, ends_ms = commits.waits(period)
-    is_stall = ends_ms - starts_ms >= period.timeout_ms
-    for from_ms, to_ms in zip(starts_ms[is_stall], ends_ms[is_stall], strict=True):
-        fault = blame.for_stall(period, from_ms)
-        is_open = to_ms == now_ms and period.to_ms == inf
-        yield _Outage(
-            from_ms=blame.not_before(fault, from_ms),
-            to_ms=inf if is_open else to_ms,
-            cause="commits stalled",
-            leader=leader,
-            next_leader=None if is_open else leader,
-            fault=fault,
-            ends_with_commit=commits.latest_until(to_ms) == to_ms,
-        )
-    if period.cause is None:
-        return
-    from_ms = period.to_ms
-    if period.trigger is None:
-        fault = blame.for_event(period)
-    else:
-        fault = blame.for_timeout(period, period.trigger)
-        waited_in_vain = len(ends_ms) and commits.latest_until(period.to_ms) < ends_ms[-1]
-        if waited_in_vain and not is_stall[-1]:
-            from_ms = blame.not_before(fault, starts_ms[-1])
-    yield _Outage(from_ms=from_ms, to_ms=inf, cause=period.cause, leader=leader, fault=fault)
+    """The stalls in the periods of one leadership.
+
+    Its waits for the same commit add up, so that a brief interruption does not hide a stall.
+    """
+    waits = [(period, *commits.waits(period)) for period in periods]
+    timeouts_waited = np.zeros(len(commits.times_ms) + 1)
+    for period, starts_ms, ends_ms in waits:
+        timeouts_waited[commits.count_until(starts_ms)] += (ends_ms - starts_ms) / period.timeout_ms
+    for period, starts_ms, ends_ms in waits:
+        is_stall = timeouts_waited[commits.count_until(starts_ms)] >= 1
+        for from_ms, to_ms in zip(starts_ms[is_stall], ends_ms[is_stall], strict=True):
+            is_open = to_ms == now_ms and periods[-1].to_ms == inf
+            yield _Outage(
+                from_ms=from_ms,
+                to_ms=inf if is_open else to_ms,
+                cause="commits stalled",
+                leader=period.leader,
+                next_leader=None if is_open else period.leader,
+                fault=blame.for_stall(period, from_ms),
+            )
 
 
-def _joined(outages: list[_Outage]) -> list[_Outage]:
-    """Leave out empty outages, and join those that continue the one before."""
-    joined: list[_Outage] = []
-    for outage in outages:
-        if outage.from_ms == outage.to_ms:
+def _between_periods(
+    periods: list[QuorumPeriod], commits: Commits, blame: "_Blame"
+) -> Iterator[_Outage]:
+    """The times without a quorum, including the time for which a deposed leader waited in vain."""
+    for period, next_period in zip_longest(periods, periods[1:]):
+        if period.cause is None:
             continue
-        if joined and _continues(outage, joined[-1]):
-            joined[-1].to_ms = outage.to_ms
-            joined[-1].next_leader = outage.next_leader
+        outage = _Outage(from_ms=period.to_ms, to_ms=inf, cause=period.cause, leader=period.leader)
+        if next_period is not None:
+            outage.to_ms = next_period.from_ms
+            outage.next_leader = next_period.leader
+        if period.trigger is None:
+            outage.fault = blame.for_event(period)
+            outage.is_sudden = True
         else:
-            joined.append(outage)
-    return joined
+            outage.fault = blame.for_timeout(period, period.trigger)
+            appended_ms = commits.oldest_uncommitted_ms(period, outage.to_ms)
+            # An older entry was in a backlog that still moved, or else its wait is a stall.
+            earliest_ms = period.to_ms - period.timeout_ms
+            outage.from_ms = min(period.to_ms, max(earliest_ms, appended_ms))
+        yield outage
 
 
-def _continues(outage: _Outage, earlier: _Outage) -> bool:
-    is_adjacent = earlier.to_ms == outage.from_ms and not earlier.ends_with_commit
-    return is_adjacent and outage.fault in (None, earlier.fault)
+def _join(parts: list[_Outage], commits: Commits) -> list[_Outage]:
+    """Leave out empty parts, and join those that continue the one before."""
+    outages: list[_Outage] = []
+    for part in sorted(parts, key=attrgetter("from_ms")):
+        # A commit ends a stall, even if the leader never commits its remaining entries.
+        if outages and outages[-1].to_ms in commits.times_ms:
+            part.from_ms = max(part.from_ms, outages[-1].to_ms)
+        if part.from_ms >= part.to_ms:
+            continue
+        if outages and _continues(part, outages[-1], commits):
+            _extend(outages[-1], part)
+        else:
+            outages.append(part)
+    return outages
+
+
+def _continues(part: _Outage, outage: _Outage, commits: Commits) -> bool:
+    if part.from_ms != outage.to_ms:
+        return part.from_ms < outage.to_ms
+    is_next_failure = part.is_sudden and outage.cause != "commits stalled"
+    ends_with_commit = outage.to_ms in commits.times_ms
+    return not (outage.cause == "start" or is_next_failure or ends_with_commit)
+
+
+def _extend(outage: _Outage, part: _Outage) -> None:
+    """Add a part. A sudden one gives the cause if it outlasts the wait before it."""
+    outlasts_wait = part.to_ms - part.from_ms > part.from_ms - outage.from_ms
+    if not part.is_sudden:
+        outage.fault = outage.fault or part.fault
+    elif outlasts_wait:
+        outage.cause = part.cause
+        outage.fault = part.fault
+    if part.to_ms >= outage.to_ms:
+        outage.to_ms = part.to_ms
+        outage.next_leader = part.next_leader
 
 
 class _Blame:
@@ -176,14 +211,14 @@ class _Blame:
         for number, fault in self._faults.items():
             if fault.began == period.ended:
                 return number
-            if fault.began < period.ended < fault.ended and _can_harm(fault, period.config):
+            if fault.began < period.ended < fault.ended and _can_harm(fault, period):
                 active.append(number)
         return self._latest_of(period.suspects, active)
 
     def for_timeout(self, period: QuorumPeriod, trigger: Trigger) -> int | None:
         """The latest fault of a suspect while the timer ran. It may be over by now (thesis 9.6)."""
         from_ms = trigger.at_ms - period.timeout_ms
-        recent = self._harmful_between(from_ms, trigger.at_ms, period.config)
+        recent = self._harmful_between(from_ms, trigger.at_ms, period)
         for servers in trigger.suspects:
             if fault := self._latest_of(servers, recent):
                 return fault
@@ -194,29 +229,28 @@ class _Blame:
         window = from_ms - period.timeout_ms, from_ms + period.timeout_ms
         near = [
             number
-            for number in self._harmful_between(*window, period.config)
+            for number in self._harmful_between(*window, period)
             if _can_stall(self._faults[number], *window)
         ]
         return self._latest_of({period.leader}, near) or max(near, default=None)
 
-    def not_before(self, fault: int | None, at_ms: float) -> float:
-        """This time, or the fault's start if that is later: until then, the wait was normal."""
-        return at_ms if fault is None else max(at_ms, self._faults[fault].from_ms)
-
-    def _harmful_between(self, from_ms: float, to_ms: float, config: Config) -> list[int]:
+    def _harmful_between(self, from_ms: float, to_ms: float, period: QuorumPeriod) -> list[int]:
         return [
             number
             for number, fault in self._faults.items()
-            if fault.from_ms <= to_ms and from_ms <= fault.to_ms and _can_harm(fault, config)
+            if fault.from_ms <= to_ms and from_ms <= fault.to_ms and _can_harm(fault, period)
         ]
 
     def _latest_of(self, servers: set[ServerId], numbers: list[int]) -> int | None:
         return max((it for it in numbers if self._faults[it].names & servers), default=None)
 
 
-def _can_harm(fault: Fault, config: Config) -> bool:
+def _can_harm(fault: Fault, period: QuorumPeriod) -> bool:
     """Duplicates can't, nor can a clock with which two heartbeats still fit into every timeout."""
     if fault.kind == "clock":
+        if fault.setting < 1 and period.leader not in fault.names:
+            return False  # A slow clock only makes a follower more patient.
+        config = period.config
         skew: float = max(fault.setting, 1 / fault.setting)
         return 2 * config.heartbeat_ms * skew >= config.election_timeout_ms[0]
     return fault.kind != "duplication"

@@ -2,8 +2,8 @@
 
 By the paper's timing requirement (§5.6), a sync or a message that takes as long as an election
 timeout is too slow, although entries may still be committed late.
-On a slow clock that timeout lasts longer. A fast clock does not shorten it here: if it deposes the
-leader, that ends the period.
+That timeout lasts longer if all clocks are slow. A fast clock does not shorten it here: if it
+deposes the leader, that ends the period.
 `vocabulary/connection.py` decides which links are too slow, or lose too much.
 A follower that receives a snapshot can't append until it has all of it (§7).
 A full disk counts from the write that fails, since the trace does not say how much room is left.
@@ -43,8 +43,6 @@ _RELEVANT = (
     ev.TransferStarted,
 )
 
-LATER_TERM = "majority in a later term"
-
 _OF_THE_LEADER: Mapping[type, str] = {
     ev.Crashed: "leader crashed",
     ev.Halted: "leader halted",
@@ -58,7 +56,7 @@ _OF_OTHERS: Mapping[type, str] = {
     ev.Crashed: "majority down",
     ev.Halted: "majority down",
     ev.Paused: "majority down",
-    ev.RoleChanged: LATER_TERM,
+    ev.RoleChanged: "majority in a later term",
     ev.LinkChanged: "links cut",
     ev.DiskChanged: "majority's disks stuck",
 }
@@ -81,7 +79,7 @@ class QuorumPeriod(Struct):
 
     Attributes:
         elected: The position in the trace at which the leader was elected.
-        timeout_ms: The longest election timeout on the slowest clock. If it changes, so does the
+        timeout_ms: The longest election timeout on the fastest clock. If it changes, so does the
             period.
         config: The cluster's settings when the period ended, or else the latest ones.
         ended: The position at which the period ended; infinite while it lasts.
@@ -199,15 +197,19 @@ class _Cluster:
         """The servers that started each term by themselves, and when they did."""
 
     def timeout_ms(self) -> float:
-        """The longest election timeout, on the slowest clock."""
-        slowest = min(server.clock_rate for server in self.servers.values())
-        return self.config.election_timeout_ms[1] / slowest
+        """The longest election timeout, on the fastest clock."""
+        return self.config.election_timeout_ms[1] / self._fastest_clock_rate()
+
+    def _fastest_clock_rate(self) -> float:
+        """This sets the cluster's pace, since a follower's slow clock may have no effect at all."""
+        rates = [server.clock_rate for server in self.servers.values() if server.alive]
+        return max(rates, default=1.0)
 
     def _has_slow_disk(self, server: _Server) -> bool:
         shortest_ms, longest_ms = self.config.election_timeout_ms
         limit_ms = shortest_ms if self.config.check_quorum else longest_ms
         disk = server.disk or DiskState(self.config.sync_ms)
-        return disk.sync_fails or disk.sync_ms * server.clock_rate >= limit_ms
+        return disk.sync_fails or disk.sync_ms * self._fastest_clock_rate() >= limit_ms
 
     def _answers(self, server: _Server) -> bool:
         """Whether a server stores entries and answers in time."""

@@ -422,7 +422,9 @@ OUTAGES: Columns = {
         CAUSES,
     ),
     "fault": Column(
-        COUNT, "the fault that caused it, even if it had been repaired; none if no fault did"
+        COUNT,
+        "the fault that caused it, even if it had been repaired; none if no fault did; "
+        "an estimate if faults overlap",
     ),
 }
 
@@ -445,7 +447,9 @@ FAULTS: Columns = {
     "to_ms": Column(TIME, "when it was fully repaired or replaced; a bit flip ends at once"),
     **INTERVAL,
     "outage_ms": Column(
-        TIME, "the total duration of the outages that it caused, also after its repair; 0 if none"
+        TIME,
+        "the total duration of the outages that it caused, also after its repair; 0 if none; "
+        "an estimate if faults overlap",
     ),
     "longest_commit_gap_ms": Column(
         TIME,

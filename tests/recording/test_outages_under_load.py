@@ -12,6 +12,7 @@ from raftcore.vocabulary.actions import FaultKind
 CONFIGS = {"default": Config(), "production": PRODUCTION}
 KINDS = get_args(FaultKind)
 TIMEOUT_MS = Config().election_timeout_ms[1]
+COMMIT_MS = 2 * (Config().delay_ms[1] + Config().sync_ms)
 FIRST_SEED, *MORE_SEEDS = seeds(6, weekly=30)
 
 every_nemesis = pytest.mark.parametrize(
@@ -75,8 +76,9 @@ def check_that_faults_add_up(run: Recording) -> None:
     outages = run.outages.query("cause != 'start'")
     assert outages["fault"].notna().all()
     # The nemesis leaves a second between faults, so each outage follows from the latest one.
+    # Its first entry may have been on its way when that fault began.
     for outage in outages.itertuples():
-        begun = run.faults[run.faults["from_ms"] <= outage.from_ms]
+        begun = run.faults[run.faults["from_ms"] <= outage.from_ms + COMMIT_MS]
         assert outage.fault == begun["fault"].max()
     by_kind = run.faults.groupby("kind", observed=True)["outage_ms"].sum()
     assert by_kind.sum() == pytest.approx(outages["duration_ms"].sum())
@@ -92,7 +94,7 @@ def test_outages_agree_with_the_gaps_between_commits(kind: str, config: str, see
 
 
 @pytest.mark.parametrize("kind, seed", [("delay", 501), ("loss", 503)])
-def test_an_outage_begins_after_the_last_commit_of_a_deposed_leader(kind: str, seed: int) -> None:
+def test_an_outage_begins_after_the_last_entry_that_a_leader_commits(kind: str, seed: int) -> None:
     run = under_load(kind, "default", seed)
     assert "majority in a later term" in set(run.outages["cause"])
     check_that_outages_are_gaps(run)
@@ -216,3 +218,64 @@ def test_a_crash_is_blamed_when_a_change_of_membership_needs_its_server() -> Non
     cluster.remove_server(removed)
     cluster.run_for(1_000)
     assert cluster.recording.faults["outage_ms"].tolist() == pytest.approx([1_000, 0])
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_stall_that_ends_in_an_election_is_one_outage(seed: int) -> None:
+    cluster = Cluster(size=5, seed=seed)
+    cluster.run_until_elected()
+    cluster.start_workload(rate=100, read_share=0)
+    cluster.start_nemesis("delay", every_ms=2_000, duration_ms=1_600, leader_share=1)
+    cluster.run_for(1_400)
+    run = cluster.recording
+    _, outage = run.outages.itertuples()
+    assert outage.from_ms == pytest.approx(run.faults["from_ms"].iloc[0], abs=COMMIT_MS)
+    assert outage.to_ms == run.leaderships["from_ms"].iloc[1]
+    assert run.faults["outage_ms"].tolist() == [outage.duration_ms]
+
+
+def test_a_leader_s_slow_clock_is_blamed_instead_of_earlier_pauses() -> None:
+    cluster = Cluster(size=3, seed=1)
+    leader = cluster.run_until_elected()
+    cluster.run_for(200)
+    for follower in cluster.followers:
+        cluster.pause(follower)
+        cluster.run_for(10)
+        cluster.resume(follower)
+    cluster.run_for(1_000)
+    cluster.set_clock_rate(leader, 0.1)
+    cluster.run_for(1_500)
+    assert (cluster.recording.faults["outage_ms"] > 0).tolist() == [False, False, True]
+
+
+def test_a_candidate_s_slow_clock_is_not_blamed_for_its_election() -> None:
+    cluster = Cluster(size=3, seed=1)
+    leader = cluster.run_until_elected()
+    cluster.run_for(200)
+    for follower in cluster.followers:
+        cluster.set_clock_rate(follower, 0.5)
+    cluster.set_clock_rate(leader, 0.01)
+    cluster.run_for(1_500)
+    assert (cluster.recording.faults["outage_ms"] > 0).tolist() == [False, False, True]
+
+
+@pytest.mark.parametrize("pause_ms, cause", [(1, "commits stalled"), (100, "leader paused")])
+def test_a_pause_does_not_hide_the_stall_around_it(pause_ms: float, cause: str) -> None:
+    cluster = Cluster(size=3, seed=1, heartbeat_ms=10)
+    leader = cluster.run_until_elected()
+    cluster.client().set("city", "Oslo")
+    cluster.run_for(200)
+    for follower in cluster.followers:
+        cluster.set_link(follower, leader, delay_ms=(250, 250))
+        cluster.set_disk(follower, sync_ms=150)
+    cluster.submit("SET city Rome")
+    cluster.run_for(80)
+    cluster.pause(leader)
+    cluster.run_for(pause_ms)
+    cluster.resume(leader)
+    cluster.run_for(400)
+    run = cluster.recording
+    _, outage = run.outages.itertuples()
+    entry = run.entries.query("command == 'SET city Rome'").iloc[0]
+    assert (outage.from_ms, outage.to_ms) == (entry["proposed_at_ms"], entry["committed_at_ms"])
+    assert outage.cause == cause

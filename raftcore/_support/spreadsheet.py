@@ -10,7 +10,7 @@ from raftcore._support.printable import printable
 ENCODING = "utf-8-sig"
 """Includes the byte order mark that Excel needs to recognise UTF-8."""
 
-_NEEDS_APOSTROPHE = re.compile(r"(?![+-][0-9]+(\.[0-9]+)?\Z)(\s*[=+@-]|['\t\r])")
+_NEEDS_APOSTROPHE = re.compile(r"(?![+-][0-9]+(\.[0-9]+)?(e[+-]?[0-9]+)?\Z)(\s*[=+@-]|['\t\r])")
 """Matches the start of a formula, or an apostrophe, but not a signed number."""
 
 _BEFORE_INNER_FORMULA = re.compile(r'[,;](?=[ "]*[=+@-])')

@@ -7,7 +7,7 @@ import pandas as pd
 
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import ENTRIES, TEXT, interval_columns, to_frame
-from raftcore.recording.value_columns import value_column
+from raftcore.recording.value_columns import object_column
 from raftcore.statemachine.entry_fields import changes_column
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER
@@ -81,8 +81,8 @@ def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
     return table.assign(
         repeated=index.isin([event.index for event in applied if event.repeated]),
         took_effect=index.isin(written),
-        result=value_column(list(map(results.get, index))),
-        changes=value_column(list(map(changes.get, index))),
+        result=object_column(list(map(results.get, index))),
+        changes=object_column(list(map(changes.get, index))),
     )
 
 

@@ -1,14 +1,12 @@
-"""Exports for other tools: tables for spreadsheets, and client histories in Jepsen's format."""
+"""Exports client histories in Jepsen's format."""
 
 import json
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-import pandas as pd
 from msgspec import UNSET
 
 from raftcore._support.natural_order import natural_sort_key
-from raftcore._support.spreadsheet import ENCODING, escape_formula
 from raftcore.checks.linearizability.client_history import (
     EARLIER_CLIENTS,
     ClientHistory,
@@ -16,7 +14,6 @@ from raftcore.checks.linearizability.client_history import (
 )
 from raftcore.checks.reference_kv import observed_value
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.value_columns import objects_as_json
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import (
@@ -30,23 +27,6 @@ from raftcore.vocabulary.commands import (
 )
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.values import as_string, with_sorted_keys
-
-# ---- spreadsheets
-
-
-def csv_bytes(table: pd.DataFrame) -> bytes:
-    """Encode a table as CSV, escaping formulas because a recording's text is untrusted."""
-    table = objects_as_json(table, quote_strings=False)
-    texts = {
-        str(name): table[name].map(escape_formula, na_action="ignore")
-        for name in table.select_dtypes(["str", "category"])
-    }
-    table = table.assign(**texts)
-    # RFC 4180; otherwise a \r in a value would end its row
-    return table.to_csv(index=False, lineterminator="\r\n").encode(ENCODING)
-
-
-# ---- Jepsen
 
 _OUTCOMES = {True: "ok", False: "fail", None: "info"}
 NS_PER_MS = 1_000_000

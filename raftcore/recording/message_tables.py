@@ -9,6 +9,7 @@ import pandas as pd
 from raftcore.recording.event_columns import STRING_COLUMNS
 from raftcore.recording.event_rows import Array, EventRows
 from raftcore.recording.table_schemas import (
+    APPEND_ANSWERS,
     EVENTS,
     MESSAGE_ENDS,
     MESSAGES,
@@ -20,6 +21,7 @@ from raftcore.recording.table_schemas import (
     to_frame,
 )
 from raftcore.vocabulary import events as ev
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message, Opaque
 
 
 def events_frame(rows: EventRows) -> pd.DataFrame:
@@ -75,14 +77,30 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     to_ms = np.where(has_ended, at_ms[ends], np.nan)
     data |= interval_columns(data["sent_at_ms"], to_ms, rows.now_ms)
     data["flight_ms"] = np.where(has_ended & ~dropped, data["duration_ms"], np.nan)
+    is_append = _is_kind(rows, sent, AppendEntries)
+    data["prev_log_index"] = NullableIntegers(rows.numbers("index")[sent], is_append)
+    data["answer"] = _append_answers(rows, sent)
     return to_frame(MESSAGES, data | _opaque_columns(rows, sent))
+
+
+def _is_kind(rows: EventRows, sent: Array, kind: type[Message]) -> Array:
+    """Which of the messages that were sent at these positions are of this kind."""
+    matches = np.array([word == kind.__name__ for word in rows.words("what")], dtype=bool)
+    return matches.take(rows.codes("what")[sent])
+
+
+def _append_answers(rows: EventRows, sent: Array) -> CategoryValues:
+    """Whether each AppendEntriesReply accepts its request. A file has this only in `rest`."""
+    is_reply = _is_kind(rows, sent, AppendEntriesReply)
+    events = rows.events_at(ev.MessageSent, sent[is_reply])
+    codes = np.full(len(sent), -1, dtype=np.int8)
+    codes[is_reply] = [event.message.success for event in events]
+    return CategoryValues(codes, APPEND_ANSWERS)
 
 
 def _opaque_columns(rows: EventRows, sent: Array) -> dict[str, CategoryValues]:
     """The labels and fields of the messages that were sent at these positions."""
-    kinds = rows.words("what")
-    opaque_code = kinds.index("Opaque") if "Opaque" in kinds else -1
-    opaque_rows = rows.codes("what")[sent] == opaque_code
+    opaque_rows = _is_kind(rows, sent, Opaque)
     messages = [event.message for event in rows.events_at(ev.MessageSent, sent[opaque_rows])]
     texts = {
         "label": [message.label for message in messages],

@@ -7,20 +7,19 @@ from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import partial
 from pathlib import Path
 from threading import RLock
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 import pandas as pd
 import pyarrow as pa
 from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_atomically, save_together
-from raftcore._support.interrupts import Uninterrupted
 from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
 from raftcore.recording.election_tables import elections_frame, leaderships_frame, pre_votes_frame
 from raftcore.recording.entry_tables import entries_frame
 from raftcore.recording.event_rows import EventRows
-from raftcore.recording.exports import csv_bytes, edn_lines
+from raftcore.recording.exports import edn_lines
 from raftcore.recording.fault_tables import fault_frames
 from raftcore.recording.incremental import EMPTY, IncrementalColumns
 from raftcore.recording.log_tables import log_frames
@@ -32,8 +31,13 @@ from raftcore.recording.parquet_file import Header, from_parquet, to_parquet, ve
 from raftcore.recording.server_tables import printed_frame, servers_frame
 from raftcore.recording.sources import FileSource, Source
 from raftcore.recording.store_tables import stores_frame
-from raftcore.recording.table_schemas import TABLES, describe_columns, describe_key
-from raftcore.recording.value_columns import parquet_table
+from raftcore.recording.table_files import csv_bytes, parquet_bytes
+from raftcore.recording.table_schemas import (
+    TABLES,
+    describe_columns,
+    describe_key,
+    infer_value_dtypes,
+)
 from raftcore.recording.violation_tables import violations_frame
 from raftcore.trace.handle import RunHandle, fixed_run
 from raftcore.trace.trace import Trace
@@ -47,6 +51,15 @@ from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario, select_actions
 
 _Getter = TypeVar("_Getter", bound=Callable[["Recording"], pd.DataFrame])
+
+
+class _Frame(NamedTuple):
+    """Two forms of a table, which share all columns except `value` and `result`."""
+
+    exact: pd.DataFrame
+    """Holds the values as objects, for files and for other tables."""
+    inferred: pd.DataFrame
+    """Has the dtypes that fit the values, for users."""
 
 
 def _document_columns(getter: _Getter) -> _Getter:
@@ -123,7 +136,7 @@ class Recording(RunHandle):
         self._columns = IncrementalColumns(self._run, table)
         self._rows = EventRows(EMPTY)
         self._is_fixed = False  # while several tables of one moment are made
-        self._frames: dict[str, pd.DataFrame] = {}
+        self._frames: dict[str, _Frame] = {}
         self._lock = RLock()  # a widget and a cell may ask at the same time
 
     def __repr__(self) -> str:
@@ -216,13 +229,13 @@ class Recording(RunHandle):
     @_document_columns
     def events(self) -> pd.DataFrame:
         """One row for each event, in chronological order."""
-        return self._frame("events", events_frame)
+        return self._table("events")
 
     @property
     @_document_columns
     def messages(self) -> pd.DataFrame:
         """One row for each message, in order of `sent_at_ms`."""
-        return self._frame("messages", messages_frame)
+        return self._table("messages")
 
     @property
     @_document_columns
@@ -231,7 +244,7 @@ class Recording(RunHandle):
 
         Periods differ in length: sum `duration_ms`, or use `servers_at` for means over time.
         """
-        return self._frame("servers", servers_frame)
+        return self._table("servers")
 
     @property
     @_document_columns
@@ -241,7 +254,7 @@ class Recording(RunHandle):
         Rows are in order of `from_ms`. A server that is down has no store. A value that was
         replaced at the same moment has no row, so count writes in `entries`.
         """
-        return self._frame("stores", stores_frame)
+        return self._table("stores")
 
     @property
     @_document_columns
@@ -250,7 +263,7 @@ class Recording(RunHandle):
 
         A command that was retried can have several. An entry is open while it is pending.
         """
-        return self._frame("entries", lambda rows: entries_frame(rows, self.log))
+        return self._table("entries")
 
     @property
     @_document_columns
@@ -259,25 +272,25 @@ class Recording(RunHandle):
 
         Entries in a received snapshot have no row. To count each entry once, use `entries`.
         """
-        return self._frame("log", log_frames)
+        return self._table("log")
 
     @property
     @_document_columns
     def operations(self) -> pd.DataFrame:
         """One row for each client command, in order of `submitted_at_ms`."""
-        return self._frame("operations", lambda rows: operations_frame(rows, self.entries))
+        return self._table("operations")
 
     @property
     @_document_columns
     def pre_votes(self) -> pd.DataFrame:
         """One row for each round of pre-votes, in order of `from_ms`."""
-        return self._frame("pre_votes", pre_votes_frame)
+        return self._table("pre_votes")
 
     @property
     @_document_columns
     def elections(self) -> pd.DataFrame:
         """One row for each term with an election, in order of `from_ms`."""
-        return self._frame("elections", elections_frame)
+        return self._table("elections")
 
     @property
     @_document_columns
@@ -286,7 +299,7 @@ class Recording(RunHandle):
 
         Leaderships overlap by `stale_ms`, since an old leader may not know that it was replaced.
         """
-        return self._frame("leaderships", leaderships_frame)
+        return self._table("leaderships")
 
     @property
     @_document_columns
@@ -296,7 +309,7 @@ class Recording(RunHandle):
         Faults can overlap. Changes of the Config and actions on single messages or timers have no
         row.
         """
-        return self._frame("faults", lambda rows: fault_frames(rows, self._run.scenario))
+        return self._table("faults")
 
     @property
     @_document_columns
@@ -305,7 +318,7 @@ class Recording(RunHandle):
 
         Rows are in order of `from_ms`. The first begins with the run.
         """
-        return self._frame("outages", lambda rows: fault_frames(rows, self._run.scenario))
+        return self._table("outages")
 
     @property
     @_document_columns
@@ -314,7 +327,7 @@ class Recording(RunHandle):
 
         Compactions count too; `entries` says which entries the cluster has lost.
         """
-        return self._frame("removals", log_frames)
+        return self._table("removals")
 
     @property
     @_document_columns
@@ -323,13 +336,13 @@ class Recording(RunHandle):
 
         Rows are in order of `at_ms`.
         """
-        return self._frame("violations", lambda rows: violations_frame(self._violations(len(rows))))
+        return self._table("violations")
 
     @property
     @_document_columns
     def printed(self) -> pd.DataFrame:
         """One row for each line that your code printed, in order of `at_ms`."""
-        return self._frame("printed", printed_frame)
+        return self._table("printed")
 
     def servers_at(
         self, at_ms: float | None = None, *, every_ms: float | None = None
@@ -371,19 +384,45 @@ class Recording(RunHandle):
         times_ms = moments(at_ms, every_ms, self.now_ms)
         return sample(self.stores, times_ms, ["server", "key"])
 
-    def _frame(
-        self, name: str, make: Callable[[EventRows], pd.DataFrame | dict[str, pd.DataFrame]]
-    ) -> pd.DataFrame:
+    def _table(self, name: str) -> pd.DataFrame:
+        original = self._frame(name).inferred
+        # Some columns are Arrow's read-only memory. pandas copies them on write only while the
+        # stored table exists, so that must live as long as the caller's.
+        table = original.copy(deep=False)
+        weakref.finalize(table, id, original)  # only holds the reference
+        return table
+
+    def _frame(self, name: str) -> _Frame:
         with self._one_moment() as rows:
             if name not in self._frames:
-                made = make(rows)
-                self._frames |= made if isinstance(made, dict) else {name: made}
+                self._frames |= {
+                    table_name: _Frame(table, infer_value_dtypes(TABLES[table_name], table))
+                    for table_name, table in self._build(name, rows).items()
+                }
                 pa.default_memory_pool().release_unused()
-            # Some columns are Arrow's read-only memory. pandas copies them on write only while the
-            # stored table exists, so that must live as long as the caller's.
-            table = self._frames[name].copy(deep=False)
-            weakref.finalize(table, id, self._frames[name])  # only holds the reference
-            return table
+            return self._frames[name]
+
+    def _build(self, name: str, rows: EventRows) -> dict[str, pd.DataFrame]:
+        """Build this table, and any other that comes from the same pass over the events."""
+        builders: dict[str, Callable[[EventRows], pd.DataFrame | dict[str, pd.DataFrame]]] = {
+            "events": events_frame,
+            "messages": messages_frame,
+            "servers": servers_frame,
+            "stores": stores_frame,
+            "entries": lambda rows: entries_frame(rows, self._frame("log").exact),
+            "log": log_frames,
+            "operations": lambda rows: operations_frame(rows, self._frame("entries").exact),
+            "pre_votes": pre_votes_frame,
+            "elections": elections_frame,
+            "leaderships": leaderships_frame,
+            "faults": lambda rows: fault_frames(rows, self._run.scenario),
+            "outages": lambda rows: fault_frames(rows, self._run.scenario),
+            "removals": log_frames,
+            "violations": lambda rows: violations_frame(self._violations(len(rows))),
+            "printed": printed_frame,
+        }
+        tables = builders[name](rows)
+        return tables if isinstance(tables, dict) else {name: tables}
 
     def _all_rows(self) -> EventRows:
         with self._lock:
@@ -489,7 +528,7 @@ class Recording(RunHandle):
         """Write each table to its own CSV file: events.csv, messages.csv and so on.
 
         Text that a spreadsheet would treat as a formula is prefixed with an apostrophe. Use
-        `save_tables` to keep all values unchanged.
+        `save_tables` to keep all text unchanged.
 
         Args:
             folder: Where to write the files. It is created if necessary.
@@ -497,16 +536,17 @@ class Recording(RunHandle):
         Raises:
             OSError: A file can't be written. The old files are then unchanged.
         """
-        files = ((f"{name}.csv", csv_bytes(table)) for name, table in self._tables().items())
+        tables = self._tables()
+        files = ((f"{name}.csv", csv_bytes(TABLES[name], tables[name])) for name in TABLES)
         save_together(check_path(folder), files)
 
     def save_tables(self, folder: str | Path) -> None:
         """Write each table to its own Parquet file, for pandas, polars, DuckDB and others.
 
-        pandas restores the same dtypes, except for categories in empty tables. A column with
-        lists, dicts or values of several types is written as JSON text, and named in the table's
-        `attrs["json_columns"]`. The added columns `value_number` and `result_number` have the
-        numbers in `value` and `result` as floats.
+        A table has the same columns and types in every run, so the files of several runs combine.
+        `value` becomes two columns: `value_text`, such as Oslo, 12 or "12", and `value_number`,
+        which has the numbers as floats. So does `result`. Lists and dicts are written as JSON, and
+        categories as text.
 
         Args:
             folder: Where to write events.parquet and the rest. It is created if necessary.
@@ -515,13 +555,13 @@ class Recording(RunHandle):
             OSError: A file can't be written. The old files are then unchanged.
         """
         tables = self._tables()
-        files = ((f"{name}.parquet", _parquet_bytes(table)) for name, table in tables.items())
+        files = ((f"{name}.parquet", parquet_bytes(TABLES[name], tables[name])) for name in TABLES)
         save_together(check_path(folder), files)
 
     def _tables(self) -> dict[str, pd.DataFrame]:
         """All tables as of this moment, since the run may continue."""
         with self._one_moment():
-            return {name: getattr(self, name) for name in TABLES}
+            return {name: self._frame(name).exact for name in TABLES}
 
     def to_edn(self, path: str | Path) -> None:
         """Write the client history in Jepsen's format: one EDN map for each call and outcome.
@@ -545,11 +585,6 @@ def _from_bytes(data: bytes, name: str) -> Recording:
         table,
         (lambda: violations) if violations is not None else None,
     )
-
-
-def _parquet_bytes(table: pd.DataFrame) -> bytes:
-    with Uninterrupted():  # pyarrow's writer loses interrupts
-        return parquet_table(table).to_parquet(index=False)
 
 
 def _write_bytes(file: Path, data: bytes) -> None:

@@ -15,7 +15,7 @@ import pyarrow.compute as pc
 
 from raftcore.recording.event_columns import EVENT_TYPES, column_layout, masked_array
 from raftcore.recording.event_rows import Array
-from raftcore.recording.value_columns import SHARED_TEXT, value_column
+from raftcore.recording.value_columns import SHARED_TEXT, object_column, value_column
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import VERBS
 from raftcore.vocabulary.messages import Message
@@ -28,7 +28,7 @@ TIME = "float64"
 BOOLEAN = "bool"
 OBJECT = "object"
 VALUE = "inferred"
-"""Not a dtype: `value_column` chooses one that fits the values."""
+"""Not a dtype: `infer_value_dtypes` chooses one that fits the values."""
 
 
 class Column(NamedTuple):
@@ -61,6 +61,8 @@ def _values(kinds: Iterable[type[Enum]]) -> set[str]:
 
 
 MESSAGE_ENDS = ("delivered", "dropped", "in flight")
+APPEND_ANSWERS = ("refused", "accepted")
+"""Indexed by the field `success` of an AppendEntriesReply."""
 MESSAGE_KINDS = tuple(kind.__name__ for kind in get_args(Message))
 _ENUM_VALUES = _values(
     enum for kind in EVENT_TYPES.values() for enum in column_layout(kind).enums.values()
@@ -144,6 +146,14 @@ MESSAGES: Columns = {
     ),
     "entries": Column(
         COUNT, "the number of log entries in an AppendEntries; none for other messages"
+    ),
+    "prev_log_index": Column(
+        COUNT,
+        "the prevLogIndex of an AppendEntries, which is the leader's nextIndex for the target "
+        "minus 1; none for other messages",
+    ),
+    "answer": category(
+        "accepted or refused, for an AppendEntriesReply; none for other messages", APPEND_ANSWERS
     ),
     "size_bytes": Column(COUNT, "its size, as MessagePack"),
     "outcome": category("delivered, dropped, or in flight when the recording ends", MESSAGE_ENDS),
@@ -297,7 +307,9 @@ OPERATIONS: Columns = {
     "changes": ENTRIES["changes"],
     "index": Column(COUNT, "the index of its first committed entry, if there is one"),
     "read_index": Column(COUNT, "the last applied index that a get saw"),
-    "attempts": Column(COUNT, "the number of requests sent"),
+    "attempts": Column(
+        COUNT, "how often the client sent the command, not counting requests that open a session"
+    ),
     "latency_ms": Column(
         TIME,
         "from submission to the answer, including the wait at the client; none without an answer",
@@ -543,11 +555,17 @@ class NullableIntegers(NamedTuple):
 
 
 def to_frame(columns: Columns, data: Mapping[str, Any]) -> pd.DataFrame:
-    """The table with these columns. Only the dtype of a VALUE column depends on the data."""
+    """The table with these columns. No dtype depends on the data: a VALUE column holds objects."""
     series = {
         name: _series(data[column.same_as or name], column) for name, column in columns.items()
     }
     return pd.DataFrame(series, copy=False)
+
+
+def infer_value_dtypes(columns: Columns, table: pd.DataFrame) -> pd.DataFrame:
+    """The table as users get it, in which each VALUE column has the dtype that fits its values."""
+    names = [name for name, column in columns.items() if column.dtype == VALUE]
+    return table.assign(**{name: value_column(table[name].tolist()) for name in names})
 
 
 def rows_to_frame(columns: Columns, rows: Sequence[Mapping[str, Any]]) -> pd.DataFrame:
@@ -580,7 +598,7 @@ def _series(values: Any, column: Column) -> Any:
             column.categories,
         )
     if dtype in (VALUE, OBJECT):
-        return values if isinstance(values, pd.Series) else value_column(values)
+        return values if isinstance(values, pd.Series) else object_column(values)
     if column.is_shared:
         return pd.array(values, dtype=SHARED_TEXT)
     if isinstance(values, CategoryValues):

@@ -43,7 +43,7 @@ def encode_value(value: object) -> str:
     """
     plain = as_json_value(value)
     try:
-        text = encode_string(plain) if isinstance(plain, str) else _to_json(plain)
+        text = encode_unchecked(plain)
         length_bytes = size_bytes(text)
     except UnicodeEncodeError as error:
         raise CommandError(
@@ -55,6 +55,11 @@ def encode_value(value: object) -> str:
             f"the value is {length_bytes:,} bytes long; the limit is {MAX_VALUE_BYTES:,}"
         )
     return text
+
+
+def encode_unchecked(value: object) -> str:
+    """The text of a value that has only the types of JSON, however long or deeply nested."""
+    return encode_string(value) if isinstance(value, str) else _to_json(value)
 
 
 def decode_value(text: str) -> Any:
@@ -75,8 +80,7 @@ def _is_json(text: str) -> bool:
         value = as_json_value(msgspec.json.decode(text))
     except (*UNREADABLE, CommandError):
         return False
-    own_text = encode_string(value) if isinstance(value, str) else _to_json(value)
-    return own_text == text
+    return encode_unchecked(value) == text
 
 
 def is_string(text: str) -> bool:

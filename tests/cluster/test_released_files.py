@@ -38,7 +38,7 @@ def test_a_recording_keeps_its_values_faults_and_commands(run: Recording):
 def test_a_recording_has_all_tables(run: Recording, tmp_path: Path):
     run.save_tables(tmp_path)
     stores = pd.read_parquet(tmp_path / "stores.parquet")
-    assert set(stores.query("value == '130'")["server"]) == {"S1", "S2", "S3"}
+    assert set(stores.query("value_number == 130")["server"]) == {"S1", "S2", "S3"}
     assert all(name in repr(run) and name in run._repr_markdown_() for name in TABLES)
 
 

@@ -5,9 +5,7 @@ from codecs import BOM_UTF8
 from collections import defaultdict
 from collections.abc import Callable
 
-import duckdb
 import pandas as pd
-import polars as pl
 import pyarrow.parquet as pq
 import pytest
 from helpers.answers import answer_to
@@ -21,7 +19,6 @@ from raftcore import Cluster
 from raftcore.checks.linearizability import Operation, Verdict, check, history
 from raftcore.recording.exports import edn_text
 from raftcore.recording.table_schemas import TABLES
-from raftcore.recording.value_columns import parquet_table
 from raftcore.vocabulary.commands import Append, Cas, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Invoked
@@ -253,12 +250,12 @@ def test_each_table_becomes_a_parquet_file(made, tmp_path):
     }
     for name in TABLES:
         path, table = tmp_path / "new" / "folder" / f"{name}.parquet", getattr(run, name)
-        read = pd.read_parquet(path)
-        table = parquet_table(table)
+        # test_values_in_tables.py compares the columns of values.
+        table = table.drop(columns=["value", "result", "arguments", "changes"], errors="ignore")
+        table = table.astype(dict.fromkeys(table.select_dtypes("category"), "str"))
+        read = pd.read_parquet(path, columns=list(table))
         assert list(map(str, read.dtypes)) == list(map(str, table.dtypes))
-        pd.testing.assert_frame_equal(
-            read, table, check_dtype=False, check_categorical=len(table) > 0
-        )
+        pd.testing.assert_frame_equal(read, table, check_dtype=False)
         file = pq.ParquetFile(path)
         columns = (
             [
@@ -294,34 +291,6 @@ def test_the_tables_of_a_run_that_goes_on_are_of_one_moment(tmp_path, monkeypatc
         > sent
         == len(pd.read_parquet(tmp_path / "messages.parquet"))
     )
-
-
-def test_polars_reads_the_tables(tmp_path):
-    run = run_of(3).recording
-    run.save_tables(tmp_path)
-    for name in TABLES:
-        theirs, ours = (
-            pl.read_parquet(tmp_path / f"{name}.parquet"),
-            parquet_table(getattr(run, name)),
-        )
-        assert theirs.rows() == [
-            tuple(None if pd.isna(value) else value for value in row)
-            for row in ours.itertuples(index=False)
-        ]
-
-
-def test_duckdb_reads_the_tables(tmp_path):
-    run = run_of(3).recording
-    run.save_tables(tmp_path)
-    for name in TABLES:
-        theirs, ours = (
-            duckdb.sql(f"SELECT * FROM '{tmp_path}/{name}.parquet'").fetchall(),
-            parquet_table(getattr(run, name)),
-        )
-        assert theirs == [
-            tuple(None if pd.isna(value) else value for value in row)
-            for row in ours.itertuples(index=False)
-        ]
 
 
 def test_an_exported_compare_and_set_compares_as_the_servers_did(tmp_path):

@@ -236,10 +236,11 @@ def test_the_documented_code_avoids_the_common_mistakes() -> None:
     cluster.run_for(1_000)
     page = (Path(__file__).parents[2] / "docs" / "use" / "data.md").read_text(encoding="utf-8")
     section = page.split("## Common mistakes")[1].split("\n## ")[0]
-    names = {"pd": pd, "run": cluster.recording}
+    names = {"pd": pd, "px": px, "run": cluster.recording}
     exec("".join(re.findall(r"```python\n(.*?)```", section, re.DOTALL)), names)
     assert names["longest_gap_ms"] == pytest.approx(2_000, abs=50)
     assert (names["per_100_ms"].sum(), names["per_100_ms"].min()) == (3, 0)
+    assert names["stale_ms"].idxmin() == cluster.leader
     assert list(names["during_fault"]) == [False, False, False, True]
     assert list(names["held"]["value"]) == ["free", "a", "free"]
     assert names["held"]["duration_ms"].iloc[1] == pytest.approx(2_000, abs=50)

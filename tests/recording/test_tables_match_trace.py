@@ -20,7 +20,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import ClientRequest, Entry
+from raftcore.vocabulary.messages import AppendEntries, ClientRequest, Entry
 
 SORTED_BY = {
     "servers": "from_ms",
@@ -142,6 +142,10 @@ def test_each_message_has_its_end(seed: int) -> None:
                     type(sent.message).__name__,
                     getattr(sent.message, "next_term", getattr(sent.message, "term", None)),
                     None if entries is None else len(entries),
+                    sent.message.prev_log_index if type(sent.message) is AppendEntries else None,
+                    {True: "accepted", False: "refused"}.get(
+                        getattr(sent.message, "success", None)
+                    ),
                     "dropped" if dropped else "delivered" if end else "in flight",
                     sent.at_ms,
                     end.at_ms if end else None,
@@ -160,6 +164,24 @@ def test_each_message_has_its_end(seed: int) -> None:
         )
         == expected
     )
+
+
+def test_messages_show_how_next_index_backs_up() -> None:
+    cluster = Cluster(size=3, logs={"S1": "1 2 2", "S2": "1 3 3 3", "S3": "1 3 3 3"})
+    cluster.time_out("S2")
+    cluster.run_for(200)
+    messages = cluster.recording.messages
+    next_indexes = messages.query("target == 'S1'")["prev_log_index"].dropna() + 1
+    assert list(next_indexes.unique()) == [5, 4, 2, 6]
+    answers = messages.query("source == 'S1'")["answer"].dropna()
+    assert list(answers.unique()) == ["refused", "accepted"]
+
+
+def test_attempts_leave_out_the_requests_that_open_a_session() -> None:
+    cluster = Cluster(seed=1)
+    cluster.client().set("a", 1)
+    assert len(cluster.recording.messages.query("kind == 'ClientRequest'")) > 1
+    assert list(cluster.recording.operations["attempts"]) == [1]
 
 
 # ---- servers and logs

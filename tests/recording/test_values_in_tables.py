@@ -13,6 +13,7 @@ from helpers.recorded_runs import plain
 
 from raftcore import Cluster, Recording, Refused
 from raftcore.vocabulary.errors import WrongTypeError
+from raftcore.vocabulary.values import decode_value
 from widgets import LivePlot
 
 TEXTS = ["12", "007", "Oslo", "", "null", "true", "[1]", '"a"', "1.5", "é"]
@@ -106,13 +107,11 @@ def test_other_tools_read_the_exported_values(kind, tmp_path):
     cluster.recording.to_csv(tmp_path)
     path = tmp_path / "operations.parquet"
     for rows in (
-        plain(pd.read_parquet(path)[["operation", "value"]]),
-        pl.read_parquet(path).select("operation", "value").rows(),
-        duckdb.sql(f"SELECT operation, value FROM '{path}'").fetchall(),
+        plain(pd.read_parquet(path)[["operation", "value_text"]]),
+        pl.read_parquet(path).select("operation", "value_text").rows(),
+        duckdb.sql(f"SELECT operation, value_text FROM '{path}'").fetchall(),
     ):
-        read = [value for operation, value in rows if operation == "set"]
-        if KINDS[kind][0] == "object":
-            read = [value and json.loads(value) for value in read]
+        read = [text and decode_value(text) for operation, text in rows if operation == "set"]
         assert exactly(read) == exactly(values)
     changes = pd.read_csv(tmp_path / "operations.csv", dtype=str)["changes"].dropna()
     assert exactly(changes.map(json.loads)) == exactly(
@@ -121,14 +120,13 @@ def test_other_tools_read_the_exported_values(kind, tmp_path):
 
 
 @every_kind
-def test_an_export_names_the_columns_to_restore_from_json(kind, tmp_path):
+def test_saved_texts_lose_nothing(kind, tmp_path):
     run = written(kind)[0].recording
     run.save_tables(tmp_path)
     table = pd.read_parquet(tmp_path / "operations.parquet")
-    for name in table.attrs["json_columns"]:
-        table[name] = pd.Series(map(json.loads, table[name].fillna("null")), dtype=object)
-    for name in ("value", "result", "arguments", "changes"):
-        assert cells(table, name) == cells(run.operations, name)
+    for name in ("value_text", "result_text", "arguments", "changes"):
+        values = map(decode_value, table[name].fillna("null"))
+        assert exactly(values) == cells(run.operations, name.removesuffix("_text"))
 
 
 def export(folder, values: list) -> str:
@@ -145,19 +143,8 @@ def test_exported_numbers_are_numbers_whatever_else_the_runs_hold(tmp_path):
     files = [export(tmp_path / str(number), values) for number, values in enumerate(runs)]
     expected = [-float("inf"), 0.5, 7, 9, 100]
     assert sorted(pd.concat(map(pd.read_parquet, files))["value_number"].dropna()) == expected
-    numbers = duckdb.read_parquet(files, union_by_name=True).df()["value_number"]
+    numbers = duckdb.read_parquet(files).df()["value_number"]
     assert sorted(numbers.dropna()) == expected
-
-
-@pytest.mark.parametrize("nothing", [[], [None]])
-@pytest.mark.parametrize("values", [[9, 100], [0.5], [True], ["Oslo"]])
-def test_a_run_without_values_does_not_change_those_of_another(nothing, values, tmp_path):
-    files = [export(tmp_path / "without", nothing), export(tmp_path / "with", values)]
-    assert cells(pd.concat(map(pd.read_parquet, files)).dropna(subset="value"), "value") == exactly(
-        values
-    )
-    rows = duckdb.read_parquet(files, union_by_name=True).select("value").fetchall()
-    assert exactly(value for (value,) in rows if value is not None) == exactly(values)
 
 
 @pytest.mark.parametrize("other", [7, 0.5, None, "Oslo", True, [1], {"a": 1}, 10**30])

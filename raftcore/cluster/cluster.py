@@ -475,7 +475,7 @@ class Cluster(ActionMethods, RunHandle):
 
     @property
     def totals(self) -> Totals:
-        """The latest term, commit index and count of messages between servers. Needs no trace."""
+        """The latest term and commit index, and counts of messages and commands. Needs no trace."""
         with self._lock:
             return self._world.totals
 

@@ -98,15 +98,16 @@ class SimClient:
         "_session_active_ms",
         "_session_id",
         "_sessions_asked_for",
-        "_submitted",
         "_timeouts",
         "_tried",
         "_turn",
         "_waiting",
         "_wake_ms",
+        "answered",
         "config",
         "id",
         "on_idle",
+        "submitted",
     )
 
     def __init__(
@@ -126,7 +127,8 @@ class SimClient:
         self._clock = clock
         self._send = send
         self._emit = emit
-        self._submitted = submitted
+        self.submitted = submitted
+        self.answered = 0
         self._backs_off = backs_off
 
         # ---- commands
@@ -187,8 +189,8 @@ class SimClient:
 
     def submit(self, command: Command, through: ServerId | None) -> SubmittedCommand:
         """Submit a command, first to `through`, or to the leader that this client knows."""
-        self._submitted += 1
-        operation = SubmittedCommand(self._submitted, command, through, self._clock.now_ms)
+        self.submitted += 1
+        operation = SubmittedCommand(self.submitted, command, through, self._clock.now_ms)
         self._waiting.append(operation)
         if self._current is None:
             self._begin()
@@ -381,6 +383,8 @@ class SimClient:
 
         Without a reply its outcome is unknown: the command may or may not have been applied.
         """
+        if reply:
+            self.answered += 1
         ok = reply.ok if reply else None
         value = reply.value if reply else None
         index = reply.index if reply else 0

@@ -115,6 +115,7 @@ class Workload:
         self._pool = list(reversed(self._turns))
         """This stack has every idle client. Any other client returns to it when it is idle."""
         self._is_stopped = False
+        world.begin_warm_up()
         self._schedule()
 
     def stop(self) -> None:

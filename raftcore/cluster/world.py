@@ -18,6 +18,7 @@ from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.loopback_transport import LoopbackTransport
 from raftcore.cluster.program_state import ProgramState
 from raftcore.cluster.sim_client import SimClient
+from raftcore.cluster.warm_up import WARM_UP_MS
 from raftcore.consensus.rule_table import Rules
 from raftcore.server import Server
 from raftcore.storage.sim_disk import SimDisk
@@ -74,11 +75,21 @@ INSTANT = DiskState(sync_ms=0.0)
 
 
 class Totals(Struct, frozen=True):
-    """The latest term, the highest commit index, and the number of messages between servers."""
+    """What a run has counted since its start.
 
-    term: Term
-    commit_index: Index
-    messages: int
+    Attributes:
+        term: The latest term.
+        commit_index: The highest commit index.
+        messages: The number of messages between servers.
+        submitted: The number of commands that were given to clients.
+        answered: The number of those whose client got an answer.
+    """
+
+    term: Term = 0
+    commit_index: Index = 0
+    messages: int = 0
+    submitted: int = 0
+    answered: int = 0
 
 
 class SimWorld:
@@ -112,6 +123,7 @@ class SimWorld:
         "stop_nemesis",
         "stop_workload",
         "trace",
+        "warm_up_totals",
         "workload_commands",
     )
 
@@ -164,6 +176,8 @@ class SimWorld:
         """The client programs of the latest workload."""
         self.workload_commands = 0
         """How many commands all workloads have submitted so far."""
+        self.warm_up_totals: Totals | None = None
+        """The totals at the end of the warm-up, so that throughput needs no trace."""
         self.has_begun_action = False
         """Whether the latest action has passed its checks, and so can't be refused any more."""
         self.disks: dict[ServerId, SimDisk] = {}
@@ -419,6 +433,14 @@ class SimWorld:
             for server in self.servers.values():
                 server.set_config(config)
 
+    def begin_warm_up(self) -> None:
+        """Arrange to keep the totals at the end of the warm-up. Only the first one counts."""
+        self.clock.call_after(WARM_UP_MS, self._end_warm_up, None)
+
+    def _end_warm_up(self, _subject: None) -> None:
+        if self.warm_up_totals is None:
+            self.warm_up_totals = self.totals
+
     def note_voters(self, configuration: Configuration) -> None:
         """Take note of a configuration that servers may come to use."""
         if len(configuration.voters) == 1:
@@ -477,6 +499,8 @@ class SimWorld:
             term,
             max(commit_index, self._commit_index_before_restarts),
             self.network.sent_between(self.server_ids),
+            sum(client.submitted for client in self.clients.values()),
+            sum(client.answered for client in self.clients.values()),
         )
 
     @property

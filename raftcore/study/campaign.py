@@ -72,7 +72,7 @@ def campaign(
 
     Raises:
         ConfigError: An argument is not valid, or a function returns the wrong kind of value.
-        FileError: `path` holds damaged files, or something other than this campaign.
+        FileError: `path` holds damaged files, another campaign, or one of another release.
         OSError: `path` can't be read or written.
         RuntimeError: All of the first runs end with an exception.
     """

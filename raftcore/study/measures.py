@@ -12,7 +12,9 @@ The time without a leader after a crash is in
 from typing import TYPE_CHECKING, cast
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.cluster import Cluster
+from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.warm_up import warm_up_end_ms
+from raftcore.cluster.world import Totals
 from raftcore.study.parameters import Value
 from raftcore.trace.run import Run, require_run
 from raftcore.vocabulary.errors import ConfigError
@@ -90,6 +92,9 @@ def commit_latency(run: Run) -> Measures:
 
     Entries that were never committed are left out, and so are those that open a client's session.
     The time before a command reaches a leader, as during an outage, is only in `client_latency`.
+    With a workload, measuring begins 500 ms after its start.
+
+    Computing and bandwidth are free, so real servers are slower under load or with large values.
 
     Args:
         run: A cluster with a trace, or a recording.
@@ -99,50 +104,71 @@ def commit_latency(run: Run) -> Measures:
     """
     entries = recording_of(run).entries
     commands = entries[entries["client"].notna() & (entries["sequence_num"] > 0)]
-    return _percentiles("commit", commands["commit_latency_ms"])
+    is_measured = commands["committed_at_ms"] >= warm_up_end_ms(run.scenario)
+    return _percentiles("commit", commands["commit_latency_ms"][is_measured])
 
 
 @public_function
 def client_latency(run: Run) -> Measures:
     """Measure the time from submitting a command to its answer.
 
-    This includes waiting behind the client's earlier commands. Only answered commands have a
-    latency, so read it together with `unanswered`.
+    This includes waiting for a busy client, so under overload it grows with the length of the run.
+    Only answered commands have a latency, so read it together with `unanswered`. With a workload,
+    measuring begins 500 ms after its start.
+
+    Computing and bandwidth are free, so real servers are slower under load or with large values.
 
     Args:
         run: A cluster with a trace, or a recording.
 
     Returns:
-        `latency_p50_ms` (also p95 and p99); `answered_per_s`, per simulated second; and
-        `unanswered`, a share of all submitted commands, including those not sent yet.
+        `latency_p50_ms` (also p95 and p99); `answered_per_s`, as in `throughput`; and `unanswered`,
+        the share of commands that were given up, are still queued at a client, or have already
+        waited longer than the slowest answer took.
     """
-    table = recording_of(run).operations
-    answered = table[table["outcome"].isin(["ok", "failed"])]
+    operations = _measured_operations(run)
+    latencies_ms = operations["latency_ms"].dropna()
+    # Even a healthy run ends with a few commands on their way.
+    is_pending = operations["outcome"] == "pending"
+    is_recent = operations["duration_ms"] <= latencies_ms.max()
+    due_count = len(operations[~(is_pending & is_recent)])
     return {
-        "answered_per_s": len(answered) / run.now_ms * 1_000 if run.now_ms else None,
-        "unanswered": 1 - len(answered) / len(table) if len(table) else None,
-        **_percentiles("latency", answered["latency_ms"]),
+        "answered_per_s": _ratio(len(latencies_ms), _measured_seconds(run)),
+        "unanswered": _ratio(due_count - len(latencies_ms), due_count),
+        **_percentiles("latency", latencies_ms),
     }
 
 
 @public_function
 def throughput(cluster: Cluster) -> Measures:
-    """Measure commits and messages per simulated second.
+    """Measure how many commands clients got answered per simulated second.
+
+    A command counts once, however often it was retried. Reads and refusals count too. With a
+    workload, measuring begins 500 ms after its start, and until then the rates are None.
+
+    Computing and bandwidth are free, so nine servers answer as many commands as three, whatever
+    the size of the values. Real servers don't.
 
     Args:
         cluster: A cluster, which needs no trace.
 
     Returns:
-        `committed_per_s`, including entries that open sessions; `messages_per_s`, between servers;
-        and `terms`, the latest term.
+        `answered_per_s`; `submitted_per_s`, the offered load, which is higher under overload;
+        `entries_per_s`, the committed entries, including retries and new sessions (deprecated name:
+        `committed_per_s`); `messages_per_s`, between servers; and `terms`, the latest term.
     """
     _require_cluster(cluster)
-    totals = cluster.totals
-    seconds = cluster.now_ms / 1_000
+    start = simulation_of(cluster).world.warm_up_totals or Totals()
+    end = cluster.totals
+    seconds = _measured_seconds(cluster)
+    entries_per_s = _ratio(end.commit_index - start.commit_index, seconds)
     return {
-        "committed_per_s": totals.commit_index / seconds if seconds else None,
-        "messages_per_s": totals.messages / seconds if seconds else None,
-        "terms": totals.term,
+        "answered_per_s": _ratio(end.answered - start.answered, seconds),
+        "submitted_per_s": _ratio(end.submitted - start.submitted, seconds),
+        "entries_per_s": entries_per_s,
+        "messages_per_s": _ratio(end.messages - start.messages, seconds),
+        "terms": end.term,
+        "committed_per_s": entries_per_s,
     }
 
 
@@ -150,22 +176,53 @@ def throughput(cluster: Cluster) -> Measures:
 def traffic(run: Run) -> Measures:
     """Count the messages between servers, including lost and duplicated ones.
 
+    With a workload, measuring begins 500 ms after its start, and until then all values are None.
+    Computing and bandwidth are free, so more messages or bytes don't slow the cluster down.
+    Loss can lower the counts, since a lost request gets no reply.
+
     Args:
         run: A cluster with a trace, or a recording.
 
     Returns:
-        The number of `messages`, their size in `bytes` as MessagePack, and `messages_per_commit`.
+        The number of `messages`; their size in `bytes` as MessagePack; `messages_per_command`, for
+        each command that a client got answered; and `messages_per_entry`, for each committed entry,
+        including retries and new sessions (deprecated name: `messages_per_commit`).
     """
     recording = recording_of(run)
-    messages = recording.messages
+    start_ms = warm_up_end_ms(run.scenario)
     servers = recording.server_ids
-    sent = messages[messages["source"].isin(servers) & messages["target"].isin(servers)]
-    committed = (recording.entries["status"] == "committed").sum()
-    return {
-        "messages": len(sent),
-        "bytes": int(sent["size_bytes"].sum()),
-        "messages_per_commit": len(sent) / int(committed) if committed else None,
+    messages = recording.messages
+    is_between_servers = messages["source"].isin(servers) & messages["target"].isin(servers)
+    messages = messages[is_between_servers & (messages["sent_at_ms"] >= start_ms)]
+    answer_count = int(_measured_operations(run)["latency_ms"].count())
+    entry_count = int((recording.entries["committed_at_ms"] >= start_ms).sum())
+    messages_per_entry = _ratio(len(messages), entry_count)
+    measures: Measures = {
+        "messages": len(messages),
+        "bytes": int(messages["size_bytes"].sum()),
+        "messages_per_command": _ratio(len(messages), answer_count),
+        "messages_per_entry": messages_per_entry,
+        "messages_per_commit": messages_per_entry,
     }
+    return measures if _measured_seconds(run) > 0 else dict.fromkeys(measures)
+
+
+def _measured_operations(run: Run) -> "pd.DataFrame":
+    """The commands that lasted beyond the warm-up.
+
+    Selecting them by their submission would leave no answers under heavy overload.
+    """
+    operations = recording_of(run).operations
+    ends_ms = operations["returned_at_ms"].fillna(run.now_ms)
+    return operations[ends_ms >= warm_up_end_ms(run.scenario)]
+
+
+def _measured_seconds(run: Run) -> float:
+    return max(run.now_ms - warm_up_end_ms(run.scenario), 0.0) / 1_000
+
+
+def _ratio(count: int, divisor: float) -> float | None:
+    return count / divisor if divisor else None
 
 
 def _percentiles(name: str, times_ms: "pd.Series[float]") -> Measures:

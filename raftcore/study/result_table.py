@@ -16,6 +16,7 @@ import pyarrow.parquet as pq
 
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.stopwatch import Stopwatch
+from raftcore._version import __version__
 from raftcore.study.parameters import Value
 from raftcore.study.part_files import concatenated, read_parquet, write_parquet
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
@@ -27,6 +28,9 @@ PART_S = 5.0
 
 SOURCES = b"raftlab campaign"
 """The key in the files' metadata of what the rows were made with."""
+
+RELEASE = b"raftlab release"
+"""The key of the version that wrote a file. Files up to 0.5.0 don't have it."""
 
 _POINT = "(point)"
 """A column that is only in memory: the number of the row's point among the parameters."""
@@ -79,6 +83,7 @@ class ResultTable:
                 f"{file} contains runs with different functions or parameters; give this "
                 "campaign a new path, or delete the folder"
             )
+        _check_release(file, part)
         others = {*OWN_COLUMNS, *self._parameters}
         if self._measures is None:
             self._measures = [name for name in part.column_names if name not in others]
@@ -217,7 +222,8 @@ class ResultTable:
         columns[FAILURE] = pa.array([row.failure for row in rows], pa.string())
         columns[SCENARIO] = pa.array([row.scenario for row in rows], pa.string())
         columns[_POINT] = pa.array([row.job.point for row in rows], pa.int64())
-        return pa.table(columns).replace_schema_metadata({SOURCES: json.dumps(self._sources)})
+        metadata = {SOURCES: json.dumps(self._sources), RELEASE: __version__}
+        return pa.table(columns).replace_schema_metadata(metadata)
 
     def frame(self, seeds: Collection[int]) -> pd.DataFrame:
         """The rows of these seeds, ordered by parameters, then by seed."""
@@ -239,6 +245,17 @@ def _sources_in(part: pa.Table) -> dict[str, str]:
         )
     except ValueError:
         return {}
+
+
+def _check_release(file: Path, part: pa.Table) -> None:
+    """Raise FileError if another release wrote the file."""
+    version = part.schema.metadata.get(RELEASE, b"").decode(errors="replace")
+    if version != __version__:
+        release = f"release {version}" if version else "an earlier release"
+        raise FileError(
+            f"{file} was written by {release} of the lab, whose runs and measures may differ; "
+            "give this campaign a new path, or read the old rows with pandas.read_parquet"
+        )
 
 
 def _unify_types(folder: Path) -> pa.Schema:

@@ -9,6 +9,7 @@ from msgspec.structs import asdict
 
 from raftcore import Cluster, Config, ReadMode, Rules
 from raftcore.actions import Submit
+from raftcore.cluster.warm_up import WARM_UP_MS
 from raftcore.study import campaign, grid, measures
 from raftcore.study.load_trial import under_load
 from raftcore.study.raft_paper import downtime
@@ -43,7 +44,7 @@ def test_measures_of_a_run_in_which_the_leader_crashed():
         == 20
     )
     assert measures.client_latency(run)["latency_p99_ms"] > 200
-    assert measures.traffic(run)["messages_per_commit"] > 2
+    assert measures.traffic(run)["messages_per_command"] > 2
 
 
 def test_throughput_is_the_same_without_a_trace():
@@ -51,7 +52,12 @@ def test_throughput_is_the_same_without_a_trace():
         with_a_crash(3, clients=None, loss=0.1, trace=trace) for trace in (True, False)
     )
     assert measures.throughput(run) == measures.throughput(untraced)
-    assert run.totals.messages == measures.traffic(run)["messages"]
+    rates, traffic = measures.throughput(untraced), measures.traffic(run)
+    assert rates["answered_per_s"] == measures.client_latency(run)["answered_per_s"]
+    assert rates["messages_per_s"] == pytest.approx(traffic["messages"] / 0.891)
+    for rate, cost in [("answered", "command"), ("entries", "entry")]:
+        messages_per_s = rates[f"{rate}_per_s"] * traffic[f"messages_per_{cost}"]
+        assert messages_per_s == pytest.approx(rates["messages_per_s"])
     assert run.totals.commit_index == run.recording.servers["commit_index"].max()
     assert run.totals.term == run.recording.servers["term"].max()
 
@@ -62,7 +68,7 @@ def test_throughput_counts_what_was_committed_before_all_servers_restarted():
     for server in run.server_ids * 2:
         run.crash(server)
         run.restart(server)
-    assert measures.throughput(run)["committed_per_s"] == before["committed_per_s"] > 0
+    assert measures.throughput(run)["entries_per_s"] == before["entries_per_s"] > 0
 
 
 def test_measures_of_a_run_without_anything_to_measure():
@@ -70,6 +76,32 @@ def test_measures_of_a_run_without_anything_to_measure():
     assert measures.availability(run)["availability"] == 0
     for measure in (measures.commit_latency, measures.client_latency):
         assert set(measure(run).values()) == {None}
+
+
+def test_nothing_is_measured_during_the_warm_up():
+    run = Cluster(1)
+    run.start_workload(rate=50)
+    run.run_for(499)
+    assert run.totals.answered > 0
+    assert measures.throughput(run)["answered_per_s"] is None
+    for measure in (measures.commit_latency, measures.client_latency, measures.traffic):
+        assert set(measure(run).values()) == {None}
+
+
+def test_only_the_first_workload_warms_up_also_in_a_fork():
+    run = constant(1, commands_per_s=20)
+    run.start_workload(rate=100)
+    run.run_for(1_000)
+    rates = measures.throughput(run.fork())
+    assert rates["answered_per_s"] == measures.client_latency(run.recording)["answered_per_s"]
+    assert rates["submitted_per_s"] == pytest.approx(60, rel=0.25)
+
+
+@pytest.mark.parametrize("name", ["commit_latency", "client_latency", "throughput", "traffic"])
+def test_the_help_names_the_warm_up_and_what_the_simulator_leaves_out(name):
+    for function in (getattr(measures, name), under_load):
+        assert "bandwidth" in function.__doc__
+        assert f"{WARM_UP_MS:g} ms" in function.__doc__
 
 
 def test_a_session_is_no_command():
@@ -161,6 +193,11 @@ def test_commands_that_wait_at_their_client_count_for_latency_and_as_unanswered(
     assert list(table["outcome"]) == [*["ok"] * 4, "pending", *["unsent"] * 5]
     assert list(table["called_at_ms"][:5] - begin_ms) == pytest.approx([0, 40, 80, 120, 160])
     assert list(table["latency_ms"][:4]) == pytest.approx([40, 80, 120, 160])
+    # The pending command is left out, since the first write took longer than it has waited.
+    assert measures.client_latency(run)["unanswered"] == pytest.approx(5 / 10)
+    for server in run.server_ids:
+        run.crash(server)
+    run.run_for(1_000)
     assert measures.client_latency(run)["unanswered"] == pytest.approx(6 / 11)
 
 
@@ -171,4 +208,8 @@ def test_on_a_lossy_network_the_unanswered_share_is_that_of_all_submitted_comman
     answered = run.recording.operations["outcome"].isin(["ok", "failed"]).sum()
     unanswered = measures.client_latency(run)["unanswered"]
     submitted = sum(type(getattr(event, "action", None)) is Submit for event in run.trace)
-    assert unanswered == 1 - answered / submitted > 0.8
+    warm_up = (run.recording.operations["returned_at_ms"] < run.now_ms - 10_000).sum()
+    # Each client may have one command on its way, which is not overdue yet.
+    shares = [(due - answered) / (due - warm_up) for due in range(submitted - 5, submitted + 1)]
+    assert unanswered in shares
+    assert unanswered > 0.8

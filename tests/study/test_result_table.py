@@ -91,6 +91,20 @@ def test_a_file_with_damaged_metadata_is_refused(in_order, tmp_path: Path, sourc
         in_order()
 
 
+@pytest.mark.parametrize("release", [None, "0.4.9"])
+def test_a_campaign_of_another_release_is_not_resumed(in_order, tmp_path: Path, release):
+    in_order()
+    file = max(tmp_path.iterdir())
+    part = pq.read_table(file)
+    metadata = {result_table.SOURCES: part.schema.metadata[result_table.SOURCES]}
+    if release:
+        metadata[result_table.RELEASE] = release
+    pq.write_table(part.replace_schema_metadata(metadata), file)
+    with pytest.raises(FileError, match=release or "earlier release"):
+        in_order(seeds=3)
+    assert len(pd.read_parquet(tmp_path)) == 2
+
+
 @pytest.mark.parametrize("column", ["seed", "x", "a", "failure"])
 def test_a_file_without_a_column_is_refused(in_order, tmp_path: Path, column):
     in_order(parameters=grid(x=[1]))

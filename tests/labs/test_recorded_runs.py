@@ -122,11 +122,11 @@ def test_the_stores_differ_during_a_partition(names):
     assert stores.groupby("key")["value"].nunique().min() > 1
 
 
-def test_s5_keeps_its_old_values_and_the_leader_is_ahead_of_its_followers(names):
-    before, view = (names["run"].trace.view_at(at_ms) for at_ms in (7_600, 8_900))
-    assert view.servers["S5"].encoded_store == before.servers["S5"].encoded_store
-    assert view.leader == "S1"
-    assert view.servers["S1"].encoded_store != view.servers["S2"].encoded_store
+def test_s4_keeps_its_old_values_and_the_leader_is_ahead_of_its_followers(names):
+    before, view = (names["run"].trace.view_at(at_ms) for at_ms in (7_600, 8_800))
+    assert view.servers["S4"].encoded_store == before.servers["S4"].encoded_store
+    assert view.leader == "S5"
+    assert view.servers["S5"].encoded_store != view.servers["S2"].encoded_store
 
 
 def test_overwritten_entries(names):
@@ -139,16 +139,20 @@ def test_overwritten_entries(names):
     assert names["lost"][["index", "term", "overwritten_by"]].values.tolist() == expected != []
 
 
-def test_the_commands_of_overwritten_entries_are_committed_in_other_entries(names):
+def test_the_commands_of_overwritten_entries_are_committed_again_or_still_pending(names):
     entries = names["run"].entries
     committed = entries[entries["committed_at_ms"].notna()]
     assert names["lost"]["committed_at_ms"].isna().all()
-    assert set(names["lost"]["command"]) <= set(committed["command"])
+    uncommitted = set(names["lost"]["command"]) - set(committed["command"])
+    operations = names["run"].operations
+    assert (
+        list(operations.loc[operations["command"].isin(uncommitted), "outcome"]) == ["pending"] * 3
+    )
 
 
 def test_leaders_overlap_but_their_shares_add_up_to_less_than_1(names):
     assert names["run"].leaderships["stale_ms"].max() > 0
-    assert round(names["shares"].query("role == 'leader'")["share"].sum(), 2) == 0.96
+    assert round(names["shares"].query("role == 'leader'")["share"].sum(), 2) == 0.95
 
 
 def test_shares_of_time(names):

@@ -26,11 +26,14 @@ from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.untyped_commands import check_untyped_commands
 from raftcore.recording.validation import check_actions, check_names
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
-from raftcore.vocabulary.scenario import Scenario, check_scenario
+from raftcore.vocabulary.scenario import Scenario, check_scenario, warn_of_changed_workload
 
 FORMAT = "raftlab recording"
-VERSION = 9
+VERSION = 10
 """Version 8 has the same layout, but its Completed lacks the field `raised`."""
+
+_RANDOM_CLIENT_VERSION = 9
+"""Up to this version, workloads also chose clients that were busy."""
 
 _UNTYPED_VERSION = 7
 """It has the same layout, but its APPEND and CAS treated all values as text."""
@@ -188,6 +191,8 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
     check_actions(table, header.scenario, name)
     if header.version == _UNTYPED_VERSION:
         check_untyped_commands(table, name)
+    if header.version <= _RANDOM_CLIENT_VERSION:
+        warn_of_changed_workload(header.scenario, name)
     return table, header
 
 

@@ -3,6 +3,7 @@
 The same scenario produces the same trace, byte for byte.
 """
 
+import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import count
 from pathlib import Path
@@ -364,28 +365,45 @@ def _read(text: bytes, name: str) -> Scenario:
     if kind.version > VERSION:
         raise FileError(
             f"{name} is a scenario of version {short_repr(kind.version)}, but this lab reads only "
-            f"version {VERSION}; load it with a newer lab"
+            f"up to version {VERSION}; load it with a newer lab"
         )
     if kind.version < 1:
         raise FileError(
             f"{name} is a damaged scenario: there is no version {short_repr(kind.version)}; "
             "versions start at 1"
         )
-    if kind.version < VERSION:
+    if kind.version < _RANDOM_CLIENT_VERSION:
         raise FileError(
-            f"{name} is a scenario of version {kind.version}, but this lab reads only version "
-            f"{VERSION}; load it with release 0.3.0, and save it again"
+            f"{name} is a scenario of version {kind.version}, which this lab no longer reads; "
+            "load it with release 0.3.0, and save it again"
         )
     try:
         scenario = msgspec.json.decode(text, type=ScenarioFile).scenario
         check_scenario(scenario)
     except (msgspec.ValidationError, ConfigError, CommandError) as error:
         raise FileError(f"{name} is a damaged scenario: {shortened(error)}") from None
+    if kind.version == _RANDOM_CLIENT_VERSION:
+        warn_of_changed_workload(scenario, name)
     return scenario
 
 
+def warn_of_changed_workload(scenario: Scenario, name: str) -> None:
+    """Warn if this scenario, from a file of 0.5.0 or earlier, has a workload with a rate."""
+    workloads = [action for action in scenario.actions if isinstance(action, StartWorkload)]
+    if any(not workload.programs for workload in workloads):
+        warnings.warn(
+            f"{name} is from release 0.5.0 or earlier, whose workloads chose clients at random. "
+            "Recorded events and tables are still right, but repeating or forking the run now "
+            "gives a different one; to get the original, use the release that saved it",
+            stacklevel=1,
+        )
+
+
 FORMAT = "raftlab scenario"
-VERSION = 2
+VERSION = 3
+
+_RANDOM_CLIENT_VERSION = 2
+"""This version has the same layout, but its workloads also chose clients that were busy."""
 
 
 class _FileKind(Struct):

@@ -17,6 +17,8 @@ from raftcore.vocabulary.errors import FileError
 FILES = Path(__file__).parent / "written_by_0.3.0"
 """The recording and the scenario are of one run, with a crash, an isolation and a `deposit`."""
 
+WORKLOAD_FILES = FILES.with_name("written_by_0.5.0")
+
 
 def deposit(store, account: str, amount: int):
     store[account] += amount
@@ -96,6 +98,26 @@ def test_a_recording_whose_commands_changed_their_meaning_loads_and_warns(name: 
     with pytest.warns(UserWarning, match=rf"{verb} x.*0\.3\.0"):
         run = Recording.load(FILES / f"{name}.parquet")
     assert run.violations.empty
+
+
+def test_files_with_a_workload_that_now_runs_differently_load_and_warn():
+    with pytest.warns(UserWarning, match=r"workload\.parquet.*0\.5\.0"):
+        run = Recording.load(WORKLOAD_FILES / "workload.parquet")
+    with pytest.warns(UserWarning, match=r"workload\.json.*0\.5\.0"):
+        assert Scenario.load(WORKLOAD_FILES / "workload.json") == run.scenario
+    assert "ok" in set(run.operations["outcome"])
+
+
+def test_a_link_with_a_workload_that_now_runs_differently_is_refused():
+    link = (WORKLOAD_FILES / "workload_link.txt").read_text(encoding="utf-8")
+    with pytest.raises(FileError, match="version"):
+        Cluster.from_url(link)
+
+
+def test_an_earlier_scenario_with_client_programs_loads_without_a_warning():
+    contents = msgspec.json.decode((WORKLOAD_FILES / "workload.json").read_bytes())
+    contents["scenario"]["actions"] = [{"type": "StartWorkload", "at_ms": 0, "programs": ["buy"]}]
+    assert Scenario.from_json(msgspec.json.encode(contents)).programs == ("buy",)
 
 
 def test_appends_and_comparisons_that_kept_their_meaning_load():

@@ -182,6 +182,16 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
         yield f"invariants={invariants_code(scenario.invariants, rule_names)}"
 
 
+def settings_code(scenario: Scenario) -> str:
+    """The settings and the initial state that differ from the defaults, as keyword arguments."""
+    settings = _changed_settings(scenario)
+    if scenario.logs:
+        settings["logs"] = scenario.logs
+    if scenario.term:
+        settings["term"] = scenario.term
+    return _keywords(settings)
+
+
 def _changed_settings(scenario: Scenario) -> dict[str, object]:
     """The settings that differ from the defaults, except those that Cluster sets itself."""
     usual = asdict(Config())

@@ -13,7 +13,7 @@ from raftcore.checks.liveness.convergence import ANSWERED, CONVERGENCE
 from raftcore.checks.state_invariants import STATE_INVARIANTS
 from raftcore.checks.violation import Violation
 from raftcore.cluster.cluster import Cluster, simulation_of
-from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code
+from raftcore.cluster.codegen import INDENT, NONE_REFUSED, Refused, as_code, settings_code
 from raftcore.fuzz.application import TERMINATION, custom_properties
 from raftcore.fuzz.failure import is_endless
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
@@ -37,7 +37,8 @@ LAST_LINES = 22
 class Counterexample(Struct, frozen=True):
     """A failure that `hunt` has found and shrunk.
 
-    Printing it replays the run, and lists its commands, answers and faults, and the final store.
+    Printing it replays the run, and lists the settings that differ from the defaults, the commands,
+    answers and faults, and the final store.
 
     Attributes:
         seed: The seed of the run that failed.
@@ -147,14 +148,16 @@ class Counterexample(Struct, frozen=True):
         printer.text("\n".join(lines))
 
     def _listed(self, steps: list[Step]) -> list[str]:
-        """The numbered steps, below their count."""
+        """The numbered steps, below the settings and the number of steps."""
+        servers = counted(self.scenario.size, "server")
+        settings = settings_code(self.scenario) or "the default settings"
         heading = counted(len(steps), "step")
         actions = self.scenario.actions
         # a workload's commands are steps but not actions, so the numbers can't be compared
         has_workload = any(isinstance(action, StartWorkload) for action in actions)
         if len(actions) < self.actions and not has_workload:
             heading += f", shrunk from a run with {counted(self.actions, 'action')}"
-        return [heading, *numbered(steps)]
+        return [f"{servers} with {settings}", heading, *numbered(steps)]
 
     @unattended()
     def _story(self) -> list[str]:

@@ -40,7 +40,7 @@ from raftcore.fuzz.runner import (
 from raftcore.fuzz.seeds import map_seeds, single_core_note
 from raftcore.fuzz.shrink import replay_without_actions, shrink
 from raftcore.fuzz.shrink_programs import shrink_programs
-from raftcore.fuzz.termination import may_finish
+from raftcore.fuzz.termination import endless_programs
 from raftcore.user_code.application import AnyCommands, AnyInvariants
 from raftcore.user_code.client_programs import AnyPrograms
 from raftcore.user_code.determinism import (
@@ -129,6 +129,7 @@ def hunt(
         keep_going: Run all seeds before shrinking, and report how many violate each property. A
             rule that does not return or causes an endless run still ends the hunt.
         ignore: Properties whose violations do not count, for example because of a known bug.
+            "Termination" also silences the warning about client programs that never finish.
         min_size: The minimum number of servers, in each run and in the shrunk failure.
         commands: Your own commands, as for `Cluster`. They need `requests` or `workload`.
         invariants: Your own invariants of the store, as for `Cluster`. They need one of those too.
@@ -179,8 +180,11 @@ def hunt(
     state_before = outside_state(book.programs.values())
     unchecked = exclusions.ignored
     checks_termination = wanted in (None, TERMINATION) and TERMINATION not in unchecked
-    if programs and checks_termination and not may_finish(book, programs, setup_commands, config):
-        unchecked += (TERMINATION,)
+    endless: set[str] = set()
+    if programs and checks_termination:
+        endless = endless_programs(book, programs, setup_commands, config)
+        if endless.issuperset(book.programs):
+            unchecked += (TERMINATION,)
     work = partial(
         _run,
         rules=with_long_timeout(book),
@@ -219,8 +223,8 @@ def hunt(
     if found is None and on_progress is None:
         checked = [name for name in book.invariants if name not in exclusions.ignored]
         _warn_about_application(counts, [name for name in checked if wanted in (None, name)])
-        if programs and checks_termination and TERMINATION not in unchecked:
-            _warn_about_unfinished(counts)
+        if programs and checks_termination:
+            _warn_about_unfinished(counts, endless)
     if found:
         _warn_about_changes(outside_state(book.programs.values()) - state_before)
     return found
@@ -236,16 +240,25 @@ def _warn_about_changes(changed: Iterable[tuple[str, str]]) -> None:
         )
 
 
-def _warn_about_unfinished(counts: RunStatistics) -> None:
-    """Warn if programs that can finish did not, and most runs had no verdict about that."""
-    names = sorted(counts.commands.unfinished)
+def _warn_about_unfinished(counts: RunStatistics, endless: set[str]) -> None:
+    """Warn of unfinished programs that seem `endless`, or on which most runs had no verdict."""
+    caller = 4  # above this function, hunt, and its decorator
+    unfinished = counts.commands.unfinished.keys()
+    for name in sorted(unfinished & endless):
+        warnings.warn(
+            f"{name} did not finish even without faults, so it may have a deadlock. At the end of "
+            f'one run, {counts.commands.waits[name]}. Pass ignore="{TERMINATION}" if it is meant '
+            "to run for ever or for very long",
+            stacklevel=caller,
+        )
+    names = sorted(unfinished - endless)
     judged = counts.properties[TERMINATION]
     if names and 2 * judged < counts.runs:
         warnings.warn(
             f"{', '.join(names)} did not always finish, and {TERMINATION} could be checked in only "
             f"{judged:,} of {counts.runs:,} runs. Pass on_progress=print to see where programs "
             f'wait, or ignore="{TERMINATION}" if they may rightly wait',
-            stacklevel=4,  # above this function, hunt, and its decorator
+            stacklevel=caller,
         )
 
 

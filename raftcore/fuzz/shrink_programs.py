@@ -24,6 +24,7 @@ from raftcore.fuzz.simplifications import (
     with_simpler_actions,
     with_usual_settings,
 )
+from raftcore.fuzz.termination import stuck_since_ms
 from raftcore.vocabulary.actions import Action, Partition, SetLink, StartWorkload, client_names
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.wording import counted
@@ -58,7 +59,16 @@ def shrink_programs(
     confirmed, _ = counted_replay(
         short.scenario, rules, TERMINATION, short.faults_end_ms, is_patient=True
     )
-    return confirmed or failure
+    return _until_stuck(confirmed or failure, rules)
+
+
+def _until_stuck(failure: Failure, rules: AnyRules) -> Failure:
+    """Extend a violation of Termination to the last progress of its programs."""
+    stuck_ms = stuck_since_ms(failure.scenario, rules)
+    if stuck_ms is None:
+        return failure
+    violation = replace(failure.violation, at_ms=stuck_ms)
+    return replace(failure, violation=violation, full_scenario=failure.scenario)
 
 
 class ProgramShrinker(Shrinker):

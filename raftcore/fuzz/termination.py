@@ -10,12 +10,14 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from raftcore._support.console import unattended
+from raftcore.checks.liveness.convergence import convergence_limit_ms
 from raftcore.checks.violation import Violation
-from raftcore.cluster.cluster import Cluster, simulation_of
+from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.cluster.program_state import ProgramState, describe_waits
 from raftcore.fuzz.application import SETUP_CLIENT, TERMINATION, programs_in
 from raftcore.fuzz.application_runs import STALLS_MS
 from raftcore.fuzz.liveness_after_heal import has_faults, heal_all
+from raftcore.fuzz.sent_commands import sent_commands
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.trace import Trace
 from raftcore.user_code.rulebook import Rulebook
@@ -43,7 +45,10 @@ LONGEST_BACKOFF_MS = 60_000
 """A program that sleeps longer than this may only be backing off, so its run has no verdict."""
 
 RECOVERY_MS = 1_500
-"""Time for an election and for the clients' retries."""
+"""Time for the clients to find the leader and to retry."""
+
+MAX_EVENTS = 100_000
+"""How many events after the faults are searched for the moment at which programs got stuck."""
 
 SLICE_MS = 100.0
 """Simulated time after which a run looks at its programs again."""
@@ -91,11 +96,12 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
     scenario = cluster.scenario
     healed_ms = scenario.actions[-1].at_ms
     usual_ms = max(needed_ms.values())
-    waited_ms = 2 * usual_ms + RECOVERY_MS
+    _run_while(cluster, lambda: not cluster.leader, convergence_limit_ms(cluster.config))
+    waited_ms = cluster.now_ms - healed_ms + 2 * usual_ms + RECOVERY_MS
     late = _run_programs(cluster, needed_ms, healed_ms + waited_ms)
     if not late:
         return TerminationResult(True)
-    stuck_ms = _last_new_answer_ms(cluster.trace, healed_ms, healed_ms + waited_ms)
+    stuck_ms = _last_progress_ms(cluster, needed_ms, healed_ms)
 
     if is_patient:
         waited_ms = _limit_ms(usual_ms)
@@ -123,6 +129,24 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
     return TerminationResult(True, Unfinished(violation, scenario, names))
 
 
+@unattended()
+def stuck_since_ms(scenario: Scenario, rules: AnyRules) -> float | None:
+    """When the programs of a deadlock made their last progress, or None if they stay busy.
+
+    That may be long after the faults, for example if a program backs off or a lease expires.
+    """
+    healed_ms = scenario.actions[-1].at_ms
+    with Cluster.from_scenario(scenario, rules, checks=False) as cluster:
+        cluster.run_to(healed_ms)
+        needed_ms = _times_without_faults(cluster)
+        limit_ms = _limit_ms(max(needed_ms.values(), default=0.0))
+        max_events = len(cluster.trace) + MAX_EVENTS
+        _run_while(cluster, lambda: len(cluster.trace) < max_events, limit_ms)
+        progress_ms = _last_progress_ms(cluster, needed_ms, healed_ms)
+        is_quiet_for_longer = cluster.now_ms - progress_ms > progress_ms - healed_ms
+    return progress_ms if is_quiet_for_longer else None
+
+
 def programs_of(cluster: Cluster) -> list[ProgramState]:
     return simulation_of(cluster).world.programs
 
@@ -139,15 +163,19 @@ def _limit_ms(usual_ms: float) -> float:
 
 
 @unattended()
-def may_finish(
+def endless_programs(
     rules: Rulebook, start: StartWorkload, setup: Sequence[Command], config: Config | None
-) -> bool:
-    """Whether any program finishes without faults. If none does, a hunt can save the check."""
-    config = config or Config()
-    try:
-        return any(_time_programs(rules, start, setup, seed, config) for seed in TRIAL_SEEDS)
-    except RuleError:  # the hunt's own runs report it, with a seed
-        return True
+) -> set[str]:
+    """The names of the programs that finish in none of a few runs without faults."""
+    names = set(start.programs or ())
+    for seed in TRIAL_SEEDS:
+        try:
+            names -= _time_programs(rules, start, setup, seed, config or Config()).keys()
+        except RuleError:  # the hunt's own runs report it, with a seed
+            return set()
+        if not names:
+            break
+    return names
 
 
 def _times_without_faults(cluster: Cluster) -> dict[str, float]:
@@ -194,8 +222,10 @@ def _time_programs(
     return needed_ms
 
 
-def _run_while(cluster: Cluster, condition: Callable[[], bool]) -> None:
-    end_ms = cluster.now_ms + PATIENCE_MS
+def _run_while(
+    cluster: Cluster, condition: Callable[[], bool], limit_ms: float = PATIENCE_MS
+) -> None:
+    end_ms = cluster.now_ms + limit_ms
     while cluster.now_ms < end_ms and condition():
         cluster.run_for(SLICE_MS)
 
@@ -215,11 +245,29 @@ def _run_programs(cluster: Cluster, names: Collection[str], until_ms: float) -> 
         cluster.run_to(min(cluster.now_ms + SLICE_MS, until_ms))
 
 
-def _last_new_answer_ms(trace: Trace, start_ms: float, end_ms: float) -> float:
-    """The time in this period after which answers only repeat, so a counterexample can end."""
+def _last_progress_ms(cluster: Cluster, names: Collection[str], healed_ms: float) -> float:
+    """The time after which these programs change nothing, and their answers only repeat."""
+    clients = {program.client for program in programs_of(cluster) if program.name in names}
+    start_ms = max(healed_ms, _last_change_ms(cluster.trace, clients))
     first_ms: dict[object, float] = {}
-    for event in trace:
-        if type(event) is Completed and start_ms <= event.at_ms <= end_ms:
+    for event in cluster.trace:
+        if type(event) is Completed and event.client in clients and event.at_ms >= start_ms:
             answer = event.client, format_command(event.command), event.ok, event.value
             first_ms.setdefault(answer, event.at_ms)
     return max(first_ms.values(), default=start_ms)
+
+
+def _last_change_ms(trace: Trace, clients: Collection[ClientId]) -> float:
+    """When a command of these clients last gave a key a different value."""
+    executions = [
+        (execution.position, command.invoked.client, execution.changes)
+        for command in sent_commands(trace)
+        for execution in command.executions.values()
+    ]
+    store: dict[str, str | None] = {}
+    change_ms = 0.0
+    for position, client, changes in sorted(executions):
+        if client in clients and any(store.get(key) != value for key, value in changes):
+            change_ms = trace[position].at_ms
+        store.update(changes)
+    return change_ms

@@ -184,7 +184,6 @@ def test_a_hunt_warns_if_most_runs_have_no_verdict_on_unfinished_programs() -> N
         assert search(application, seeds=[failing], on_progress=None) is None
     assert any("reader" in str(one.message) and "0 of 1" in str(one.message) for one in caught)
     # pytest turns a warning into an error
-    assert search({"workload": ticker}, seeds=[1], on_progress=None) is None
     assert search({"workload": barrier}, seeds=[1], on_progress=None) is None
 
 

@@ -380,7 +380,7 @@ def test_operations_agree_with_the_log_and_the_messages(mode: ReadMode, sessions
         pre_vote=True,
         check_quorum=True,
     )
-    cluster = Cluster(size=3, seed=1, config=config, checks=False)
+    cluster = Cluster(size=3, seed=2, config=config, checks=False)
     cluster.start_workload(rate=40, keys=2)
     cluster.start_nemesis(["crash", "partition"], every_ms=1_000, leader_share=1)
     cluster.run_for(3_500)

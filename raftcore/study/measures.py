@@ -51,11 +51,11 @@ def availability(run: Run) -> Measures:
 
     Returns:
         `availability`, that share from 0 to 1; the number of `outages`; and `longest_outage_ms`,
-        which is 0 if there was none.
+        which is 0 if there was none. If no leader could ever commit, the whole run is one outage.
     """
     outages = recording_of(run).outages
     now_ms = run.now_ms
-    at_start = outages["cause"] == "start"
+    at_start = (outages["cause"] == "start") & outages["next_leader"].notna()
     began_ms = float(outages.loc[at_start, "duration_ms"].sum())
     lengths_ms = outages["duration_ms"][~at_start]
     share = 1 - float(lengths_ms.sum()) / (now_ms - began_ms) if began_ms < now_ms else 0.0
@@ -94,7 +94,7 @@ def commit_latency(run: Run) -> Measures:
     The time before a command reaches a leader, as during an outage, is only in `client_latency`.
     With a workload, measuring begins 500 ms after its start.
 
-    Computing and bandwidth are free, so real servers are slower under load or with large values.
+    Computing and bandwidth are free here. Real servers slow down under load or with large values.
 
     Args:
         run: A cluster with a trace, or a recording.
@@ -116,7 +116,7 @@ def client_latency(run: Run) -> Measures:
     Only answered commands have a latency, so read it together with `unanswered`. With a workload,
     measuring begins 500 ms after its start.
 
-    Computing and bandwidth are free, so real servers are slower under load or with large values.
+    Computing and bandwidth are free here. Real servers slow down under load or with large values.
 
     Args:
         run: A cluster with a trace, or a recording.
@@ -141,7 +141,7 @@ def client_latency(run: Run) -> Measures:
 
 @public_function
 def throughput(cluster: Cluster) -> Measures:
-    """Measure how many commands clients got answered per simulated second.
+    """Measure how many commands were answered per simulated second.
 
     A command counts once, however often it was retried. Reads and refusals count too. With a
     workload, measuring begins 500 ms after its start, and until then the rates are None.
@@ -185,8 +185,8 @@ def traffic(run: Run) -> Measures:
 
     Returns:
         The number of `messages`; their size in `bytes` as MessagePack; `messages_per_command`, for
-        each command that a client got answered; and `messages_per_entry`, for each committed entry,
-        including retries and new sessions (deprecated name: `messages_per_commit`).
+        each answered command; and `messages_per_entry`, for each committed entry, including
+        retries and new sessions (deprecated name: `messages_per_commit`).
     """
     recording = recording_of(run)
     start_ms = warm_up_end_ms(run.scenario)

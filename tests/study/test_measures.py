@@ -213,3 +213,11 @@ def test_on_a_lossy_network_the_unanswered_share_is_that_of_all_submitted_comman
     shares = [(due - answered) / (due - warm_up) for due in range(submitted - 5, submitted + 1)]
     assert unanswered in shares
     assert unanswered > 0.8
+
+
+def test_a_run_that_never_has_a_leader_is_one_outage():
+    cluster = Cluster(size=3)
+    cluster.partition({"S1"}, {"S2"}, {"S3"})
+    cluster.run_for(1_000)
+    expected = {"availability": 0, "outages": 1, "longest_outage_ms": 1_000}
+    assert measures.availability(cluster) == expected

@@ -38,7 +38,8 @@ def under_load(
     """Run a cluster that serves clients, for `campaign(under_load, measure=…)`.
 
     After the first election, each client writes once, which opens its session. Then the workload
-    warms up for 500 ms. Latency, throughput and traffic are measured from there on.
+    warms up for 500 ms. Latency, throughput and traffic are measured from there on. Availability
+    and elections also cover the time before, so an outage can be longer than `run_ms`.
 
     Computing and bandwidth are free, so more servers or more load don't slow a leader down as they
     would a real one.

@@ -224,7 +224,7 @@ def hunt(
         checked = [name for name in book.invariants if name not in exclusions.ignored]
         _warn_about_application(counts, [name for name in checked if wanted in (None, name)])
         if programs and checks_termination:
-            _warn_about_unfinished(counts, endless)
+            _warn_about_unfinished(counts, endless | counts.endless)
     if found:
         _warn_about_changes(outside_state(book.programs.values()) - state_before)
     return found

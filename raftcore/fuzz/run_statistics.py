@@ -41,6 +41,7 @@ class RunStatistics:
         growth: The number of runs and of states, after each run that reached a new state.
         exception: The first exception in a custom command, with its seed, or "".
         commands: What the clients of an application have done.
+        endless: The client programs that don't finish with some seed even without faults.
     """
 
     def __init__(self, known: Facts = Facts.ALL, custom_properties: Iterable[str] = ()) -> None:
@@ -55,11 +56,13 @@ class RunStatistics:
         self.growth = [(0, 0)]
         self.exception = ""
         self.commands = CommandCoverage()
+        self.endless: set[str] = set()
 
     def add(self, seed: int, result: RunResult) -> None:
         self.runs += 1
         self.observed_rules = result.observed_rules
         self.undecided += result.undecided
+        self.endless |= result.endless
         if result.exception and not self.exception:
             self.exception = f"with seed {seed}, {result.exception}; that is not a violation"
         if result.commands:

@@ -106,6 +106,7 @@ class RunResult(Struct, frozen=True):
         exception: The first exception in a custom command, or None. It is not a violation.
         observed_rules: The rules for which the steps of opaque nodes were checked.
         commands: What the clients of an application have done, or None without one.
+        endless: The client programs that don't finish with this seed even without faults.
     """
 
     failure: Failure | None
@@ -116,6 +117,7 @@ class RunResult(Struct, frozen=True):
     exception: str | None = None
     observed_rules: tuple[str, ...] = ()
     commands: CommandCoverage | None = None
+    endless: frozenset[str] = frozenset()
 
     @property
     def verdict(self) -> str:
@@ -373,6 +375,7 @@ class FinalChecks:
         checked: The properties whose premise held, so that they were exercised.
         not_live: What a liveness check has found, or None.
         unfinished: The client programs that should have finished, or None.
+        endless: The client programs that don't finish with this seed even without faults.
         undecided: Whether the linearizability check had no verdict.
     """
 
@@ -382,6 +385,7 @@ class FinalChecks:
         self.checked: set[str] = set()
         self.not_live: NotConverged | None = None
         self.unfinished: Unfinished | None = None
+        self.endless: frozenset[str] = frozenset()
         self.undecided = False
 
 
@@ -411,6 +415,7 @@ def _result(
         properties,
         exception=exception,
         observed_rules=observed_rules_in(cluster),
+        endless=final.endless,
     )
 
 
@@ -420,7 +425,7 @@ def _check_programs(
     """Check that the client programs finish, and update `final`."""
     is_wanted = wanted in (None, TERMINATION) and TERMINATION not in final.ignored
     if is_wanted and programs_of(cluster):
-        is_exercised, final.unfinished = check_termination(cluster, is_patient)
+        is_exercised, final.unfinished, final.endless = check_termination(cluster, is_patient)
         if is_exercised:
             final.checked.add(TERMINATION)
 

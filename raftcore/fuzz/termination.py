@@ -68,10 +68,17 @@ class Unfinished(NamedTuple):
 
 
 class TerminationResult(NamedTuple):
-    """Whether any program was expected to finish, and those that did not."""
+    """The verdict on the programs of one run.
+
+    Attributes:
+        is_exercised: Whether any program was expected to finish.
+        unfinished: Those that were expected to finish, but did not.
+        endless: The names of those that don't finish with this seed even without faults.
+    """
 
     is_exercised: bool
     unfinished: Unfinished | None = None
+    endless: frozenset[str] = frozenset()
 
 
 def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
@@ -88,6 +95,15 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
     if not any(program.is_unfinished for program in programs):
         return TerminationResult(True)
     needed_ms = _times_without_faults(cluster)
+    result = _check_expected(cluster, needed_ms, is_patient)
+    running = frozenset(program.name for program in programs if program.is_unfinished)
+    return result._replace(endless=running.difference(needed_ms))
+
+
+def _check_expected(
+    cluster: Cluster, needed_ms: dict[str, float], is_patient: bool
+) -> TerminationResult:
+    """Check the programs that finish within `needed_ms` in a run without faults."""
     if not needed_ms:
         return TerminationResult(False)
 
@@ -102,6 +118,7 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
     if not late:
         return TerminationResult(True)
     stuck_ms = _last_progress_ms(cluster, needed_ms, healed_ms)
+    programs = programs_of(cluster)
 
     if is_patient:
         waited_ms = _limit_ms(usual_ms)

@@ -128,3 +128,30 @@ def test_a_hunt_warns_of_a_program_that_never_finishes(programs: list[Any]) -> N
 
     # pytest turns a warning into an error.
     assert hunt(workload=programs, size=1, seeds=[2], cores=1, ignore="Termination") is None
+
+
+async def unlucky_waiter(client: Any) -> None:
+    """Gets stuck by its own random choice, as if it took two locks in a random order."""
+    await writer(client)
+    if client.random.random() < 0.3:
+        await waiter(client)
+
+
+@pytest.mark.parametrize("programs", [[unlucky_waiter], [unlucky_waiter, writer]])
+def test_a_hunt_warns_of_a_deadlock_that_only_some_seeds_have(programs: list[Any]) -> None:
+    seeds = [2, 5, 17]  # Only the last one gets stuck.
+    with pytest.warns(UserWarning, match="Termination") as caught:
+        assert hunt(workload=programs, clients=len(programs), size=1, seeds=seeds, cores=1) is None
+    (warning,) = caught
+    assert str(warning.message) == Mentions("unlucky_waiter … deadlock … GET first")
+
+
+def test_a_hunt_does_not_warn_of_a_program_that_finishes_long_after_a_fault() -> None:
+    async def slow_retrier(client: Any) -> None:
+        try:
+            await client.set("first", 1)
+        except TimeoutError:
+            await client.sleep(50_000)
+
+    # pytest turns a warning into an error.
+    assert hunt(workload=slow_retrier, size=1, seeds=[2, 5], cores=1) is None

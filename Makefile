@@ -54,7 +54,7 @@ help:
 	@echo 'make test-lowest   play a lab and build the tables with the lowest versions that pyproject.toml allows'
 	@echo 'make test-newest   run the tests with the latest dependencies, the future options of pandas, and more and fresh seeds (FIRST_SEED=$(FIRST_SEED))'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
-	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try exercises, project and predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
+	@echo 'make course-check  run all exercises, grade right and wrong solutions, also with nbgrader and Otter-Grader, and try the project and the predictions with $(SEEDS) seeds (before a release: SEEDS=50, over an hour of processor time)'
 	@echo 'make dist     build the wheel and the source archive in dist'
 	@echo 'make site     build the documents, the lab as a page and the course for JupyterLite in build/site, which needs Node.js'
 	@echo 'make serve-site    show that site on 127.0.0.1 (SITE_PORT=$(SITE_PORT))'

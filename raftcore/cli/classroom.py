@@ -85,7 +85,7 @@ def _describe_grade(command: argparse.ArgumentParser) -> None:
     add(
         "--seed",
         type=int,
-        help=("a different seed grades with different calls and runs (the course's, or 1)"),
+        help="selects the project's runs, and does not affect exercises (the course's, or 1)",
     )
     add("--cores", type=int, metavar="N", help="how many submissions to grade at once (all cores)")
     add("--no-replays", action="store_true", help="skip the replays of mistakes, which is faster")

@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from helpers.course_seeds import SEEDS
 from solutions.exercises import solutions
 
 from raftcore.course.grading import EXERCISES, grade, recorded_calls
@@ -68,8 +67,8 @@ MISTAKES = {
 def right_ones() -> Iterator[Any]:
     for number, exercise in EXERCISES.items():
         functions = list(solutions(number, "RIGHT"))
-        for place, (name, function) in enumerate(functions if ALL else functions[-1:]):
-            yield pytest.param(exercise.rule, function, place % 3, id=f"{exercise.rule} {name}")
+        for name, function in functions if ALL else functions[-1:]:
+            yield pytest.param(exercise.rule, function, id=f"{exercise.rule} {name}")
 
 
 def wrong_ones() -> Iterator[Any]:
@@ -85,33 +84,22 @@ def wrong_ones() -> Iterator[Any]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("rule, function, seed", list(right_ones()))
+@pytest.mark.parametrize("rule, function", list(right_ones()))
 def test_a_right_solution_gets_all_points(
-    rule: str, function: Callable[..., Any], seed: int, monkeypatch: pytest.MonkeyPatch
+    rule: str, function: Callable[..., Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if not ALL:
         monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", (2, 2))
-    report = grade(seed, **{rule: function})
+    report = grade(**{rule: function})
     if ALL:
         assert report.points == report.max_points, report
     assert report.first_difference == ""
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(not ALL, reason="make course-check runs this")
-@pytest.mark.parametrize("seed", SEEDS)
-def test_right_solutions_get_all_points_with_every_seed(seed: int) -> None:
-    for number, exercise in EXERCISES.items():
-        functions = [function for _, function in solutions(number, "RIGHT")]
-        report = grade(seed, **{exercise.rule: functions[seed % len(functions)]})
-        recorded_calls.recorded_calls.cache_clear()  # those of all seeds would fill the memory
-        assert report.points == report.max_points, report
-
-
-@pytest.mark.slow
 def test_a_function_that_follows_figure_2_meets_no_reply_of_a_removed_server() -> None:
     function = dict(solutions("05", "RIGHT"))["with the role first"]
-    report = grade(4, handle_append_entries_reply=function)
+    report = grade(handle_append_entries_reply=function)
     assert report.points == report.max_points, report
 
 
@@ -170,7 +158,7 @@ def test_who_ignores_the_configuration_loses_no_points_for_other_steps() -> None
     assert "Count the voters of the configuration" in lost
     assert lost <= {
         "Count the voters of the configuration",
-        "Keep all invariants in random runs with faults",
+        "Stay safe and make progress in runs with faults",
     }
 
 
@@ -178,7 +166,7 @@ def test_who_ignores_the_configuration_loses_no_points_for_other_steps() -> None
 @pytest.mark.parametrize("number", EXERCISES)
 def test_every_criterion_is_tested_by_recorded_calls(number: str) -> None:
     exercise = EXERCISES[number]
-    calls = recorded_calls.recorded_calls(exercise, seed=0)
+    calls = recorded_calls.recorded_calls(exercise)
     counts = {
         criterion.name: sum(
             criterion is recorded_calls.case_of(exercise, call)

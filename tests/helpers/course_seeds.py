@@ -1,4 +1,4 @@
-"""The seeds with which questions, exercises and the project are tested."""
+"""The seeds with which questions and the project are tested."""
 
 import os
 

@@ -20,7 +20,7 @@ PYTHON_REPR = re.compile(r"\w\(|\w=|[{<]|[\[(]'")
 @pytest.mark.parametrize("number", EXERCISES)
 def test_every_wrong_call_has_rows_that_differ_and_hold_no_repr(number: str) -> None:
     exercise = EXERCISES[number]
-    calls = {case_of(exercise, call): call for call in recorded_calls(exercise, 0)}.values()
+    calls = {case_of(exercise, call): call for call in recorded_calls(exercise)}.values()
     mistakes = [
         Solution(exercise, function)
         for kind in ("WRONG", "SLIPS", "CONSTANT")

@@ -137,10 +137,27 @@ def check_criterion(number: int, **solution: Callable[..., Any]) -> None:
         **solution: The student's function, under the name of its rule.
 
     Raises:
-        AssertionError: The function gets no points for this criterion.
+        AssertionError: The function gets no points for this criterion, or is unsafe and would
+            exceed its cap with them.
     """
     ((rule, function),) = solution.items()
-    _require_points(_graded_once(rule, function).criteria[number])
+    total = _graded_once(rule, function)
+    criterion = total.criteria[number]
+    _require_points(criterion)
+    if criterion in _criteria_above_cap(total):
+        raise AssertionError(
+            f"{criterion.name}: this is right, but not counted. {total.why_unsafe}"
+        )
+
+
+def _criteria_above_cap(total: Grade) -> Iterator[Result]:
+    """The met criteria whose tests must fail, since Otter only adds up the tests that pass."""
+    points_left = total.points
+    for criterion in sorted(total.criteria, key=lambda result: -result.points):
+        if criterion.points > points_left:
+            yield criterion
+        else:
+            points_left -= criterion.points
 
 
 @public_function
@@ -171,7 +188,7 @@ def _part_graded_once(part: str, _source: bytes) -> Grade:
 
 @cache
 def _graded_once(rule: str, function: Callable[..., Any]) -> Grade:
-    return grade(0, **{rule: function}).grade
+    return grade(**{rule: function}).grade
 
 
 def _find_part(notebook: dict[str, Any]) -> tuple[str, int] | None:

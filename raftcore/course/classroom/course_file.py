@@ -106,7 +106,7 @@ class Override(Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A course file. `seed` selects the grading runs; `modules` and `roster` are paths."""
+    """A course file. `seed` selects the project's runs; `modules` and `roster` are paths."""
 
     title: str = "Raft"
     seed: int = 1

@@ -19,9 +19,10 @@ def joined(grades: Sequence[Grade]) -> Grade:
         for grade in grades
         for criterion in grade.criteria
     )
-    return Grade(
-        "All", criteria, next(filter(None, (grade.first_difference for grade in grades)), "")
-    )
+    first_difference = next(filter(None, (grade.first_difference for grade in grades)), "")
+    reasons = [f"{grade.title}: {grade.why_unsafe}" for grade in grades if grade.why_unsafe]
+    deduction = sum(grade.deduction for grade in grades)
+    return Grade("All", criteria, first_difference, (), "\n".join(reasons), deduction)
 
 
 def gradescope(grade: Grade) -> str:

@@ -104,7 +104,7 @@ def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, 
         if (original := f"exercises/{_notebook_name(exercise)}") in labs:
             copies.append(original)
         else:
-            recorded_calls(exercise, 0)  # reports a faulty criterion before the class meets it
+            recorded_calls(exercise)  # reports a faulty criterion before the class meets it
             made[_notebook_name(exercise)] = _exercise_cells(exercise, imports)
     if assignment.questions or assignment.challenges:
         made[HOMEWORK] = homework_cells(assignment, imports)

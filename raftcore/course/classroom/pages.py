@@ -186,8 +186,8 @@ def _points(title: str, mark: Mark, replay: str, *, for_teacher: bool) -> Iterat
     yield f"<h3>{title} — {grade.points} of {grade.max_points}</h3>"
     if for_teacher:
         yield from (f"<p><mark>{escape(remark)}</mark></p>" for remark in mark.remarks)
-    if grade.first_difference:
-        yield f"<p>{escape(grade.first_difference)}</p>"
+    for headline in grade.headlines:
+        yield f"<p>{escape(headline)}</p>"
     if mark.replay:
         yield f"<p><a {replay}>Watch the mistake</a></p>"
     if mark.counted:

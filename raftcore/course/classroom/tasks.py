@@ -37,7 +37,7 @@ class ExerciseTask(Struct, frozen=True):
 
     def grade(self, _student: str, files: tuple[Path, ...], how: Settings) -> Outcome:
         exercise = EXERCISES[self.name]
-        return grade_exercise(files, exercise, how.seed, how.sandbox, replay=how.replays)
+        return grade_exercise(files, exercise, how.sandbox, replay=how.replays)
 
 
 class PartTask(Struct, frozen=True):

@@ -6,7 +6,7 @@ report = grade(answer_request_vote=mine)
 
 Each exercise is one rule of Figure 2 or of the thesis (EXERCISES). A solution is compared with
 Raft's own rule in thousands of recorded calls, and then runs in whole clusters with faults. The
-amount of work is fixed, so the same function always gets the same points.
+calls and runs are fixed, so the same function always gets the same points.
 """
 
 from raftcore.course.challenges import verify

@@ -1,17 +1,22 @@
-"""Runs whole clusters in which every server uses the solution, with random faults, and checks all
-invariants.
-"""
+"""Runs and checks whole clusters in which every server uses the solution, with faults."""
 
 from msgspec import Struct
 
+from raftcore.checks.invariants import INVARIANTS
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.solution import Solution
+from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.failure import Failure, violation_of_exception
 from raftcore.fuzz.guided_run import GuidedRun
-from raftcore.fuzz.runner import run_seed
+from raftcore.fuzz.runner import LINEARIZABILITY, run_seed
 from raftcore.vocabulary.errors import RuleError
+
+SAFETY_PROPERTIES = frozenset({LINEARIZABILITY, *(invariant.name for invariant in INVARIANTS)})
+
+FIRST_SEED = 1_000
+"""The seed of the first run. It is above those of the recorded calls."""
 
 RANDOM_RUNS = (12, 100)
 """The minimum and maximum number of clusters to run. The minimum is exceeded only while an expected
@@ -45,19 +50,30 @@ class ClusterRuns(Struct, frozen=True):
     not_reached: tuple[str, ...] = ()
     count: int = 0
 
+    @property
+    def is_unsafe(self) -> bool:
+        """Whether a run broke a safety property, and did not just stall or end with an error."""
+        return self.failed is not None and self.failed[1].violation.property in SAFETY_PROPERTIES
 
-def run_clusters(exercise: Exercise, solution: Solution, first_seed: int) -> ClusterRuns:
-    """Run clusters with seeds from this one on, up to the first failure."""
+
+def run_clusters(exercise: Exercise, solution: Solution) -> ClusterRuns:
+    """Run clusters with fixed seeds, up to the first failure."""
     least, most = RANDOM_RUNS
     count = 0
     missing = EXPECTED_SITUATIONS
     if exercise.config.pre_vote:  # it makes split votes rare
         missing = tuple(name for name in missing if name != "split vote")
     while count < (most if missing else least):
-        seed = first_seed + count
+        seed = FIRST_SEED + count
         try:
             result = run_seed(
-                seed, solution.rules, exercise.faults, None, None, exercise.config, True, GuidedRun
+                seed,
+                solution.rules,
+                exercise.faults,
+                config=exercise.config,
+                checks=True,
+                run_type=GuidedRun,
+                ignored=SUITABLE[exercise.rule].ignored_properties,
             )
         except RuleError as error:
             return ClusterRuns(mistake=solution.own_words(error).partition(": ")[2])

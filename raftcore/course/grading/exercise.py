@@ -1,5 +1,6 @@
 """What an exercise is: a rule to write, and the criteria by which a solution gets its points."""
 
+import warnings
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
@@ -79,11 +80,9 @@ class Criterion(Struct, frozen=True):
         effects: The names of the effects to compare. In the calls to which this criterion applies,
             they count for no other criterion.
         aspect: If given, picks from a call's effects the part that the criterion is about. A
-            difference elsewhere in its `effects` does not count.
-        stand_in: A rule that handles this case correctly, for a case that the paper's steps leave
-            open. If the solution fails the criterion, the test clusters call the stand-in in this
-            case, so the mistake costs only this criterion's points. The stand-in is not used if
-            the solution leaves a matchIndex too high, which is always unsafe.
+            difference elsewhere in its `effects` does not count. Without `effects`, such a
+            difference counts for the next case that applies.
+        stand_in: Deprecated, and ignored. Clusters run the student's own function.
     """
 
     name: str
@@ -94,6 +93,11 @@ class Criterion(Struct, frozen=True):
     effects: tuple[str, ...] = ()
     aspect: Callable[[RecordedCall, Effects], object] | None = None
     stand_in: Callable[..., Any] | None = None
+
+    def __post_init__(self) -> None:
+        if self.stand_in is not None:
+            message = "stand_in is deprecated and ignored; write Criterion(…) without it"
+            warnings.warn(message, DeprecationWarning, stacklevel=2)
 
     def __repr__(self) -> str:
         return summary(self, "name", "points")

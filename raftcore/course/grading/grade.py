@@ -3,7 +3,10 @@
 The points come from three stages. First, the function gets calls that were recorded from Raft's own
 rule, and their effects are compared: what was returned, sent and changed. Each criterion of the
 exercise covers some of those calls or effects. Then a cluster with the function plays the paper's
-Figures 7 and 8. Last, it has to keep all invariants in random runs.
+Figures 7 and 8. Last, clusters have to stay safe and make progress in runs with faults.
+
+A function that oversteps in a call, or breaks a safety property in a run, gets no points for the
+last two stages, and at most UNSAFE_PERCENT of all points.
 """
 
 from collections.abc import Callable, Iterator
@@ -27,9 +30,11 @@ from raftcore.course.grading.cluster_runs import (
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
 from raftcore.course.grading.figures import PLAYS, first_wrong_play
+from raftcore.course.grading.oversteps import oversteps
 from raftcore.course.grading.recorded_calls import (
     RECORDED_RUNS,
     case_of,
+    first_case,
     recorded_calls,
     recorded_config,
     recorded_faults,
@@ -37,6 +42,7 @@ from raftcore.course.grading.recorded_calls import (
 from raftcore.course.grading.report import Grade, Report, Result
 from raftcore.course.grading.sentences import explain
 from raftcore.course.grading.solution import Endless, Solution, Ungradable
+from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import minimize
@@ -47,8 +53,9 @@ from raftcore.vocabulary.errors import ConfigError, RuleError
 
 FIGURES = "Play the paper's Figures 7 and 8 on all servers"
 FIGURE_POINTS = 1
-CLUSTERS = "Keep all invariants in random runs with faults"
+CLUSTERS = "Stay safe and make progress in runs with faults"
 CLUSTER_POINTS = 4
+UNSAFE_PERCENT = 60
 
 ALWAYS_WRONG = {
     DECREASED: "this index never decreases, even if a message arrives late: use max",
@@ -58,51 +65,64 @@ ALWAYS_WRONG = {
 
 IDLE = "This counts as soon as your function also does something useful."
 CONSTANT = "This counts as soon as your function does not always give the same answer."
+UNSAFE = "This counts as soon as your function is safe."
 UNTESTED = "Your function failed before this could be tested."
 HALVED = "This counts half while your function has an error and fails even an ordinary run."
 
 ROLE = "left me.role ="
-MATCH_INDEX = "left me.match_index ="
 
 NAME_FIELDS = ("voter_id", "follower_id", "client_id", "server_id")
 """The fields of a reply that say who answers whom."""
 
 
-def grade(seed: int = 0, **solution: Callable[..., Any]) -> Report:
+def grade(**solution: Callable[..., Any]) -> Report:
     """Grade a function, given by the name of its rule. Raises ConfigError."""
     exercise = find_exercise(solution)
-    return grade_solution(exercise, Solution(exercise, solution[exercise.rule]), seed)
+    return grade_solution(exercise, Solution(exercise, solution[exercise.rule]))
 
 
 @unattended()
-def grade_solution(exercise: Exercise, tested: Solution, seed: int) -> Report:
+def grade_solution(exercise: Exercise, tested: Solution) -> Report:
     """Grade a function of this process, or one that answers from a sandbox."""
     try:
-        comparison = Comparison(exercise, tested, seed)
-        in_clusters = comparison.in_clusters
+        comparison = Comparison(exercise, tested)
         if comparison.why_no_points:
             wrong_play = comparison.why_no_points
             runs = ClusterRuns(mistake=comparison.why_no_points)
         else:
-            wrong_play = first_wrong_play(exercise, in_clusters)
-            runs = run_clusters(exercise, in_clusters, (seed + 1) * 1_000)
-        has_stand_ins = in_clusters is not tested
-        results = (
-            *comparison.results(),
-            _stage_result(FIGURES, FIGURE_POINTS, wrong_play, f"{len(PLAYS)} plays", has_stand_ins),
-            _stage_result(
-                CLUSTERS, CLUSTER_POINTS, runs.mistake, f"{runs.count} runs", has_stand_ins
-            ),
-        )
-        first_mistake = comparison.first_difference or wrong_play or runs.mistake
+            wrong_play = first_wrong_play(exercise, tested)
+            runs = run_clusters(exercise, tested)
+        total = _add_up(exercise, comparison, wrong_play, runs)
     except Endless as error:
         return Report(no_points(exercise, f"{error}."), partial(run_that_stops, exercise, tested))
     except Ungradable as error:
         return Report(no_points(exercise, f"{error}."), lambda: None)
-    return Report(
-        Grade(exercise.rule, results, first_mistake, runs.not_reached),
-        partial(_counterexample, exercise, tested, comparison, runs),
+    return Report(total, partial(_counterexample, exercise, tested, comparison, runs))
+
+
+def _add_up(
+    exercise: Exercise, comparison: "Comparison", wrong_play: str, runs: ClusterRuns
+) -> Grade:
+    """The grade for all three stages, capped if the function is unsafe. Raises Ungradable."""
+    first_mistake = comparison.first_difference or wrong_play or runs.mistake
+    danger = ""
+    if unsafe_call := comparison.unsafe_call:
+        first_mistake = comparison.describe(unsafe_call.judged_call, unsafe_call.criterion)
+        danger = unsafe_call.clause
+    elif runs.is_unsafe:
+        danger = f"breaks {runs.mistake}"
+    objection = UNSAFE if danger else ""
+    results = (
+        *comparison.results(),
+        _stage_result(FIGURES, FIGURE_POINTS, wrong_play or objection, f"{len(PLAYS)} plays"),
+        _stage_result(CLUSTERS, CLUSTER_POINTS, runs.mistake or objection, f"{runs.count} runs"),
     )
+    total = Grade(exercise.rule, results, first_mistake, runs.not_reached)
+    if not danger:
+        return total
+    cap = total.max_points * UNSAFE_PERCENT // 100
+    why = f"An unsafe function gets at most {cap} points, and none for clusters. Yours {danger}."
+    return replace(total, why_unsafe=why, deduction=max(0, total.points - cap))
 
 
 def no_points(exercise: Exercise, why: str) -> Grade:
@@ -143,10 +163,18 @@ class JudgedCall(NamedTuple):
     effect: str
 
 
+class UnsafeCall(NamedTuple):
+    """A call in which the solution oversteps, its criterion, and a clause that says how."""
+
+    judged_call: JudgedCall
+    criterion: Criterion
+    clause: str
+
+
 class Comparison:
     """Compares a solution with Raft's own rule in all recorded calls. Raises Ungradable."""
 
-    def __init__(self, exercise: Exercise, solution: Solution, seed: int) -> None:
+    def __init__(self, exercise: Exercise, solution: Solution) -> None:
         self._exercise = exercise
         self._solution = solution
         self._judged: dict[Criterion, list[JudgedCall]] = {one: [] for one in exercise.criteria}
@@ -156,24 +184,26 @@ class Comparison:
         self._has_wrong_name = False
         """Whether a reply was already wrong only in NAME_FIELDS. That mistake counts once."""
 
-        calls = recorded_calls(exercise, seed)
+        calls = recorded_calls(exercise)
         outcomes = list(zip(calls, solution.call_all(calls), strict=True))
         call_of_each_case = {case_of(exercise, call): call for call in calls}
         if any(map(solution.uses_own_rule, call_of_each_case.values())):
             raise Ungradable(
                 f"Your function uses Raft's own {exercise.rule}; write the rule yourself"
             )
+        self._differences = {
+            call: list(differences(call.expected, actual)) for call, actual in outcomes
+        }
         for call, actual in outcomes:
             self._count(call, actual)
         self._find_wrong_criteria()
         self._place = {call: place for place, call in enumerate(calls)}
         """The simpler a call, the lower its place."""
-        self.in_clusters = self._with_stand_ins()
-        """The solution as clusters run it."""
         has_raised = any("raised" in actual for _, actual in outcomes)
-        self._is_halved = has_raised and fails_plain_run(exercise, self.in_clusters)
+        self._is_halved = has_raised and fails_plain_run(exercise, solution)
         self.why_no_points = _why_no_points(outcomes)
         """Why the function gets no points even for its right calls; "" if it gets them."""
+        self.unsafe_call = None if self.why_no_points else self._find_unsafe_call(outcomes)
 
     def _count(self, call: RecordedCall, actual: Effects) -> None:
         """Count one call as right or wrong, for each criterion that it tests.
@@ -181,9 +211,13 @@ class Comparison:
         A criterion that names effects is judged by those. All other effects count for the call's
         case, which is the criterion for this kind of call.
         """
-        different = set(differences(call.expected, actual))
+        different = set(self._differences[call])
         case = case_of(self._exercise, call)
         assert case
+        if _has_right_aspect(case, call, actual):
+            self._note(case, call, actual, "")
+            later = self._exercise.criteria[self._exercise.criteria.index(case) + 1 :]
+            case = first_case(later, call) or case
         if "returned" in different and "raised" not in actual:
             if not _differ_only_in_names(call.expected["returned"], actual["returned"]):
                 self._note(case, call, actual, "returned")  # everything else may follow from that
@@ -214,20 +248,32 @@ class Comparison:
             if wrong := next((one for one in self._judged[criterion] if one.effect), None):
                 self.wrong[criterion] = wrong
 
-    def _with_stand_ins(self) -> Solution:
-        stand_ins = {
-            criterion: criterion.stand_in
-            for criterion in self.wrong
-            if criterion.stand_in and not any(map(_overstates_match, self._judged[criterion]))
-        }
-        if not stand_ins:
-            return self._solution
+    def _find_unsafe_call(self, outcomes: list[tuple[RecordedCall, Effects]]) -> UnsafeCall | None:
+        """The simplest call that oversteps, if possible of a criterion that is not met."""
+        is_beyond_figure_2 = SUITABLE[self._exercise.rule].is_beyond_figure_2
+        unsafe_calls = []
+        for call, actual in outcomes:
+            effects = self._differences[call]
+            if not effects or (is_beyond_figure_2 and is_beyond_figure_2(*call.arguments)):
+                continue
+            if overstep := next(oversteps(call, actual), None):
+                effect = overstep.effect if overstep.effect in effects else effects[0]
+                judged_call = JudgedCall(call, actual, effect)
+                criterion = self._criterion_of(judged_call)
+                unsafe_calls.append(UnsafeCall(judged_call, criterion, overstep.clause))
+        for unsafe_call in unsafe_calls:
+            if unsafe_call.criterion in self.wrong:
+                return unsafe_call
+        return next(iter(unsafe_calls), None)
 
-        def stand_in(call: RecordedCall) -> Callable[..., Any] | None:
-            case = case_of(self._exercise, call)
-            return stand_ins.get(case) if case else None
-
-        return self._solution.with_stand_ins(stand_in)
+    def _criterion_of(self, judged_call: JudgedCall) -> Criterion:
+        """The criterion that explains the call's wrong effect."""
+        for criterion in self._exercise.criteria:
+            if judged_call.effect in criterion.effects and criterion.applies(judged_call.call):
+                return criterion
+        case = case_of(self._exercise, judged_call.call)
+        assert case
+        return case
 
     def results(self) -> Iterator[Result]:
         """The result of each criterion."""
@@ -252,7 +298,11 @@ class Comparison:
         """Why this criterion gets no points."""
         if criterion not in self.wrong:
             return self.why_no_points if self._judged[criterion] else UNTESTED
-        call, actual, effect = self.wrong[criterion]
+        return self.describe(self.wrong[criterion], criterion)
+
+    def describe(self, judged_call: JudgedCall, criterion: Criterion) -> str:
+        """What the function did in a wrong call, what Raft does, why, and in which line."""
+        call, actual, effect = judged_call
         if "raised" in actual:
             error = self._solution.own_words(actual["raised"])
             # an invalid write is detected after the call, so its error has no line yet
@@ -260,7 +310,7 @@ class Comparison:
             line = self._solution.deciding_line(call, left(field)) if field else ""
             return f"{error}. {line}".strip()
         if effect not in actual:  # only a server in the right role has it
-            effect = next(other for other in differences(call.expected, actual) if other in actual)
+            effect = next(other for other in self._differences[call] if other in actual)
         if effect in ALWAYS_WRONG:
             criterion = replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
         line = self._solution.deciding_line(call, effect)
@@ -278,24 +328,16 @@ def _decided_alone(calls: list[JudgedCall], unmet: list[Criterion]) -> list[Judg
     return alone or calls
 
 
-def _overstates_match(judged: JudgedCall) -> bool:
-    """Whether the function leaves a matchIndex higher than Raft does.
-
-    The paper forbids that in every case, so no stand-in may hide it from the clusters.
-    """
-    if "raised" in judged.actual:  # the values may not be numbers
-        return False
-    expected = judged.call.expected.get(MATCH_INDEX, {})
-    actual = judged.actual.get(MATCH_INDEX, {})
-    return any(actual.get(follower, 0) > index for follower, index in expected.items())
+def _has_right_aspect(criterion: Criterion, call: RecordedCall, actual: Effects) -> bool:
+    aspect = None if "raised" in actual else criterion.aspect
+    return aspect is not None and aspect(call, actual) == aspect(call, call.expected)
 
 
 def _wrong_effect(
     criterion: Criterion, call: RecordedCall, actual: Effects, different: set[str]
 ) -> str:
     """The first of the criterion's effects that is wrong, or "" if none is."""
-    aspect = None if "raised" in actual else criterion.aspect
-    if aspect and aspect(call, actual) == aspect(call, call.expected):
+    if _has_right_aspect(criterion, call, actual):
         return ""
     return next((effect for effect in criterion.effects if effect in different), "")
 
@@ -340,13 +382,11 @@ def _decision(effects: Effects) -> tuple[object, ...]:
     return type(answer), *(value for value in values if isinstance(value, bool))
 
 
-def _stage_result(name: str, points: int, mistake: str, tested: str, has_stand_ins: bool) -> Result:
+def _stage_result(name: str, points: int, mistake: str, tested: str) -> Result:
     """All points of a stage with what was `tested`, or none with the `mistake`."""
     if mistake:
         return Result(name, "", 0, points, mistake)
-    if has_stand_ins:
-        tested += ", in which the lab handled the cases that the paper's steps leave open"
-    return Result(name, "", points, points, tested, has_stand_ins=has_stand_ins)
+    return Result(name, "", points, points, tested)
 
 
 @unattended()
@@ -359,7 +399,7 @@ def _counterexample(
     rule. It keeps the exercise's Config, and if possible its faults.
     """
     if runs.failed:
-        return minimize(*runs.failed, comparison.in_clusters.rules, usual=exercise.config)
+        return minimize(*runs.failed, solution.rules, usual=exercise.config)
     if not comparison.wrong:
         return run_that_stops(exercise, solution)
     compared = replace(solution.rules, reference=Rules())

@@ -1,10 +1,10 @@
 """Calls of Raft's own rules, recorded in random runs with faults.
 
-For one seed, they are the same in every process.
+The seeds are fixed, so the calls are the same in every process.
 """
 
 from collections import Counter, defaultdict, deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import cache, partial
 from typing import Any, TypeAlias
 
@@ -46,8 +46,8 @@ Cases: TypeAlias = dict[tuple[int, ...], list[RecordedCall]]
 
 
 @cache
-def recorded_calls(exercise: Exercise, seed: int) -> tuple[RecordedCall, ...]:
-    """Calls for each criterion. A different seed takes them from different runs.
+def recorded_calls(exercise: Exercise) -> tuple[RecordedCall, ...]:
+    """Calls for each criterion.
 
     Those with the shortest logs and the lowest terms come first, and among them usual cases before
     special cases. Raises ConfigError if a criterion is faulty, or applies to no call.
@@ -57,10 +57,10 @@ def recorded_calls(exercise: Exercise, seed: int) -> tuple[RecordedCall, ...]:
     _given_rule(exercise)  # inside a run, an error in the starter code would look like Raft's
     cases: Cases = defaultdict(list)
     least, most = RECORDED_RUNS
-    for number in range(most):
-        if number >= least and min(_count_calls(exercise, cases).values()) >= FEW_CALLS:
+    for seed in range(most):
+        if seed >= least and min(_count_calls(exercise, cases).values()) >= FEW_CALLS:
             break
-        _record_run(exercise, 1_000 * seed + number, cases)
+        _record_run(exercise, seed, cases)
     for criterion, count in _count_calls(exercise, cases).items():
         if count == 0:
             advice = "check its function, and put it before any criterion that takes the same calls"
@@ -93,14 +93,15 @@ def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
     skips = SUITABLE[exercise.rule].skips
     if skips and skips(*call.arguments):
         return None
-    return next(
-        (
-            criterion
-            for criterion in exercise.criteria
-            if not criterion.effects and criterion.applies(call)
-        ),
-        None,
-    )
+    return first_case(exercise.criteria, call)
+
+
+def first_case(criteria: Iterable[Criterion], call: RecordedCall) -> Criterion | None:
+    """The first of these criteria that is a case and applies to the call, or None."""
+    for criterion in criteria:
+        if not criterion.effects and criterion.applies(call):
+            return criterion
+    return None
 
 
 def _applies(exercise: Exercise, criterion: Criterion, call: RecordedCall) -> bool:

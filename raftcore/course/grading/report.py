@@ -19,7 +19,6 @@ class Result(Struct, frozen=True):
     """The points for one criterion. text: what was tested, or what is wrong, in a sentence.
 
     cause: in the project, a short name of what is wrong, without servers and times; otherwise "".
-    has_stand_ins: whether it passed in clusters that did not run the function in every case.
     """
 
     name: str
@@ -28,7 +27,6 @@ class Result(Struct, frozen=True):
     max_points: int
     text: str
     cause: str = ""
-    has_stand_ins: bool = False
 
 
 class Grade(Struct, frozen=True):
@@ -37,16 +35,25 @@ class Grade(Struct, frozen=True):
     title: what was graded, such as the name of a rule. first_difference: the first thing that is
     wrong, in a sentence with the line of the solution; "" if nothing is. not_reached: situations
     that clusters with this function should have reached, and never did; in the project, scenarios.
+    why_unsafe: why an exercise's points are capped, or "". deduction: what that cap takes from the
+    sum of the criteria.
     """
 
     title: str
     criteria: tuple[Result, ...]
     first_difference: str = ""
     not_reached: tuple[str, ...] = ()
+    why_unsafe: str = ""
+    deduction: int = 0
 
     @property
     def points(self) -> int:
-        return sum(result.points for result in self.criteria)
+        return sum(result.points for result in self.criteria) - self.deduction
+
+    @property
+    def headlines(self) -> list[str]:
+        """The paragraphs that go before the table of criteria."""
+        return [text for text in (self.first_difference, self.why_unsafe) if text]
 
     @property
     def max_points(self) -> int:
@@ -54,8 +61,8 @@ class Grade(Struct, frozen=True):
 
     def __str__(self) -> str:
         lines = [f"{self.title}: {self.points} of {self.max_points} points"]
-        if self.first_difference:
-            lines += ["", self.first_difference]
+        for headline in self.headlines:
+            lines += ["", headline]
         lines.append("")
         for result in self.criteria:
             lines.append(
@@ -63,7 +70,7 @@ class Grade(Struct, frozen=True):
                 f"{result.name}{f' ({result.section})' * bool(result.section)}"
             )
             has_lost_points = result.points < result.max_points
-            if (has_lost_points or result.has_stand_ins) and result.text != self.first_difference:
+            if has_lost_points and result.text != self.first_difference:
                 lines.append(f"        {result.text}")
         if self.not_reached:
             lines += ["", f"Never reached with your code: {', '.join(self.not_reached)}."]
@@ -71,9 +78,10 @@ class Grade(Struct, frozen=True):
 
     def _repr_html_(self) -> str:
         """Collapse the table, since JupyterLab scrolls the top of a long output out of view."""
+        paragraphs = "".join(f"<p {NO_MATH}>{escape(text)}</p>" for text in self.headlines)
         return (
             f"<p><b>{escape(self.title)}: {self.points} of {self.max_points} "
-            f"points</b></p><p {NO_MATH}>{escape(self.first_difference)}</p>"
+            f"points</b></p>{paragraphs}"
             f"<details {NO_MATH}><summary>Points for each "
             f"criterion</summary>{self.criteria_table()}</details>"
         )
@@ -130,7 +138,7 @@ class Report:
 
     @property
     def criteria(self) -> tuple[Result, ...]:
-        """The points for each criterion."""
+        """The points for each criterion, before the cap for an unsafe function."""
         return self.grade.criteria
 
     @property

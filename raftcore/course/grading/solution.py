@@ -3,7 +3,6 @@ graded at all.
 """
 
 from collections.abc import Callable, Iterable, Iterator
-from copy import copy
 from functools import partial, wraps
 from typing import Any
 
@@ -15,6 +14,7 @@ from raftcore._support.stopwatch import processor_seconds
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.grading.exercise import Exercise, RecordedCall
 from raftcore.course.grading.solution_line import deciding_line, runs_code
+from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.user_code.comparison import RuleCall
 from raftcore.user_code.effects import Effects
 from raftcore.user_code.errors import rule_title
@@ -33,6 +33,9 @@ BUDGET_S, BUDGET_PER_CALL_S = 5.0, 0.002
 """Processor time for a pass over the recorded calls, and what each call adds to it: about ten times
 what a typical call takes.
 """
+
+STATE_AFTER = "state after the call"
+"""The key, beside a call's effects, of the first argument as the function has left it."""
 
 
 class Ungradable(Exception):
@@ -55,6 +58,16 @@ def _endless(error: RuleError) -> str:
     )
 
 
+def _with_losses(function: Callable[..., Any], is_lost: Callable[..., bool]) -> Callable[..., Any]:
+    """Wrap a function that handles replies, so that some of them never reach it."""
+
+    @wraps(function)
+    def rule(*arguments: Any) -> Any:
+        return None if is_lost(*arguments) else function(*arguments)
+
+    return rule
+
+
 class Solution:
     """A student's function for one exercise.
 
@@ -66,13 +79,15 @@ class Solution:
         self, exercise: Exercise, function: Callable[..., Any], timeout_s: float | None = None
     ) -> None:
         self.function = function
-        self._name = exercise.rule
         self._own_rule = getattr(RAFT, exercise.rule)
         timeout_s = timeout_s or TIMEOUT_S
         self.rules = Rulebook(everywhere=Rules(**{exercise.rule: function}), timeout_s=timeout_s)
         # a criterion judges the timer
         self.rule = getattr(with_timeout(guarded(self.rules.everywhere), timeout_s), exercise.rule)
         self.title = rule_title(exercise.rule, function)
+        if is_lost := SUITABLE[exercise.rule].is_lost:
+            lossy_rules = Rules(**{exercise.rule: _with_losses(function, is_lost)})
+            self.rules = replace(self.rules, everywhere=lossy_rules)
 
     def call(self, call: RecordedCall) -> Effects:
         """The outcome of the recorded call with this function. Raises Ungradable.
@@ -80,8 +95,10 @@ class Solution:
         After an error, that is "raised", and what the function had done until then.
         """
         raised: dict[str, RuleError] = {}
+        state: dict[str, Any] = {}
 
         def until_error(*arguments: Any) -> Any:
+            state[STATE_AFTER] = arguments[0]
             try:
                 return self.rule(*arguments)
             except RuleError as error:
@@ -98,7 +115,7 @@ class Solution:
             effects.pop("returned", None)
             if what := _endless(error):
                 raise Endless(f"Your function {what}{f' ({error.place})' * bool(error.place)}")
-        return effects | raised
+        return effects | raised | state
 
     def call_all(self, calls: Iterable[RecordedCall]) -> Iterator[Effects]:
         """The outcome of each call. Raises Ungradable, including when they take too long."""
@@ -115,22 +132,6 @@ class Solution:
                     f"{slow}. {self.own_words(effects['raised'])}" if "raised" in effects else slow
                 )
             yield effects
-
-    def with_stand_ins(
-        self, stand_in: Callable[[RecordedCall], Callable[..., Any] | None]
-    ) -> "Solution":
-        """A copy whose clusters use `stand_in(call)` instead, unless that is None."""
-
-        @wraps(self.function)
-        def rule(me: Any, *request: Any) -> Any:
-            call = RecordedCall(me, next(iter(request), None), {}, 0, frozenset())
-            chosen = stand_in(call) or self.function
-            return chosen(me, *request)
-
-        rules: dict[str, Any] = {self._name: rule}
-        solution = copy(self)
-        solution.rules = replace(self.rules, everywhere=Rules(**rules))
-        return solution
 
     def own_words(self, error: object) -> str:
         """The error's message, with "Your function" in place of the rule's title."""

@@ -10,6 +10,7 @@ from typing import Any
 
 from msgspec import Struct
 
+from raftcore.checks.invariants.indexes import MonotonicCommit, MonotonicMatch
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.variations import (
     among_two_groups,
@@ -18,7 +19,7 @@ from raftcore.course.grading.variations import (
 )
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.extension_messages import PreVote
-from raftcore.vocabulary.messages import ClientRequest
+from raftcore.vocabulary.messages import AppendEntriesReply, ClientRequest
 
 
 class Needs(Struct, frozen=True, kw_only=True):
@@ -29,12 +30,19 @@ class Needs(Struct, frozen=True, kw_only=True):
         faults: The kinds of faults that must occur.
         variations: Functions that derive calls which random runs rarely produce.
         skips: Tells from a call's arguments that the paper leaves it open, so it is not compared.
+        is_beyond_figure_2: Tells that Figure 2's steps would overstep in a call. A mistake there
+            costs its criterion, but does not make a function unsafe.
+        ignored_properties: What Figure 2's steps break without harm. Only the calls test these.
+        is_lost: Tells that Figure 2's steps can't handle a message, so clusters lose it.
     """
 
     settings: Mapping[str, Any] = {}
     faults: tuple[str, ...] = ()
     variations: tuple[Callable[[Any, Any], tuple[Any, Any]], ...] = ()
     skips: Callable[..., bool] | None = None
+    is_beyond_figure_2: Callable[..., bool] | None = None
+    ignored_properties: tuple[str, ...] = ()
+    is_lost: Callable[..., bool] | None = None
 
 
 def is_transferring(me: NodeState, _request: ClientRequest) -> bool:
@@ -58,6 +66,18 @@ def is_borderline(me: NodeState) -> bool:
     return me.is_quorum({me.id}) or isclose(unheard_ms, me.max_timeout_ms)
 
 
+def has_unusual_majority(me: NodeState) -> bool:
+    """Whether the leader's disk lags, or a quorum is not simply a majority of all servers."""
+    do_all_vote = set(me.configuration.voters) == {me.id, *me.progress}
+    return me.synced_index < me.log.last_index or me.configuration.is_joint or not do_all_vote
+
+
+def is_refusal_at_log_start(me: NodeState, reply: AppendEntriesReply) -> bool:
+    """Whether a late refusal would make "decrement nextIndex" go below the first index."""
+    progress = me.progress.get(reply.follower_id)
+    return not reply.success and progress is not None and progress.next_index == 1
+
+
 SUITABLE = {
     "start_election": Needs(),
     "answer_request_vote": Needs(),
@@ -66,9 +86,11 @@ SUITABLE = {
     "start_leading": Needs(),
     "answer_pre_vote": Needs(settings={"pre_vote": True}, skips=is_too_late),
     "answer_client_request": Needs(skips=is_transferring),
-    "answer_append_entries": Needs(),
-    "handle_append_entries_reply": Needs(),
-    "advance_commit_index": Needs(),
+    "answer_append_entries": Needs(ignored_properties=(MonotonicCommit.name,)),
+    "handle_append_entries_reply": Needs(
+        ignored_properties=(MonotonicMatch.name,), is_lost=is_refusal_at_log_start
+    ),
+    "advance_commit_index": Needs(is_beyond_figure_2=has_unusual_majority),
     "answer_install_snapshot": Needs(settings={"snapshot_every": 5}, faults=("snapshots",)),
     "is_removed": Needs(faults=("membership",), variations=(with_later_commit,)),
     "answer_read": Needs(faults=("reads",), skips=is_other_read),

@@ -3,7 +3,7 @@
 Each function is given a recorded state and request, and returns others.
 """
 
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 
 from raftcore.consensus import SnapshotTransfer
 from raftcore.consensus.state import NodeState
@@ -124,6 +124,14 @@ def in_one_chunk(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, Inst
     me.incoming_snapshot = SnapshotTransfer(replace(chunk, last_included_index=0))
     me.incoming_snapshot.data += transfer.data
     return me, replace(chunk, offset=0, data=bytes(transfer.data) + chunk.data)
+
+
+def with_old_snapshot(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, InstallSnapshot]:
+    """The server's own snapshot arrives at once, after it has applied a later entry."""
+    snapshot = me.snapshot
+    if snapshot is None or me.last_applied <= snapshot.last_included_index:
+        return me, chunk
+    return me, replace(chunk, **asdict(snapshot), offset=0, done=True)
 
 
 def with_new_member(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, InstallSnapshot]:

@@ -28,7 +28,7 @@ READ_S = 30.0
 
 
 def grade_exercise(
-    files: tuple[Path, ...], exercise: Exercise, seed: int, sandbox: Sandbox, *, replay: bool
+    files: tuple[Path, ...], exercise: Exercise, sandbox: Sandbox, *, replay: bool
 ) -> Outcome:
     """The points that `grade` gives the function in these files. Raises GraderError.
 
@@ -53,7 +53,7 @@ def grade_exercise(
         except Ungradable as error:
             report, why = None, str(error)
         else:
-            report = grade_solution(exercise, solution, seed)
+            report = grade_solution(exercise, solution)
             why = connection.broken  # the calls after that have failed for no reason of their own
         if attempt.failure:
             raise GraderError(attempt.failure)

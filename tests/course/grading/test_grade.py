@@ -56,7 +56,7 @@ def test_the_first_difference_says_what_was_done_and_what_is_right_with_section_
     assert [result.name for result in report.criteria if not result.points] == [
         "Vote for one candidate in a term",
         "Play the paper's Figures 7 and 8 on all servers",
-        "Keep all invariants in random runs with faults",
+        "Stay safe and make progress in runs with faults",
     ]
     assert report.counterexample is not None
     assert len(report.counterexample.scenario.actions) < 5
@@ -114,12 +114,10 @@ def test_a_function_that_is_no_rule_gets_no_points_and_a_reason(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "mistake, seed", [("refuses if one is behind", 1), ("votes twice", 0), ("forgets its vote", 0)]
-)
-def test_a_replay_stays_within_figure_2(mistake: str, seed: int) -> None:
+@pytest.mark.parametrize("mistake", ["refuses if one is behind", "votes twice", "forgets its vote"])
+def test_a_replay_stays_within_figure_2(mistake: str) -> None:
     function = dict(solutions("01", "WRONG"))[mistake]
-    found = grade(seed, answer_request_vote=function).counterexample
+    found = grade(answer_request_vote=function).counterexample
     assert found
     # sessions are part of each exercise
     assert not replace(found.scenario.config, client_sessions=False).has_extensions

@@ -77,8 +77,8 @@ def exercise_on(rule: str, **changes: Any) -> Exercise:
     return Exercise(number="10", rule=rule, title="Ours", section="§5", **fields)
 
 
-def graded(exercise: Exercise, function: Callable[..., Any], seed: int = 0) -> Report:
-    return grade_solution(exercise, Solution(exercise, function), seed)
+def graded(exercise: Exercise, function: Callable[..., Any]) -> Report:
+    return grade_solution(exercise, Solution(exercise, function))
 
 
 def test_each_rule_is_suitable_or_has_a_reason_why_not() -> None:
@@ -113,6 +113,7 @@ def test_the_papers_rule_earns_all_points_and_a_mistake_does_not(rule: str) -> N
     assert right.points == 20, right
     wrong = graded(exercise, compiled(f"wrong {rule}", source.replace(*MISTAKES[rule]), rule))
     assert wrong.points <= 5
+    assert bool(wrong.grade.why_unsafe) == (rule in ("is_quorum", "answer_client_request"))
     assert EVERY_CALL.because in wrong.first_difference
 
 

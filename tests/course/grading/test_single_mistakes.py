@@ -1,16 +1,20 @@
-"""In every exercise, a mistake costs the points that name it, and the paper earns nine tenths."""
+"""A mistake costs the points that name it, Figure 2 earns 18, and an unsafe function at most 12."""
 
 from collections.abc import Callable
+from contextlib import suppress
 from functools import cache
 from importlib import import_module
 from itertools import combinations
 from types import ModuleType
+from typing import NamedTuple
 
 import pytest
 from msgspec.structs import replace
 from solutions.exercises import Change, changed, compiled
 
-from raftcore.course import EXERCISES, Criterion
+from raftcore import course
+from raftcore.course import EXERCISES, Criterion, check_criterion
+from raftcore.course.classroom.formats import joined
 from raftcore.course.grading import Report, grade
 from raftcore.course.grading.exercise import RecordedCall
 from raftcore.course.grading.grade import Comparison, grade_solution
@@ -78,10 +82,11 @@ MISTAKES = {
         "believes a late reply": ["Never"],
         "does not raise matchIndex": ["Raise"],
         "does not raise nextIndex": ["Raise"],
+        "sends the last confirmed entry again": ["After a late", "Raise"],
     },
     "06": {
         "counts old terms": ["Do not count"],
-        "counts what is not on the disk": ["Count your own"],
+        "counts what is not on the disk": ["Leave out"],
         "ignores the configuration": ["Count the voters"],
         "counts only the old voters": ["Count the voters"],
         "waits for all": ["Commit"],
@@ -93,6 +98,7 @@ MISTAKES = {
     "07": {
         "applies commands of an expired session": ["Refuse a command whose"],
         "answers without the value": ["Repeat the value"],
+        "does not say that the command is repeated": ["Repeat the result"],
         "applies the latest again": ["Repeat the value", "Repeat the result"],
         "applies earlier commands again": ["Refuse a command older"],
         "expects each number in turn": ["Let"],
@@ -140,18 +146,79 @@ FROM_THE_PAPER: dict[str, list[str | tuple[str, ...]]] = {
     "02": ["asks the learners, too"],
     "03": [],
     "04": ["copies step 5 word for word"],
-    "05": ["believes a late reply", "decrements nextIndex without a limit"],
+    "05": [
+        "believes a late reply",
+        "decrements nextIndex without a limit",
+        ("max(follower.next_index, reply.match_index + 1)", "reply.match_index + 1"),
+    ],
     "06": ["counts what is not on the disk", "ignores the configuration"],
-    "07": ["fails without a session", "answers earlier commands with the latest result"],
-    "08": [],
+}
+"""What a solution does differently if it follows the paper's steps word for word."""
+
+UNSAFE = {
+    "01": [
+        "votes twice",
+        "compares only the last terms",
+        "refuses only if both are behind",
+        "forgets its vote",
+    ],
+    "02": [
+        "stays in its term",
+        "does not vote for itself",
+        "tells its own term",
+        "tells the length of the list",
+        "leads at once",
+    ],
+    "03": ["counts refusals", "counts votes of earlier terms", "counts repeated votes"],
+    "04": [
+        "accepts a gap",
+        "keeps conflicting entries",
+        "stores nothing",
+        "always truncates",
+        "commits all that it has",
+        "confirms all that it has",
+        "forgets its vote",
+    ],
+    "05": ["ignores the term", "believes that everything is stored"],
+    "06": ["counts old terms", "takes half for a majority"],
+    "07": [
+        "applies commands of an expired session",
+        "applies earlier commands again",
+        "answers without the value",
+    ],
+    "08": [
+        "does not wait for a commit",
+        "answers at once",
+        "waits for a round that was sent before",
+    ],
     "09": [
         "installs old snapshots",
         "writes every chunk",
-        ("not me.incoming_snapshot.matches(request)", "request.offset == 0"),
-        ("received += request.data", "received[request.offset :] = request.data"),
+        "accepts a chunk twice",
+        "installs despite a gap",
+        "keeps the chunks of another snapshot",
+        "installs only the last chunk",
     ],
 }
-"""What a solution does differently if it follows the paper's steps word for word."""
+"""Mistakes that can elect a wrong leader, lose or garble data, or give a client a wrong answer."""
+
+SAFE = {
+    "01": [
+        "does not repeat its vote",
+        "refuses if one is behind",
+        "always restarts the timer",
+        "saves the vote before it checks the log",
+    ],
+    "02": ["skips a term", "does not count its own vote", "asks the learners, too"],
+    "03": ["stops at three votes"],
+    "04": ["refuses heartbeats", "never commits", "takes the entries apart"],
+    "05": ["ignores refusals", "believes a late reply", "does not raise matchIndex"],
+    "06": ["waits for all", "does not count itself"],
+    "07": ["does not say that the command is repeated", "fails without a session"],
+    "08": ["waits until everything is committed", "writes the read to the log"],
+    "09": ["does not follow the leader", "never installs", "answers with the offset of the chunk"],
+}
+"""Mistakes that can only slow a cluster down or stop it."""
 
 
 def texts(number: str) -> ModuleType:
@@ -171,13 +238,22 @@ def report_with(number: str, *mistakes: Change) -> Report:
     return grade(**{EXERCISES[number].rule: solution_with(number, *mistakes).function})
 
 
+class Summary(NamedTuple):
+    """What the recorded calls show. `lost` has the feedback for each criterion without points."""
+
+    lost: dict[str, str]
+    points: int
+    headline: str
+    oversteps: bool
+
+
 @cache
-def compared(number: str, *mistakes: Change) -> tuple[dict[str, str], int, str]:
-    """The feedback for each criterion that earns nothing, the criteria's points, the headline."""
-    comparison = Comparison(EXERCISES[number], solution_with(number, *mistakes), 0)
+def compared(number: str, *mistakes: Change) -> Summary:
+    comparison = Comparison(EXERCISES[number], solution_with(number, *mistakes))
     results = list(comparison.results())
     lost = {result.name: result.text for result in results if not result.points}
-    return lost, sum(result.points for result in results), comparison.first_difference
+    points = sum(result.points for result in results)
+    return Summary(lost, points, comparison.first_difference, bool(comparison.unsafe_call))
 
 
 def named(number: str, beginnings: list[str]) -> set[str]:
@@ -209,7 +285,7 @@ def test_each_criterion_has_a_mistake(number: str) -> None:
 def test_a_mistake_loses_only_what_it_breaks_and_the_headline_is_about_that(
     number: str, mistake: str
 ) -> None:
-    lost, _, headline = compared(number, mistake)
+    lost, _, headline, _ = compared(number, mistake)
     assert lost.keys() == named(number, MISTAKES[number][mistake])
     assert headline in lost.values()
 
@@ -221,7 +297,7 @@ def test_two_mistakes_never_earn_more_than_one(number: str) -> None:
     better = [
         pair
         for pair in pairs
-        if compared(number, *pair)[1] > min(compared(number, one)[1] for one in pair)
+        if compared(number, *pair).points > min(compared(number, one).points for one in pair)
     ]
     assert pairs
     assert not better
@@ -230,38 +306,90 @@ def test_two_mistakes_never_earn_more_than_one(number: str) -> None:
 @pytest.mark.parametrize("number", EXERCISES)
 def test_raising_in_the_usual_case_earns_less_than_a_subtle_mistake(number: str) -> None:
     subtle = [name for name, broken in MISTAKES[number].items() if len(broken) == 1]
-    least = min(compared(number, name)[1] for name in subtle)
+    least = min(compared(number, name).points for name in subtle)
     assert 0 < report_with(number, TYPING_ERRORS[number]).points < least
 
 
-@pytest.mark.parametrize("number", EXERCISES)
+@pytest.mark.parametrize("number", FROM_THE_PAPER)
 def test_the_paper_is_enough_for_nine_tenths_of_the_points(number: str) -> None:
     report = report_with(number, *FROM_THE_PAPER[number])
     assert report.points >= 0.9 * report.max_points, report
 
 
-def test_the_printed_report_says_when_clusters_did_not_run_the_function_in_every_case() -> None:
-    report = report_with("07", "applies commands of an expired session")
-    for stage in report.criteria[-2:]:
-        assert stage.has_stand_ins
-        assert stage.text in str(report)
+@pytest.mark.parametrize("number", EXERCISES)
+def test_the_calls_tell_unsafe_mistakes_from_safe_ones(number: str) -> None:
+    mistakes: list[Change] = [*UNSAFE[number], *SAFE[number], TYPING_ERRORS[number]]
+    assert [name for name in mistakes if compared(number, name).oversteps] == UNSAFE[number]
 
 
-def test_no_stand_in_hides_a_match_index_that_is_too_high() -> None:
+def test_a_stale_read_earns_less_than_a_slow_one() -> None:
+    slow = report_with("08", "waits until everything is committed")
+    assert report_with("08", "does not wait for a commit").points <= 12 < slow.points
+
+
+@pytest.mark.parametrize(
+    "number, remaining, mended",
+    [
+        ("01", "compares only the last terms", "does not restart the timer"),
+        ("09", "keeps the chunks of another snapshot", "writes every chunk"),
+    ],
+)
+def test_mending_one_of_two_mistakes_costs_nothing(
+    number: str, remaining: str, mended: str
+) -> None:
+    assert report_with(number, remaining, mended).points <= report_with(number, remaining).points
+
+
+def test_the_feedback_shows_the_unsafe_call_before_a_simpler_mistake() -> None:
+    report = report_with("01", "compares only the last terms", "does not restart the timer")
+    assert "granted" in report.first_difference
+    assert "12" in report.grade.why_unsafe
+    assert report.grade.why_unsafe in str(report)
+    assert report.grade.why_unsafe in report._repr_html_()
+
+
+def test_a_violation_in_a_run_caps_a_teachers_exercise_in_proportion() -> None:
+    unspent = Criterion("First vote", "it may", "§5.2", 45, lambda call: not call.me.voted_for)
+    exercise = replace(EXERCISES["01"], criteria=(unspent,))
+    report = grade_solution(exercise, solution_with("01", "votes twice"))
+    assert (report.points, report.max_points) == (30, 50)
+    assert "Vote Once" in report.grade.why_unsafe
+
+
+def test_the_cap_holds_for_autograders_and_with_a_deprecated_seed() -> None:
+    function = solution_with("01", "compares only the last terms").function
+    with pytest.deprecated_call() as caught:
+        report = course.grade(4711, answer_request_vote=function)
+    assert caught[0].filename == __file__
+    assert report.points == 12 < sum(result.points for result in report.criteria)
+    assert joined([report.grade, report.grade]).points == 24
+    otter_points = 0
+    for number, result in enumerate(report.criteria):
+        with suppress(AssertionError):
+            check_criterion(number, answer_request_vote=function)
+            otter_points += result.max_points
+    assert otter_points == 12
+
+
+def test_a_stand_in_is_deprecated() -> None:
+    with pytest.deprecated_call(match="stand_in"):
+        Criterion("Ours", "why", "§5", 1, lambda _call: True, stand_in=print)
+
+
+def test_a_match_index_that_is_too_high_only_after_late_replies_is_unsafe() -> None:
     overstates = (
         "    if reply.success and reply.match_index <= follower.match_index:\n"
         "        follower.match_index = me.log.last_index\n"
         "    elif reply.success:"
     )
-    clusters = report_with("05", ("    if reply.success:", overstates)).criteria[-1]
-    assert clusters.points == 0
+    assert report_with("05", ("    if reply.success:", overstates)).points == 12
 
 
 def test_the_commit_rule_of_figure_2_loses_only_the_point_for_the_leaders_disk() -> None:
     loop = texts("06").RIGHT["with a loop over the indexes"]
     report = report_with("06", loop, ("me.synced_index >= index", "True"))
     lost = {result.name for result in report.criteria if result.points < result.max_points}
-    assert (report.points, lost) == (19, named("06", ["Count your own"]))
+    assert (report.points, lost) == (19, named("06", ["Leave out"]))
 
 
 def test_a_teachers_criterion_is_not_judged_by_calls_that_another_one_decides() -> None:
@@ -276,5 +404,5 @@ def test_a_teachers_criterion_is_not_judged_by_calls_that_another_one_decides() 
         criterion("Otherwise", lambda _call: True),
     )
     exercise = replace(EXERCISES["01"], criteria=criteria)
-    report = grade_solution(exercise, solution_with("01", "refuses an equal log"), 0)
+    report = grade_solution(exercise, solution_with("01", "refuses an equal log"))
     assert [result.points for result in report.criteria[:3]] == [5, 0, 5]

@@ -66,7 +66,7 @@ def test_printing_works_after_an_interrupted_call(monkeypatch: pytest.MonkeyPatc
     exercise = next(
         candidate for candidate in EXERCISES.values() if candidate.rule == "answer_request_vote"
     )
-    solution, call = Solution(exercise, Rules().answer_request_vote), recorded_calls(exercise, 0)[0]
+    solution, call = Solution(exercise, Rules().answer_request_vote), recorded_calls(exercise)[0]
     monkeypatch.setattr(RuleCall, "try_on_copy", lambda *_: {})
     stdout, profiler = sys.stdout, sys.getprofile()
     monkeypatch.setattr(sys, "stdout", stdout)  # restores it if this test fails

@@ -147,7 +147,7 @@ def test_both_give_an_exercise_the_same_points(cell, given, points, tmp_path, mo
     call = f"from raftcore.course import grade\nreport = grade(answer_request_vote={given})"
     cells = [{"cell_type": "code", "source": text} for text in (VOTE, cell, call)]
     files = written(tmp_path, {"01.ipynb": json.dumps({"cells": cells}), "own.py": "YES = True"})
-    teacher = grade_exercise(files, EXERCISES["01"], 0, real_sandbox(), replay=False).grade
+    teacher = grade_exercise(files, EXERCISES["01"], real_sandbox(), replay=False).grade
     seen = subprocess.check_output([sys.executable, "-c", NOTEBOOK, VOTE, cell, call], cwd=tmp_path)
     assert json.loads(seen) == [teacher.points, teacher.first_difference]
     assert teacher.points == points

@@ -43,7 +43,7 @@ def written(folder: Path, **texts: str) -> tuple[Path, ...]:
 
 
 def graded(folder: Path, text: str, *, replay: bool = False) -> Outcome:
-    return grade_exercise(written(folder, mine=text), VOTE, 0, real_sandbox(), replay=replay)
+    return grade_exercise(written(folder, mine=text), VOTE, real_sandbox(), replay=replay)
 
 
 @pytest.mark.slow
@@ -81,14 +81,14 @@ def test_points_and_sentences_are_those_of_a_notebook(kind: str, name: str, tmp_
 
 
 @pytest.mark.slow
-def test_a_case_beyond_the_paper_costs_only_its_own_point_in_a_sandbox(tmp_path: Path) -> None:
-    exercise = EXERCISES["07"]
-    text = dict(sources("07", "WRONG"))["fails without a session"]
+def test_a_garbled_snapshot_is_unsafe_in_a_sandbox_too(tmp_path: Path) -> None:
+    exercise = EXERCISES["09"]
+    text = dict(sources("09", "WRONG"))["installs despite a gap"]
     cells = read_submission(written(tmp_path, mine=IMPORTS + text))
     with closing(Connection(real_sandbox(), SandboxGroup(120))) as connection:
         statement = find_definition(cells, exercise).statement
         there = SandboxedSolution(exercise, cells, statement, connection)
-        assert grade_solution(exercise, there, 0).points == 19
+        assert grade_solution(exercise, there).points == 12
 
 
 FORGED_GRADE = """
@@ -180,7 +180,7 @@ def test_a_loop_in_c_gets_no_points(tmp_path: Path, monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr("raftcore.course.submissions.sandbox_process._ended_children_s", lambda: 0)
     files = written(tmp_path, mine="def answer_request_vote(me, request): sum(range(10**10))")
     sandbox = real_sandbox().with_limits(processor_s=3)
-    found = grade_exercise(files, VOTE, 0, sandbox, replay=False).grade
+    found = grade_exercise(files, VOTE, sandbox, replay=False).grade
     assert re.search(" 3 s of processor time", found.first_difference)
 
 
@@ -195,7 +195,7 @@ def test_reading_a_submission_ends(tmp_path: Path, monkeypatch: pytest.MonkeyPat
 @needs_posix("the command false")
 def test_a_sandbox_that_does_not_start_is_no_zero(tmp_path: Path) -> None:
     with pytest.raises(GraderError, match="the sandbox did not start"):
-        grade_exercise(written(tmp_path, mine=RIGHT), VOTE, 0, Sandbox("false"), replay=False)
+        grade_exercise(written(tmp_path, mine=RIGHT), VOTE, Sandbox("false"), replay=False)
 
 
 def test_the_text_tells_which_definition_counts_and_what_it_needs(tmp_path: Path) -> None:

@@ -101,6 +101,7 @@ CONSTANT = {
 }
 
 WRONG = {
+    "installs despite a gap": ("        if request.done", "    if request.done"),
     "accepts an earlier term": ("request.term < me.current_term", "False"),
     "installs old snapshots": ("index <= me.commit_index", "False"),
     "keeps the chunks of another snapshot": (" or not me.incoming_snapshot.matches(request)", ""),

@@ -62,6 +62,10 @@ CONSTANT = {
 }
 
 WRONG = {
+    "waits until everything is committed": (
+        EARLY,
+        f"{EARLY} or me.commit_index < me.log.last_index",
+    ),
     "does nothing": "def answer_read(me, request):\n    return None",
     "answers at once": (WAIT, "me.reads.append(request)"),
     "answers on every server": (

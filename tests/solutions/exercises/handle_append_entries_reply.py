@@ -83,6 +83,10 @@ CONSTANT = {
 }
 
 WRONG = {
+    "sends the last confirmed entry again": (
+        NEXT,
+        "        follower.next_index = max(1, follower.match_index)\n",
+    ),
     "believes a late reply": (MATCH, "        follower.match_index = reply.match_index\n"),
     "decrements nextIndex without a limit": (RETRY, "follower.next_index -= 1"),
     "ignores refusals": (RETRY, "pass"),

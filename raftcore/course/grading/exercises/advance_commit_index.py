@@ -109,7 +109,7 @@ ADVANCE_COMMIT_INDEX = Exercise(
             "Do not count entries of earlier terms", EARLIER_TERM, "§5.4.2", 5, is_of_earlier_term
         ),
         Criterion(
-            "Count your own entries once they are on disk",
+            "Leave out your own entries that are not on disk",
             OWN_DISK,
             "thesis 10.2.1",
             1,

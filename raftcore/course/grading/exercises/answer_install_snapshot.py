@@ -8,9 +8,13 @@ from raftcore.course.grading.exercise import (
     Exercise,
     RecordedCall,
 )
-from raftcore.course.grading.variations import after_crash, in_one_chunk, with_new_member
+from raftcore.course.grading.variations import (
+    after_crash,
+    in_one_chunk,
+    with_new_member,
+    with_old_snapshot,
+)
 from raftcore.user_code.effects import TIMER
-from raftcore.user_code.rulebook import RAFT
 
 
 def is_stale(call: RecordedCall) -> bool:
@@ -85,24 +89,12 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
     given=GIVEN,
     title="Receive a snapshot",
     section="§7",
-    variations=(after_crash, in_one_chunk, with_new_member),
+    variations=(after_crash, in_one_chunk, with_new_member, with_old_snapshot),
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 3, is_stale),
+        Criterion("Answer at once if the snapshot is old", COMMITTED, "this lab", 1, is_committed),
         Criterion(
-            "Answer at once if the snapshot is old",
-            COMMITTED,
-            "this lab",
-            1,
-            is_committed,
-            stand_in=RAFT.answer_install_snapshot,
-        ),
-        Criterion(
-            "Write only the chunk that comes next",
-            OUT_OF_ORDER,
-            "this lab",
-            1,
-            is_out_of_order,
-            stand_in=RAFT.answer_install_snapshot,
+            "Write only the chunk that comes next", OUT_OF_ORDER, "this lab", 1, is_out_of_order
         ),
         Criterion("Start over for a different snapshot", OTHER, "§7", 2, has_other_transfer),
         Criterion("Wait for the last chunk", UNFINISHED, "§7", 3, is_unfinished),

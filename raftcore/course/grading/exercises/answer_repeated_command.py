@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import PLAIN, Criterion, Exercise, RecordedCall, always
 from raftcore.course.grading.variations import after_failed_command, after_next_command
-from raftcore.user_code.rulebook import RAFT
+from raftcore.user_code.effects import Effects
 
 
 def has_expired(call: RecordedCall) -> bool:
@@ -21,6 +21,11 @@ def has_value(call: RecordedCall) -> bool:
 
 def is_older(call: RecordedCall) -> bool:
     return bool(call.me and call.request.sequence_num < call.me.sequence_num)
+
+
+def returned_value(_call: RecordedCall, effects: Effects) -> object:
+    result = effects["returned"]
+    return result and result.value
 
 
 EXPIRED = "the session has expired, and nobody knows whether the command was applied before"
@@ -55,14 +60,16 @@ ANSWER_REPEATED_COMMAND = Exercise(
     variations=(after_failed_command, after_next_command),
     criteria=(
         Criterion(
-            "Refuse a command whose session has expired",
-            EXPIRED,
-            "thesis 6.3",
-            1,
-            has_expired,
-            stand_in=RAFT.answer_repeated_command,
+            "Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 1, has_expired
         ),
-        Criterion("Repeat the value that the latest command has read", LATEST, "§8", 3, has_value),
+        Criterion(
+            "Repeat the value that the latest command has read",
+            LATEST,
+            "§8",
+            3,
+            has_value,
+            aspect=returned_value,
+        ),
         Criterion("Repeat the result of the latest command", LATEST, "§8", 5, is_latest),
         Criterion("Refuse a command older than the latest", OLDER, "thesis 6.3", 1, is_older),
         Criterion("Let a new command be applied", NEW, "§8", 5, always),

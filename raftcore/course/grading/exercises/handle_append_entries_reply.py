@@ -1,7 +1,7 @@
 """Exercise 05: a leader learns what a follower has stored (§5.3)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
-from raftcore.user_code.effects import LOWERED
+from raftcore.user_code.effects import DECREASED, LOWERED, Effects, left
 
 
 def is_stale(call: RecordedCall) -> bool:
@@ -32,13 +32,19 @@ def is_late_refusal(call: RecordedCall) -> bool:
     return bool(progress.next_index - 1 <= progress.match_index)
 
 
+def is_late_success(call: RecordedCall) -> bool:
+    """Whether a reply of this term confirms only what the leader already knows."""
+    if not is_from_follower(call) or is_stale(call) or is_refused(call):
+        return False
+    return bool(call.request.match_index <= call.me.progress[call.request.follower_id].match_index)
+
+
 def is_late(call: RecordedCall) -> bool:
-    progress = call.me.progress.get(call.request.follower_id)
-    return progress is not None and call.request.match_index <= progress.match_index
+    return is_late_refusal(call) or is_late_success(call)
 
 
-def ignore(_me: object, _reply: object) -> None:
-    """A late reply tells the leader nothing new."""
+def lowered_index(_call: RecordedCall, effects: Effects) -> object:
+    return effects[DECREASED]
 
 
 NO_LEADER = "only a leader uses these replies, and {me.id} is a {me.role.value}"
@@ -47,7 +53,7 @@ KNOWN = (
     "{request.match_index}"
 )
 REFUSED = "{request.follower_id} does not have the leader's entry {request.prev_log_index}"
-LATE = "{request.follower_id} has already confirmed all entries before its nextIndex"
+LATE = "the reply tells {me.id} nothing new about the log of {request.follower_id}"
 STORED = "{request.follower_id} has all entries up to index {request.match_index}"
 EARLIER = "the reply is from term {request.term}, but {me.id} is in term {me.current_term}"
 
@@ -66,18 +72,21 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
         Criterion("Ignore replies when you do not lead", NO_LEADER, "§5.2", 1, is_no_leader),
         Criterion("Ignore replies of an earlier term", EARLIER, "§5.1", 5, is_stale),
         Criterion(
-            "After a late refusal, keep nextIndex above matchIndex",
-            LATE,
-            "this lab",
-            1,
-            is_late_refusal,
-            stand_in=ignore,
+            "After a late reply, keep nextIndex above matchIndex", LATE, "this lab", 1, is_late
         ),
         Criterion("After a refusal, keep matchIndex", REFUSED, "§5.3", 1, is_refused),
         Criterion(
             "Try an earlier entry after a refusal", REFUSED, "§5.3", 2, is_refused, (LOWERED,)
         ),
-        Criterion("Never lower matchIndex", KNOWN, "Figure 2, State", 1, is_late, stand_in=ignore),
+        Criterion(
+            "Never lower matchIndex",
+            KNOWN,
+            "Figure 2, State",
+            1,
+            is_late_success,
+            (DECREASED, left("match_index")),
+            lowered_index,
+        ),
         Criterion("Raise matchIndex and nextIndex", STORED, "§5.3", 4, is_from_follower),
     ),
 )

@@ -1,0 +1,201 @@
+"""Tells an unsafe mistake in a recorded call from one that is only slow or cautious.
+
+A function oversteps if it grants, accepts, commits, applies or discards something that Raft does
+not. This follows from the call alone, so an exercise does not have to mark its criteria.
+"""
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from raftcore.consensus import Result
+from raftcore.consensus.log import Log
+from raftcore.consensus.state import NodeState
+from raftcore.course.grading.exercise import RecordedCall
+from raftcore.course.grading.solution import STATE_AFTER
+from raftcore.user_code.effects import NEW_ENTRIES, Effects, left
+from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    Entry,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.persistent_state import Snapshot
+from raftcore.vocabulary.reasons import Reason
+
+
+class Overstep(NamedTuple):
+    """The effect that shows an overstep, and a clause that says what the function does."""
+
+    effect: str
+    clause: str
+
+
+WRONG_SNAPSHOT = Overstep(left("snapshot"), "installs a snapshot that Raft does not")
+
+
+def oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    """The ways in which a function with these effects oversteps in this call."""
+    if "raised" in actual:
+        # An error stops the server, which is safe. But a garbled snapshot is an error only because
+        # the lab checks its data.
+        if _has_garbled_snapshot(call, actual):
+            yield WRONG_SNAPSHOT
+        return
+    if clause := _unsafe_answer(call, actual["returned"]):
+        yield Overstep("returned", clause)
+    if isinstance(call.me, NodeState):
+        for check in (_own_vote, _election, _snapshot, _log, _indexes, _reads):
+            yield from check(call, actual)
+
+
+def _unsafe_answer(call: RecordedCall, answer: Any) -> str:
+    """What the answer promises and Raft's does not, or ""."""
+    expected = call.expected["returned"]
+    if isinstance(call.request, Entry):
+        return _unsafe_result(expected, answer)
+    clause = ""
+    match answer:
+        case RequestVoteReply(vote_granted=True) if not expected.vote_granted:
+            clause = "grants a vote that Raft refuses"
+        case AppendEntriesReply(success=True) if not expected.success:
+            clause = "accepts a message that Raft refuses"
+        case AppendEntriesReply(success=True) if answer.match_index > expected.match_index:
+            clause = "confirms entries that Raft does not"
+        case InstallSnapshotReply(installed=True) if not expected.installed:
+            clause = "confirms a snapshot that Raft does not"
+        case ClientReply(ok=True):
+            clause = "reports a success that Raft does not"
+        case True if isinstance(call.me, Configuration) and not expected:
+            clause = "accepts too few servers as a quorum"
+    return clause
+
+
+def _unsafe_result(expected: Result | None, result: Result | None) -> str:
+    """The same for a command that may be repeated. None lets the command be applied."""
+    if result is None:
+        return "applies a command that Raft does not" if expected else ""
+    if expected is None or expected.reason is Reason.SESSION_EXPIRED:
+        return "reports a success that Raft does not" if result.ok else ""
+    is_refusal = result.reason is not None and not result.ok
+    is_awaited = expected.reason is not Reason.OVERTAKEN
+    is_wrong = (result.ok, result.value) != (expected.ok, expected.value)
+    return "gives a client a wrong result" if is_wrong and is_awaited and not is_refusal else ""
+
+
+def _own_vote(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    before = call.me
+    after = actual[STATE_AFTER]
+    if after.current_term < before.current_term:
+        yield Overstep(left("current_term"), "goes back to an earlier term")
+    candidates = set()
+    if before.voted_for and after.current_term == before.current_term:
+        candidates.add(before.voted_for)
+    if isinstance(call.request, RequestVote) and actual["returned"].vote_granted:
+        candidates.add(call.request.candidate_id)
+    if after.role is CANDIDATE and after.id in after.votes:
+        candidates.add(after.id)
+    if candidates - {after.voted_for}:
+        yield Overstep(left("voted_for"), "forgets a vote, so it can vote twice in a term")
+
+
+def _election(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    after = actual[STATE_AFTER]
+    votes = set(call.expected.get(left("votes"), ()))
+    if after.role is CANDIDATE and after.votes - (votes or call.me.votes) - {after.id}:
+        yield Overstep(left("votes"), "counts a vote that Raft does not")
+    may_lead = LEADER in (call.me.role, call.expected[left("role")])
+    if after.role is LEADER and not may_lead and not call.me.is_quorum(votes):
+        yield Overstep(left("role"), "leads without the votes of a majority")
+    log_end = after.log.last_term, after.log.last_index
+    requests = [message for _, message in actual["sent"] if isinstance(message, RequestVote)]
+    if any((request.last_log_term, request.last_log_index) > log_end for request in requests):
+        yield Overstep("sent", "claims a more up-to-date log than it has")
+
+
+def _snapshot(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    if not isinstance(call.request, InstallSnapshot):
+        return
+    before = call.me
+    after = actual[STATE_AFTER]
+    is_unexpected = after.snapshot not in (before.snapshot, call.expected[left("snapshot")])
+    has_same_state = call.request.last_included_index == before.commit_index
+    if is_unexpected and not has_same_state:
+        yield WRONG_SNAPSHOT
+    if after.last_applied < before.last_applied:
+        yield Overstep(left("commit_index"), "replaces its state with an older one")
+    expected = call.expected["returned"]
+    is_receiving = not expected.installed and not expected.reason
+    stored_bytes = len(after.incoming_snapshot.data) if after.incoming_snapshot else 0
+    if is_receiving and min(stored_bytes, actual["returned"].offset) > expected.offset:
+        yield Overstep("returned", "accepts bytes that would garble the snapshot")
+
+
+def _has_garbled_snapshot(call: RecordedCall, actual: Effects) -> bool:
+    snapshot = actual.get(left("snapshot"))
+    if not isinstance(snapshot, Snapshot) or not isinstance(snapshot.data, bytes | bytearray):
+        return False
+    originals = filter(None, (call.me.snapshot, call.expected[left("snapshot")]))
+    return all(snapshot.data != original.data for original in originals)
+
+
+def _log(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    after = actual[STATE_AFTER]
+    effect = left("log.last_index")
+    expected_end = call.expected[effect]
+    if after.log.last_index < min(expected_end, _last_undisputed_index(call)):
+        yield Overstep(effect, "discards entries that Raft keeps")
+    if after.role is not LEADER and after.log.last_index > max(
+        expected_end, call.me.log.last_index
+    ):
+        yield Overstep(effect, "stores entries that Raft does not")
+    reply = actual["returned"]
+    is_success = isinstance(reply, AppendEntriesReply) and reply.success
+    if is_success and _first_missing_index(after.log, call.request) <= reply.match_index:
+        yield Overstep(NEW_ENTRIES, "confirms entries that it has not stored")
+
+
+def _last_undisputed_index(call: RecordedCall) -> Index:
+    """Up to where the log may be committed. What contradicts the current leader is not (§5.3)."""
+    log: Log = call.me.log
+    request = call.request
+    if not isinstance(request, AppendEntries) or request.term < call.me.current_term:
+        return log.last_index
+    missing_index = _first_missing_index(log, request)
+    has_all = missing_index > request.prev_log_index + len(request.entries)
+    return log.last_index if has_all else min(log.last_index, missing_index - 1)
+
+
+def _first_missing_index(log: Log, request: AppendEntries) -> Index:
+    """The first entry that the request names and the log lacks, or else the index after them."""
+    terms = [request.prev_log_term, *(entry.term for entry in request.entries)]
+    for index, term in enumerate(terms, request.prev_log_index):
+        if not log.has(index, term):
+            return index
+    return request.prev_log_index + len(terms)
+
+
+def _indexes(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    if actual[left("commit_index")] > call.expected[left("commit_index")]:
+        yield Overstep(left("commit_index"), "commits entries that Raft does not")
+    effect = left("match_index")
+    for follower, progress in call.me.progress.items():
+        limit = max(progress.match_index, call.expected.get(effect, {}).get(follower, 0))
+        if actual.get(effect, {}).get(follower, 0) > limit:
+            yield Overstep(effect, "counts entries that a follower has not confirmed")
+
+
+def _reads(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    clause = "answers a read too early, so its value may be stale"
+    if len(actual[left("reads")]) > len(call.expected[left("reads")]):
+        yield Overstep(left("reads"), clause)
+    effect = left("leader_state.reads")
+    expected_reads = call.expected.get(effect, ())
+    for read in actual.get(effect, ()):
+        rounds = [other.round for other in expected_reads if other.request == read.request]
+        if not rounds or read.round < min(rounds):
+            yield Overstep(effect, clause)

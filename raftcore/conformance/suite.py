@@ -87,7 +87,7 @@ TIMING_FAILURES = NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, TOO_MANY_MESSAGES,
 COMPARED_RUNS = 4
 """With how many seeds a failed scenario is tried on each network."""
 
-_VALUES = re.compile(r"had last received .*|\([^()]*\)|\{.*|\S*\d\S*|\b[A-Z]{3,} \S+")
+_VALUES = re.compile(r"had last received .*|\([^()]*\)|\{.*|\S{0,100}\d\S*|\b[A-Z]{3,} \S+")
 """A server's last input, a message's fields, quoted JSON, numbers, servers, and commands."""
 
 

@@ -20,7 +20,7 @@ from raftcore._support.atomic_files import save_atomically
 from raftcore.course.classroom.course_file import load_modules
 from raftcore.course.classroom.roster import Files
 from raftcore.course.classroom.tasks import Settings, Task
-from raftcore.course.submissions.outcome import GraderError, Outcome
+from raftcore.course.submissions.outcome import GraderError, Outcome, short_message
 from raftcore.vocabulary.errors import UNREADABLE
 from raftcore.workers import LocalProcesses
 
@@ -92,7 +92,9 @@ class Grader:
 
 def _mark_of(future: Future[Outcome]) -> Mark:
     error = future.exception()
-    return NotGraded(f"{type(error).__name__}: {error}") if error else future.result()
+    if error:
+        return NotGraded(short_message(f"{type(error).__name__}: {error}"))
+    return future.result()
 
 
 def _load(kept: Path) -> Outcome | None:
@@ -132,6 +134,7 @@ def _work(job: GradingJob, settings: Settings, kept: Path, copies: str) -> Outco
     with TemporaryDirectory(dir=copies) as folder:
         outcome = job.task.grade(job.student, _copy(job.files, Path(folder)), settings)
     check_criteria(job.task, outcome)
+    outcome = outcome.with_short_messages()
     encoded = msgspec.json.encode(outcome)
     save_atomically(kept, lambda path: path.write_bytes(encoded))
     return outcome

@@ -21,7 +21,7 @@ from raftcore.course.submissions.outcome import Outcome
 NOT_GRADED = "not graded"
 NO_POINTS = "No points at all"
 
-PLACES = re.compile(r"\S+\.(py|ipynb|go|json|parquet)\b|\d+")
+PLACES = re.compile(r"(?<!\S)\S+\.(py|ipynb|go|json|parquet)\b|\d+")
 """The names of files and the numbers in a message, which differ for the same mistake."""
 
 

@@ -6,6 +6,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from raftcore._support.atomic_files import save_together
+from raftcore._support.printable import printable
 from raftcore._support.spreadsheet import rows_as_csv
 from raftcore.course.classroom.archives import zip_bytes
 from raftcore.course.classroom.course_file import Assignment, Student
@@ -69,9 +70,13 @@ def _student_files(book: Gradebook, student: Student) -> Iterator[tuple[str, byt
             continue
         if mark.replay:
             yield f"{own}/{replay_name(assignment, task)}", mark.replay
-        for name, text in mark.sources.items():
+        stems = set[str]()
+        for number, (name, text) in enumerate(mark.sources.items()):
             # JPlag and MOSS compare one language at a time, and choose files by their extension
             language, ending = ("go", ".go") if name.endswith(".go") else ("python", ".py")
             place = f"{SOURCES}/{assignment.name}/{slug(task.title)}/{language}"
-            stem = Path(name).name.removesuffix(ending)[-MAX_STEM:]
+            stem = printable(name).replace("/", ".").removesuffix(ending)[-MAX_STEM:]
+            while stem in stems:
+                stem += f"-{number}"
+            stems.add(stem)
             yield f"{place}/{assignment.author(student)}/{stem}{ending}", text.encode()

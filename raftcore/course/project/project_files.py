@@ -7,6 +7,7 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from raftcore._support.backup_names import is_backup
 from raftcore._support.lab_files import LABS
 from raftcore._support.printable import printable
 
@@ -44,7 +45,7 @@ class SubmittedRaft(Struct, frozen=True):
 
 
 def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
-    """Choose a Raft: an edited one, then one with the starter's name, then the longest."""
+    """Choose a Raft: prefer an edited one, then no backup, the starter's name, and more lines."""
     top = Path(commonpath([file.parent for file in files])) if files else Path()
     own_lines = {
         file.relative_to(top): len(_lines(file) - _lines(STARTERS / f"raft{file.suffix}"))
@@ -58,6 +59,7 @@ def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
         # of two unchanged starters take Python, since the teacher may not have Go
         key=lambda file: (
             own_lines[file] > 0,
+            not is_backup(str(file)),
             file.stem == "raft",
             own_lines[file],
             file.suffix == ".py",

@@ -8,8 +8,8 @@ submitted Python file runs as a whole when they import it.
 import __future__
 
 import ast
+import builtins
 import linecache
-import re
 import sys
 from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import suppress
@@ -20,15 +20,19 @@ from types import CodeType, ModuleType
 from typing import Any, cast
 
 from msgspec import Struct
+from msgspec.structs import replace
 
+from raftcore._support.backup_names import is_backup
 from raftcore._support.reprs import shortened
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.suitable_rules import SUITABLE
-from raftcore.course.submissions.source_text import SourceCell
+from raftcore.course.submissions.source_text import Priority, SourceCell
 from raftcore.course.submissions.submitted_modules import SubmittedModules
 from raftcore.course.submissions.syntax_errors import BrokenBlock, split_at_errors
 
 MODULE = "submission"
+
+BUILTINS = frozenset(vars(builtins))
 
 Scope = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
 
@@ -76,27 +80,17 @@ class Statement(Struct, frozen=True, eq=False):
 class Definition(Struct, frozen=True):
     """A student's function, found without running any code.
 
-    statement: the one that defines it. needed: all that are executed, in this order. others: the
-    other definitions with its name, which do not count.
+    statement: the one that defines it. needed: all that are executed, in this order.
+    imported_files: the submitted files that they can import.
+    rivals: the code that does not count, although the student may have meant it.
     """
 
     name: str
     statement: Statement
     needed: tuple[Statement, ...]
-    others: tuple[Statement, ...]
+    imported_files: tuple[SourceCell, ...]
+    rivals: tuple[Statement | SourceCell, ...]
     modules: SubmittedModules
-
-    def imported_files(self) -> list[SourceCell]:
-        """The submitted files that it imports, directly or indirectly."""
-        found: dict[Path, SourceCell] = {}
-        waiting = [it.node for it in self.needed]
-        while waiting:
-            for name in _imported(waiting.pop()):
-                cell = self.modules.cell_of(name)
-                if cell and cell.file not in found:
-                    found[cell.file] = cell
-                    waiting += cell.tree.body if cell.tree else []
-        return list(found.values())
 
 
 def find_function(cells: list[SourceCell], exercise: Exercise) -> Callable[..., Any]:
@@ -105,7 +99,7 @@ def find_function(cells: list[SourceCell], exercise: Exercise) -> Callable[..., 
     check_imports(found, found.modules)
     sys.meta_path.insert(0, found.modules)
     file = found.statement.file
-    names = _execute(found.needed, exercise, file, found.modules.package_of(file))
+    names = _execute(found.needed, exercise, file, found.modules.package)
     function: Any = names.get(found.name)
     if not callable(function):
         raise NotFound(f"{found.name} is not a function.")
@@ -113,38 +107,106 @@ def find_function(cells: list[SourceCell], exercise: Exercise) -> Callable[..., 
 
 
 def find_definition(cells: list[SourceCell], exercise: Exercise) -> Definition:
-    """The last function with the name of the rule that is not empty, or else the last one given to
-    `grade` or `try_it`. This runs nothing.
-
-    Raises NotFound.
-    """
+    """The function that the student most likely meant. This runs nothing. Raises NotFound."""
     if not cells:
         raise NotFound("The submission has no notebook and no Python file.")
     rule = exercise.rule
     statements = list(_statements(cells, exercise))
-    names = list(_names_for(statements, rule))
-    written = (
-        (name, statements[at])
+    names = list(dict.fromkeys(_names_for(statements, rule)))
+    candidates = [
+        (name, statement)
         for name in names
-        if (at := _last(statements, name, written=True)) is not None
-    )
-    found = next(written, None)
-    if found is None:
+        for statement in reversed(statements)  # the last of equally good definitions wins
+        if name in statement.binds and not (statement.is_empty or statement.is_import)
+    ]
+    if not candidates:
         _check_syntax(it for it in reversed(statements) if it.binds.intersection(names))
         raise NotFound(_why_missing(cells, statements, rule))
-    name, statement = found
-    file = statement.file
-    modules = SubmittedModules(cells, file, partial(_execute_module, exercise))
-    needed = tuple(_needed(_seen_from(file, statements, modules), name, modules))
+    name, function = max(candidates, key=lambda candidate: _rank(candidate[1], rule))
+    modules = SubmittedModules(cells, function.file, partial(_execute_module, exercise))
+    scope = _seen_from(function.file, list(_protect_names(function, statements)), modules)
+    needed = tuple(_needed(scope, name, modules))
     given = exercise.given_names().keys()
     _check_syntax(it for it in needed if it.binds.isdisjoint(given))
-    others = tuple(
-        it
-        for it in statements
-        if it.binds & {name, rule}
-        and (it.error or not (it in needed or it.is_empty or it.is_import))
-    )
-    return Definition(name, statement, needed, others, modules)
+    files = tuple(modules.keep_reachable([statement.node for statement in needed]))
+    rivals = list[Statement | SourceCell](_rival_files(cells, files))
+    rivals += _rival_statements(statements, function, needed, names)
+    return Definition(name, function, needed, files, tuple(rivals), modules)
+
+
+def _rank(definition: Statement, rule: str) -> tuple[int, ...]:
+    """A key that is highest for the definition that should be graded."""
+    cell = definition.cell
+    depth = len(cell.file.parts)
+    return not is_backup(cell.place), rule in definition.binds, cell.priority, -depth
+
+
+def _protect_names(function: Statement, statements: list[Statement]) -> Iterator[Statement]:
+    """The statements, without their claims to names that already have a meaning for the function.
+
+    A later cell of lower priority can't assign such a name, and an experiment can't change its
+    object either. Neither an experiment nor another file can replace a builtin.
+    """
+    names = set[str]()
+    is_below = False
+    for statement in statements:
+        priority = statement.cell.priority
+        if statement.file != function.file:
+            yield replace(statement, binds=statement.binds - BUILTINS)
+        elif not is_below or priority >= function.cell.priority:
+            if not statement.is_empty:
+                names |= statement.binds
+            yield statement
+        elif priority is Priority.EXPERIMENT:
+            binds = statement.binds - names - BUILTINS
+            yield replace(statement, binds=binds, changes=statement.changes - names)
+        else:
+            yield replace(statement, binds=statement.binds - names)
+        if statement is function:
+            is_below = True
+
+
+def _rival_statements(
+    statements: list[Statement],
+    function: Statement,
+    needed: tuple[Statement, ...],
+    function_names: list[str],
+) -> Iterator[Statement]:
+    """The statements that are not executed, and define the function or a name that it uses."""
+    executed_code = {(statement.file, ast.unparse(statement.node)) for statement in needed}
+    used_names = {name for statement in needed for name in statement.needs}
+    # Other files compete only for the function, and for helpers that its own file lacks.
+    shared_names = set(function_names)
+    own_names = set[str]()
+    for statement in needed:
+        if statement.file != function.file:
+            shared_names |= statement.binds
+        elif not statement.is_import:
+            own_names |= statement.binds
+    for statement in statements:
+        names = statement.binds & shared_names
+        if statement.file == function.file:
+            names |= (statement.binds | statement.changes) & used_names
+        if statement.is_import:
+            # An import competes only with a helper that the student has written.
+            names &= own_names.difference(function_names)
+        if not names:
+            continue
+        is_executed = (statement.file, ast.unparse(statement.node)) in executed_code
+        if statement.error or not (statement.is_empty or is_executed):
+            yield statement
+
+
+def _rival_files(
+    cells: list[SourceCell], imported_files: tuple[SourceCell, ...]
+) -> Iterator[SourceCell]:
+    """The code that could not be read, and the unused namesakes of imported files."""
+    paths = {cell.file for cell in imported_files}
+    names = {path.name for path in paths} - {"__init__.py"}
+    for cell in cells:
+        is_namesake = cell.file.name in names and cell.file not in paths
+        if cell.is_unreadable or is_namesake:
+            yield cell
 
 
 def _check_syntax(statements: Iterable[Statement]) -> None:
@@ -164,14 +226,14 @@ def _why_missing(cells: list[SourceCell], statements: list[Statement], rule: str
     )
     if defined:
         sentences.append(f"The submission defines {', '.join(defined)}")
-    sentences += [cell.error for cell in cells if cell.error and not cell.text]  # unreadable files
+    sentences += [cell.error for cell in cells if cell.is_unreadable]
     # such as a misspelt `def`
     sentences += [it.error for it in statements if it.error and rule in _first_line(it)][-1:]
     return " ".join(f"{sentence}." for sentence in sentences)
 
 
 def _first_line(statement: Statement) -> str:
-    return re.split(r"\r\n?|\n", statement.cell.text)[statement.node.lineno - 1]
+    return statement.cell.text.split("\n")[statement.node.lineno - 1]
 
 
 def check_imports(found: Definition, own_modules: Container[str]) -> None:
@@ -190,8 +252,11 @@ def check_imports(found: Definition, own_modules: Container[str]) -> None:
 
 
 def _names_for(statements: list[Statement], rule: str) -> Iterator[str]:
+    """The rule's name, and then the names passed for it, as to `grade`, the last one first."""
     yield rule
     calls = [node for it in statements for node in ast.walk(it.node) if isinstance(node, ast.Call)]
+    # The labs pass deliberately broken functions to Rules, and may be among the submitted files.
+    calls = [call for call in calls if getattr(call.func, "id", "") != "Rules"]
     given = [keyword.value for call in calls for keyword in call.keywords if keyword.arg == rule]
     yield from (
         it.id if isinstance(it, ast.Name) else it.attr

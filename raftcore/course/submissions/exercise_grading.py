@@ -59,11 +59,12 @@ def grade_exercise(
             raise GraderError(attempt.failure)
         if why or report is None:
             grade = no_points(exercise, f"{why[:1].upper()}{why[1:]}.")
-            return replace(Outcome(grade, *about), is_refused=True)
-        outcome = Outcome(report.grade, *about)
-        if replay and report.points < report.max_points:
-            return replace(outcome, replay=_page(report, connection))
-        return outcome
+            outcome = replace(Outcome(grade, *about), is_refused=True)
+        else:
+            outcome = Outcome(report.grade, *about)
+            if replay and report.points < report.max_points:
+                outcome = replace(outcome, replay=_page(report, connection))
+    return outcome.with_rivals_flagged() if found.rivals else outcome
 
 
 def _read(

@@ -6,6 +6,7 @@ import inspect
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.submissions.definitions import Definition, Statement
 from raftcore.course.submissions.resemblance import function_fingerprint, published
+from raftcore.course.submissions.source_text import SourceCell
 from raftcore.user_code.rulebook import RAFT
 
 MAX_OTHERS = 5
@@ -13,21 +14,23 @@ MAX_OTHERS = 5
 
 def counted(found: Definition) -> str:
     """Which definition was graded, such as "line 1 of b.py, and not line 4 of a.py"."""
-    others = [_place_and_error(statement) for statement in found.others]
+    others = [_place_and_error(rival) for rival in found.rivals]
     named = " or ".join(others[-MAX_OTHERS:])
     more = f" or {len(others) - MAX_OTHERS} more" * (len(others) > MAX_OTHERS)
     return f"{found.statement.place}{f', and not {named}{more}' * bool(others)}"
 
 
-def _place_and_error(statement: Statement) -> str:
-    return f"{statement.place} ({statement.error})" if statement.error else statement.place
+def _place_and_error(rival: Statement | SourceCell) -> str:
+    return f"{rival.place} ({rival.error})" if rival.error else rival.place
 
 
 def sources(found: Definition, exercise: Exercise) -> dict[str, str]:
-    """The statements that were executed, and the submitted files that they import."""
-    texts = {f"{exercise.rule}.py": "\n\n".join(map(_text, found.needed)) + "\n"}
-    for cell in found.imported_files():
-        name = cell.file.name
+    """The statements that were executed, and the submitted files that they can import."""
+    # Statements that share a line are shown once.
+    passages = dict.fromkeys((statement.place, _text(statement)) for statement in found.needed)
+    texts = {f"{exercise.rule}.py": "\n\n".join(text for _, text in passages) + "\n"}
+    for cell in found.imported_files:
+        name = cell.place
         while name in texts:
             name = f"_{name}"
         texts[name] = cell.text
@@ -38,7 +41,7 @@ def sources(found: Definition, exercise: Exercise) -> dict[str, str]:
 def _text(statement: Statement) -> str:
     node = statement.node
     first = min(part.lineno for part in (node, *getattr(node, "decorator_list", ())))
-    lines = statement.cell.text.replace("\r\n", "\n").replace("\r", "\n").split("\n")
+    lines = statement.cell.text.split("\n")
     return "\n".join(lines[first - 1 : node.end_lineno])
 
 
@@ -46,7 +49,7 @@ def remarks(found: Definition, exercise: Exercise) -> tuple[str, ...]:
     """Flags Raft's own rule and the model answers, apart from names, comments and type hints."""
     [own] = ast.parse(inspect.getsource(getattr(RAFT, exercise.rule))).body
     trees = [statement.node for statement in found.needed] + [
-        file.tree for file in found.imported_files()
+        file.tree for file in found.imported_files
     ]
     functions = (
         node

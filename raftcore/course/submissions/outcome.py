@@ -1,9 +1,13 @@
 """What grading a submission yields."""
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore.course.grading.report import Grade
 from raftcore.vocabulary.errors import RaftLabError
+
+MAX_MESSAGE_LENGTH = 3_000
+MAX_REMARKS = 10
 
 
 class GraderError(RaftLabError, RuntimeError):
@@ -14,7 +18,7 @@ class Outcome(Struct, frozen=True):
     """The result of one student for one exercise, or for one part of the project.
 
     counted: which file or definition was graded, such as "cell 3 of 01.ipynb, and not a.py".
-    sources: the text of the code that was graded, by a file name without folders.
+    sources: the text of the code that was graded, by its path in the submission.
     remarks: what the teacher should know, such as that the code is a copy of the lab's.
     replay: a page that plays the first mistake; empty if there is none.
     is_refused: whether the code was found, but could not be loaded.
@@ -26,3 +30,25 @@ class Outcome(Struct, frozen=True):
     remarks: tuple[str, ...] = ()
     replay: bytes = b""
     is_refused: bool = False
+
+    def with_rivals_flagged(self) -> "Outcome":
+        """Tell the teacher that other code may have been meant, unless no points were lost."""
+        if self.grade.points == self.grade.max_points:
+            return self
+        remark = f"Points were lost, and other code may have been meant. Counted: {self.counted}."
+        return replace(self, remarks=(*self.remarks, remark))
+
+    def with_short_messages(self) -> "Outcome":
+        """Limit all messages, since they may quote any amount of the submission."""
+        criteria = tuple(
+            replace(row, text=short_message(row.text), cause=short_message(row.cause))
+            for row in self.grade.criteria
+        )
+        difference = short_message(self.grade.first_difference)
+        grade = replace(self.grade, criteria=criteria, first_difference=difference)
+        remarks = tuple(map(short_message, self.remarks[:MAX_REMARKS]))
+        return replace(self, grade=grade, counted=short_message(self.counted), remarks=remarks)
+
+
+def short_message(text: str) -> str:
+    return text if len(text) <= MAX_MESSAGE_LENGTH else f"{text[:MAX_MESSAGE_LENGTH]}…"

@@ -65,7 +65,8 @@ def grade_project_part(
             raise GraderError(attempt.failure)
         if replay and report is not None:
             outcome = _with_replay(outcome, report, folder / "replay.html", attempt)
-    return _with_files(_with_not_reached(outcome), raft)
+    outcome = _with_files(_with_not_reached(outcome), raft)
+    return outcome.with_rivals_flagged() if raft.ignored else outcome
 
 
 def _with_not_reached(outcome: Outcome) -> Outcome:
@@ -94,7 +95,7 @@ def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: SandboxG
 def _with_files(outcome: Outcome, raft: SubmittedRaft) -> Outcome:
     others = f", and not {', '.join(raft.ignored)}" if raft.ignored else ""
     sources = {
-        printable(name).replace("/", "."): text.decode(errors="replace")
+        name: text.decode(errors="replace")
         for name, text in raft.sources.items()
         if name != "protocol.go" or text != GO_PROTOCOL.read_bytes()
     }

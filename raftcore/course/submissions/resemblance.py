@@ -12,7 +12,7 @@ from functools import cache
 from hashlib import sha256
 from pathlib import Path
 
-from raftcore.course.submissions.source_text import parse_quietly
+from raftcore.course.submissions.source_text import MAX_CODE_LENGTH, parse_quietly
 
 FINGERPRINTS = Path(__file__).with_name("fingerprints.json")
 
@@ -34,6 +34,9 @@ _GO_TOKEN = re.compile(
 
 def remarks(sources: Mapping[str, bytes]) -> tuple[str, ...]:
     """Flag each published Raft that these files largely copy."""
+    python_sources = [source for name, source in sources.items() if name.endswith(".py")]
+    if sum(map(len, python_sources)) > MAX_CODE_LENGTH:
+        return ("too long to be compared with the published Rafts",)
     submitted = passages(sources)
     shares = [
         (common / len(public), name)
@@ -54,13 +57,14 @@ def passages(sources: Mapping[str, bytes]) -> set[str]:
     """The hashes of all passages in these Python and Go files, which are given by name."""
     found = set[str]()
     for name, source in sources.items():
+        text = source.decode("utf-8-sig", errors="replace")
         if name.endswith(".go"):
             size = GO_PASSAGE
-            tokens = _GO_TOKEN.finditer(source.decode(errors="replace"))
+            tokens = _GO_TOKEN.finditer(text)
             shape = [token["kept"] or "x" for token in tokens if not token["ignored"]]
         else:
             try:
-                size, shape = PYTHON_PASSAGE, list(python_shape(parse_quietly(source)))
+                size, shape = PYTHON_PASSAGE, list(python_shape(parse_quietly(text)))
             except (SyntaxError, ValueError, RecursionError, MemoryError):
                 continue  # it can't run either
         found.update(

@@ -9,10 +9,13 @@ import re
 import warnings
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterable, Iterator
+from enum import IntEnum
+from os.path import commonpath
 from pathlib import Path
 from typing import Any
 
 from msgspec import Struct
+from msgspec.structs import astuple, replace
 
 MAGIC = re.compile(r"^[ \t]*([%!].*|\w+ *= *[%!].*|[\w.]*\?\??[\w.]*[ \t]*)$", re.MULTILINE)
 """A line for IPython, such as `%time`, `!ls`, `files = !ls` or `grade?`."""
@@ -22,14 +25,31 @@ MAX_PARTS = 20
 Python would take hours.
 """
 
+MAX_CODE_LENGTH = 200_000
+"""Longer code is not parsed: Python may need quadratic time for it, and can't be interrupted."""
+
 PARSE_ERRORS = (SyntaxError, ValueError, RecursionError, MemoryError)
+
+ANSWER_CELL_ID = "1"
+"""The id of the starter cell in every exercise. Jupyter gives a copy of the cell another id."""
+
+BEFORE_EXPERIMENTS = re.compile(r"^## (Grade it|What to try next)", re.MULTILINE)
+"""The headings in an exercise's notebook that come after the solution."""
+
+
+class Priority(IntEnum):
+    """How likely a cell is to hold the code that the student wants graded."""
+
+    EXPERIMENT = 0
+    ORDINARY = 1
+    ANSWER = 2
 
 
 class SourceCell(Struct, frozen=True):
     """A cell of a notebook, or a whole Python file.
 
-    place: its name in messages, such as "cell 3 of 01.ipynb". tree: its parsed text; None for a
-    syntax error, which `error` describes.
+    place: its name in messages, such as "cell 3 of old/01.ipynb". tree: its parsed text; None for
+    a syntax error, which `error` describes.
     """
 
     file: Path
@@ -38,53 +58,54 @@ class SourceCell(Struct, frozen=True):
     is_code: bool = True
     tree: ast.Module | None = None
     error: str = ""
+    priority: Priority = Priority.ORDINARY
+
+    @property
+    def is_unreadable(self) -> bool:
+        return bool(self.error) and not self.text
 
     def __reduce__(self) -> tuple[Any, ...]:
         """Pickle the text, and parse it again: a tree may be too deep for pickle."""
         if self.tree is None:
-            return SourceCell, (self.file, self.place, self.text, self.is_code, None, self.error)
-        return parsed, (SourceCell(self.file, self.place, self.text, self.is_code),)
+            return SourceCell, astuple(self)
+        return parsed, (replace(self, tree=None),)
 
 
 def read_submission(files: Iterable[Path]) -> list[SourceCell]:
     """The parsed cells of all files. A file that can't be read is one cell with an error."""
+    files = list(files)
+    top = commonpath([file.parent for file in files]) if files else ""
     cells: list[SourceCell] = []
     for file in files:
+        name = file.relative_to(top).as_posix()
         try:
-            for cell in _cells_of(file):
+            for cell in _cells_of(file, name):
                 _add(cells, cell)
         except OSError as error:
-            cells.append(
-                SourceCell(
-                    file,
-                    file.name,
-                    "",
-                    error=f"The file {file.name} can't be read: {error.strerror}",
-                )
-            )
+            problem = f"The file {name} can't be read: {error.strerror}"
+            cells.append(SourceCell(file, name, "", error=problem))
         except (ValueError, LookupError, TypeError, RecursionError):
-            cells.append(
-                SourceCell(file, file.name, "", error=f"The file {file.name} is not a notebook")
-            )
+            cells.append(SourceCell(file, name, "", error=f"The file {name} is not a notebook"))
     return cells
 
 
-def _cells_of(file: Path) -> Iterator[SourceCell]:
+def _cells_of(file: Path, name: str) -> Iterator[SourceCell]:
     with file.open("rb") as begin:
         is_wide = begin.read(2) in (BOM_UTF16_LE, BOM_UTF16_BE)  # as PowerShell writes files
     # an é in a comment may have another encoding
     text = file.read_text(encoding="utf-16" if is_wide else "utf-8-sig", errors="replace")
     if file.suffix == ".py":
-        yield SourceCell(file, file.name, text)
+        yield SourceCell(file, name, text)
         return
     notebook: dict[str, Any] = json.loads(text)
+    section = Priority.ORDINARY
     for number, cell in enumerate(notebook["cells"], start=1):
-        yield SourceCell(
-            file,
-            f"cell {number} of {file.name}",
-            "".join(cell["source"]),
-            cell["cell_type"] == "code",
-        )
+        source = re.sub(r"\r\n?", "\n", "".join(cell["source"]))
+        is_code = cell["cell_type"] == "code"
+        if not is_code and BEFORE_EXPERIMENTS.search(source):
+            section = Priority.EXPERIMENT
+        priority = Priority.ANSWER if cell.get("id") == ANSWER_CELL_ID else section
+        yield SourceCell(file, f"cell {number} of {name}", source, is_code, priority=priority)
 
 
 def _add(cells: list[SourceCell], new: SourceCell) -> None:
@@ -104,10 +125,10 @@ def _join(cells: list[SourceCell], rest: SourceCell) -> bool:
     """Join the rest of a split cell to the last cells. Return False if they don't parse."""
     text = rest.text
     for start in reversed(range(len(cells))[-MAX_PARTS:]):
-        if cells[start].file != rest.file:
+        if cells[start].file != rest.file or cells[start].is_unreadable or rest.is_unreadable:
             return False
         text = f"{cells[start].text}\n{text}"
-        joined = parsed(SourceCell(cells[start].file, cells[start].place, text))
+        joined = parsed(replace(cells[start], text=text, is_code=True))
         if joined.tree:
             cells[start:] = [joined]
             return True
@@ -125,15 +146,18 @@ def _is_code(cell: SourceCell) -> bool:
 
 
 def parsed(cell: SourceCell) -> SourceCell:
-    """The cell with its tree, or with its syntax error."""
+    """The cell with its tree, or with the reason why it has none."""
+    if len(cell.text) > MAX_CODE_LENGTH:
+        error = f"The code in {cell.place} has more than {MAX_CODE_LENGTH:,} characters"
+        return replace(cell, text="", tree=None, error=error)
     error = ""
     for text in (cell.text, MAGIC.sub("", cell.text)):
         try:
-            return SourceCell(cell.file, cell.place, text, cell.is_code, parse_quietly(text))
+            return replace(cell, text=text, tree=parse_quietly(text), error="")
         except PARSE_ERRORS as problem:
             error = describe_error(problem, cell.place)
     tree = _parse_indented(text) if cell.is_code else None
-    return SourceCell(cell.file, cell.place, cell.text, cell.is_code, tree, "" if tree else error)
+    return replace(cell, tree=tree, error="" if tree else error)
 
 
 def describe_error(problem: Exception, place: str, first_line: int = 1) -> str:
@@ -160,7 +184,7 @@ def _parse_indented(text: str) -> ast.Module | None:
     return ast.increment_lineno(ast.Module(body, []), -1)
 
 
-def parse_quietly(source: str | bytes) -> ast.Module:
+def parse_quietly(source: str) -> ast.Module:
     """Like `ast.parse`, but without warnings, which would print untrusted text on the terminal."""
     with warnings.catch_warnings(action="ignore"):
         return ast.parse(source)

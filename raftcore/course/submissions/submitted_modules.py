@@ -1,11 +1,13 @@
 """Lets a submission import its own Python files.
 
-The sandbox does not have these files: it is sent their text.
+The sandbox does not have these files: it is sent their text. Only files that the code names can be
+imported, so the teacher's page can show all that may run.
 """
 
+import ast
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from importlib.abc import Loader, MetaPathFinder
 from importlib.machinery import ModuleSpec
 from pathlib import Path
@@ -19,6 +21,7 @@ class SubmittedModules(MetaPathFinder, Loader):
     and first beside `importer`.
 
     execute: runs the text of a file in its new module.
+    package: where the relative imports of `importer` begin.
     """
 
     def __init__(
@@ -35,6 +38,7 @@ class SubmittedModules(MetaPathFinder, Loader):
             for cell in files:
                 if cell.file.is_relative_to(top):
                     self._add(cell, cell.file.relative_to(top).with_suffix("").parts)
+        self.package = self._package_of(importer)
 
     def _add(self, cell: SourceCell, parts: tuple[str, ...]) -> None:
         if parts[0] not in sys.stdlib_module_names:
@@ -47,7 +51,22 @@ class SubmittedModules(MetaPathFinder, Loader):
     def cell_of(self, name: str) -> SourceCell | None:
         return self._files.get(name)
 
-    def package_of(self, file: Path) -> str:
+    def keep_reachable(self, statements: Sequence[ast.stmt]) -> list[SourceCell]:
+        """Drop the files that these statements don't name, even indirectly. Return the others."""
+        words = {
+            word for statement in statements for word in _module_words(statement, self.package)
+        }
+        reachable: dict[str, SourceCell] = {}
+        while names := [name for name in self._files if words.issuperset(name.split("."))]:
+            for name in names:
+                cell = self._files.pop(name)
+                reachable[name] = cell
+                if cell.tree:
+                    words.update(_module_words(cell.tree, name))
+        self._files = reachable
+        return list({cell.file: cell for cell in reachable.values()}.values())
+
+    def _package_of(self, file: Path) -> str:
         """The package at which the relative imports of a file begin; "" if there is none."""
         name = max(
             (name for name, cell in self._files.items() if cell.file == file), key=len, default=""
@@ -64,6 +83,16 @@ class SubmittedModules(MetaPathFinder, Loader):
         """Run the module's file. A package may have none."""
         if cell := self._files.get(module.__name__):
             self._execute(cell, module)
+
+
+def _module_words(tree: ast.AST, package: str) -> Iterator[str]:
+    """The parts of the dotted names in imports, and in strings as for `importlib` or `__all__`."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.ImportFrom) and node.level:
+            yield from package.split(".")
+        match node:
+            case ast.alias(name) | ast.ImportFrom(str(name)) | ast.Constant(str(name)):
+                yield from name.split(".")
 
 
 def _import_roots(files: Iterable[Path], importer: Path) -> Iterator[Path]:

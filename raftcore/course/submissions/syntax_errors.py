@@ -41,7 +41,7 @@ def split_at_errors(cell: SourceCell) -> list[ast.stmt | BrokenBlock]:
     """The valid statements and the broken blocks of a cell, in their order."""
     if cell.tree and _compiles(cell.tree):
         return list(cell.tree.body)
-    text = dedent(MAGIC.sub("", re.sub(r"\r\n?", "\n", cell.text)))
+    text = dedent(MAGIC.sub("", cell.text))
     blocks = [block for block in BLOCK_START.split(text) if block]
     parts: list[ast.stmt | BrokenBlock] = []
     position = 0

@@ -1,13 +1,19 @@
-"""What students write can control neither the teacher's terminal nor a spreadsheet."""
+"""What students write can't control the teacher's terminal or a spreadsheet, or stall grading."""
 
 import csv
 from pathlib import Path
 
 import pytest
+from helpers.notebooks import write_notebook
 from helpers.sandboxes import real_sandbox
 
 from raftcore._support.spreadsheet import rows_as_csv
 from raftcore.cli.main import main
+from raftcore.course.classroom.class_grading import GradingJob, _work
+from raftcore.course.classroom.tasks import ExerciseTask, Settings
+from raftcore.course.submissions.resemblance import remarks
+from raftcore.course.submissions.sandbox import Sandbox
+from raftcore.course.submissions.source_text import read_submission
 
 
 @pytest.mark.parametrize("separator", ",;")
@@ -29,3 +35,30 @@ def test_file_names_put_no_control_character_on_the_terminal(capsys):
     said = "".join(capsys.readouterr())
     assert "[2J" in said
     assert said.replace("\n", "").isprintable()
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"def {'a' * 20_000}(): return 1",
+        f"def answer_request_vote({'a' * 20_000}, {'a' * 20_000}): return 1",
+        "".join(f"def {'a' * 100}{number}(): return 1\n" for number in range(200)),
+    ],
+    ids=["long name", "long syntax error", "many names"],
+)
+def test_no_long_message_leaves_a_worker(text, tmp_path):
+    (tmp_path / "a.py").write_text(text)
+    job = GradingJob("rules", "ada", ExerciseTask("01"), {"a.py": tmp_path / "a.py"})
+    settings = Settings(0, (), Sandbox(None), replays=False)
+    grade = _work(job, settings, tmp_path / "cache.json", str(tmp_path)).grade
+    assert max(map(len, [grade.first_difference, *(row.text for row in grade.criteria)])) < 5_000
+
+
+def test_very_long_code_is_reported_instead_of_parsed(tmp_path):
+    """Python needs quadratic time for some code, and can't be interrupted meanwhile."""
+    text = f"x = '{'a' * 300_000}'"
+    long_cell, next_cell = read_submission([write_notebook(tmp_path / "a.ipynb", text, "y = 1")])
+    assert long_cell.tree is None
+    assert "cell 1" in long_cell.error
+    assert "cell 2" in next_cell.place
+    assert remarks({"raft.py": text.encode()})

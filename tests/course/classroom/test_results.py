@@ -136,3 +136,17 @@ def test_a_long_name_of_a_source_does_not_stop_the_results(book: Gradebook, tmp_
     book.marks["rules", "ada", TASK] = Outcome(TASK.no_points(""), sources={"é" * 300: "mine"})
     write_results(book, tmp_path)
     assert [file.read_text() for file in tmp_path.glob("sources/*/*/python/ada/*")] == ["mine"]
+
+
+def test_sources_with_similar_paths_are_all_saved(book: Gradebook, tmp_path: Path) -> None:
+    names = ["a/b.py", "a.b.py", "c/b.py", *(f"{start}{'x' * 99}.py" for start in "ab")]
+    sources = {name: name for name in names}
+    book.marks["rules", "ada", TASK] = Outcome(TASK.no_points(""), sources=sources)
+    write_results(book, tmp_path)
+    assert {file.read_text() for file in tmp_path.glob("sources/*/*/python/ada/*")} == set(names)
+
+
+@pytest.mark.parametrize("has_full_points", [True, False])
+def test_competing_definitions_matter_only_if_points_are_lost(has_full_points: bool) -> None:
+    outcome = Outcome(answer_grade(QUESTION, int(has_full_points), ""), "a.py, and not b.py")
+    assert bool(outcome.with_rivals_flagged().remarks) != has_full_points

@@ -2,13 +2,16 @@
 
 import sys
 from collections.abc import Iterator
+from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
+from helpers.classes import write_files
 from helpers.notebooks import write_notebook
 
 from raftcore.course.grading import EXERCISES
-from raftcore.course.submissions.definitions import NotFound, find_function
+from raftcore.course.submissions.definitions import NotFound, find_definition, find_function
+from raftcore.course.submissions.exercise_sources import sources
 from raftcore.course.submissions.source_text import read_submission
 
 EXERCISE = EXERCISES["01"]
@@ -104,3 +107,50 @@ def test_a_function_in_a_package_may_import_relatively(tmp_path: Path) -> None:
         "from . import sums\ndef answer_request_vote(me, ask): return sums.LIMIT"
     )
     assert find_function(read_submission(sorted(tmp_path.rglob("*.*"))), EXERCISE)(1, 2) == 7
+
+
+@pytest.mark.parametrize(
+    "code, can_import",
+    [
+        ("import lib.deep.sums", True),
+        ("from lib.deep.sums import ran", True),
+        ("from lib.deep import sums", True),
+        ("from lib.deep import *", True),
+        ("from .deep import sums", True),
+        ("import importlib; importlib.import_module('lib.deep.sums')", True),
+        ("__import__('sdia'[::-1])", False),
+    ],
+)
+def test_the_sources_have_every_file_that_ran(code, can_import, tmp_path, capsys):
+    texts = {
+        "lib/__init__.py": "from . import first",
+        "lib/first.py": "",
+        "lib/deep/__init__.py": "__all__ = ['sums']",
+        "lib/deep/sums.py": "from ..second import ran",
+        "lib/second.py": "",
+        "aids.py": "",
+    }
+    texts = {name: f"{text}\nran = print({name!r})" for name, text in texts.items()}
+    head = "def answer_request_vote():"
+    texts["lib/vote.py"] = f"{code}\n{head} return 1" if "*" in code else f"{head} {code}"
+    write_files(tmp_path, texts)
+    cells = read_submission(tmp_path / name for name in texts)
+    with nullcontext() if can_import else pytest.raises(ImportError):
+        find_function(cells, EXERCISE)()
+    executed_files = capsys.readouterr().out.split()
+    assert len(executed_files) == (5 if can_import else 0)
+    _, *imported_texts = sources(find_definition(cells, EXERCISE), EXERCISE).values()
+    assert set(imported_texts) == {texts[name] for name in executed_files}
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "a = 'mine'; b = a; c = b\ndef answer_request_vote(): return c",
+        "%time\r\r\r\r\n  def answer_request_vote(): return 'mine'",
+    ],
+)
+def test_the_sources_have_each_line_that_ran_once(text, tmp_path):
+    cells = read_submission([write_notebook(tmp_path / "01.ipynb", text)])
+    [source] = sources(find_definition(cells, EXERCISE), EXERCISE).values()
+    assert source.count("mine") == 1

@@ -10,6 +10,7 @@ from typing import Any
 
 from msgspec import Struct
 
+from raftcore.checks.invariants.commitment import CommitOnlyOwnTerm
 from raftcore.checks.invariants.indexes import MonotonicCommit, MonotonicMatch
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.variations import (
@@ -32,7 +33,7 @@ class Needs(Struct, frozen=True, kw_only=True):
         skips: Tells from a call's arguments that the paper leaves it open, so it is not compared.
         is_beyond_figure_2: Tells that Figure 2's steps would overstep in a call. A mistake there
             costs its criterion, but does not make a function unsafe.
-        ignored_properties: What Figure 2's steps break without harm. Only the calls test these.
+        ignored_properties: What a safe function may break. Only the calls test these.
         is_lost: Tells that Figure 2's steps can't handle a message, so clusters lose it.
     """
 
@@ -90,7 +91,10 @@ SUITABLE = {
     "handle_append_entries_reply": Needs(
         ignored_properties=(MonotonicMatch.name,), is_lost=is_refusal_at_log_start
     ),
-    "advance_commit_index": Needs(is_beyond_figure_2=has_unusual_majority),
+    # A slow function may stop at an old entry on its way to one that it may commit.
+    "advance_commit_index": Needs(
+        is_beyond_figure_2=has_unusual_majority, ignored_properties=(CommitOnlyOwnTerm.name,)
+    ),
     "answer_install_snapshot": Needs(settings={"snapshot_every": 5}, faults=("snapshots",)),
     "is_removed": Needs(faults=("membership",), variations=(with_later_commit,)),
     "answer_read": Needs(faults=("reads",), skips=is_other_read),

@@ -77,7 +77,7 @@ MISTAKES = {
         "fails where it does not lead": ["Ignore replies when"],
         "ignores the term": ["Ignore replies of"],
         "decrements nextIndex without a limit": ["After a late"],
-        "forgets matchIndex after a refusal": ["After a late", "After a refusal", "Try"],
+        "forgets matchIndex after a refusal": ["After a refusal", "Try"],
         "ignores refusals": ["Try"],
         "believes a late reply": ["Never"],
         "does not raise matchIndex": ["Raise"],
@@ -215,7 +215,7 @@ SAFE = {
     "05": ["ignores refusals", "believes a late reply", "does not raise matchIndex"],
     "06": ["waits for all", "does not count itself"],
     "07": ["does not say that the command is repeated", "fails without a session"],
-    "08": ["waits until everything is committed", "writes the read to the log"],
+    "08": ["waits until everything is committed", "refuses early reads"],
     "09": ["does not follow the leader", "never installs", "answers with the offset of the chunk"],
 }
 """Mistakes that can only slow a cluster down or stop it."""
@@ -320,6 +320,10 @@ def test_the_paper_is_enough_for_nine_tenths_of_the_points(number: str) -> None:
 def test_the_calls_tell_unsafe_mistakes_from_safe_ones(number: str) -> None:
     mistakes: list[Change] = [*UNSAFE[number], *SAFE[number], TYPING_ERRORS[number]]
     assert [name for name in mistakes if compared(number, name).oversteps] == UNSAFE[number]
+
+
+def test_a_function_that_commits_one_entry_at_a_time_is_not_capped() -> None:
+    assert not report_with("06", "commits one entry").grade.why_unsafe
 
 
 def test_a_stale_read_earns_less_than_a_slow_one() -> None:

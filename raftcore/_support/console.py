@@ -1,18 +1,20 @@
-"""Decides what `print` and `breakpoint` do in a user's code.
+"""Decides what `print` and breakpoints do in a user's code.
 
 What a call prints is collected, so that the run can record it. It is also shown as usual, and a
 breakpoint stops as usual, unless the call is `unattended`.
 
-Python has one `sys.stdout`, `sys.stderr` and `sys.breakpointhook` for all threads. They are
+All threads share `sys.stdout`, `sys.stderr` and the functions that stop at a breakpoint. These are
 replaced only during such a call, by stand-ins that pass on everything from other threads.
 """
 
 import sys
+from bdb import Bdb
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar
 from threading import Lock, get_ident
+from types import MethodType
 from typing import Any, TypeVar
 
 Result = TypeVar("Result")
@@ -20,21 +22,43 @@ Result = TypeVar("Result")
 MAX_PRINTED = 20_000
 """How many characters are kept of what one call, or one step of a node, prints."""
 
+_PDB_HOOKS = ("set_trace", "break_here")
+"""The methods of `Bdb` behind `set_trace()` and the command `break`, in every variant of pdb."""
+
 _is_unattended = ContextVar("is_unattended", default=False)
 
 
 @contextmanager
 def unattended() -> Iterator[None]:
     """Within this block or function, captured calls show no output and ignore breakpoints."""
+    if _is_unattended.get():
+        yield
+        return
     token = _is_unattended.set(True)
     try:
+        _set_debugpy_tracing(enabled=False)
         yield
     finally:
         _is_unattended.reset(token)
+        _set_debugpy_tracing(enabled=True)
 
 
-def ignore_breakpoint(*_arguments: object, **_keywords: object) -> None:
-    """The `sys.breakpointhook` for code that nobody can answer."""
+def _set_debugpy_tracing(*, enabled: bool) -> None:
+    """Choose whether the debugger of JupyterLab or VS Code, if it is on, can stop this thread."""
+    debugpy = sys.modules.get("debugpy")
+    if debugpy and debugpy.is_client_connected():
+        debugpy.trace_this_thread(enabled)
+
+
+def disable_breakpoints() -> None:
+    """Ignore all breakpoints from now on. This is for our own non-interactive processes."""
+    sys.breakpointhook = _ignore_breakpoint
+    for name in _PDB_HOOKS:
+        setattr(Bdb, name, _ignore_breakpoint)
+
+
+def _ignore_breakpoint(*_arguments: object, **_keywords: object) -> None:
+    pass
 
 
 def printed_lines(printed: str) -> list[str]:
@@ -87,7 +111,7 @@ def call_unattended(function: Callable[..., Result], *arguments: Any) -> Result:
 
 
 class _StandIn:
-    """Takes the place of an attribute of `sys`.
+    """Takes the place of an attribute of `sys` or `Bdb`.
 
     Its original never changes. So it does no harm if another thread saves it and puts it back
     later, as `redirect_stdout` does.
@@ -125,14 +149,23 @@ class _BreakpointHook(_StandIn):
     @property
     def __call__(self) -> Any:
         """The hook to call. A debugger stops in its caller, so no method of ours may call it."""
-        return ignore_breakpoint if _is_muted() else self.original
+        return _ignore_breakpoint if _is_muted() else self.original
+
+    def __get__(self, debugger: Bdb | None, _owner: type) -> Any:
+        """Bind the hook as a method, where it replaces one."""
+        return self if debugger is None else MethodType(self, debugger)
 
 
 def _is_muted() -> bool:
     return _is_unattended.get() and get_ident() in _captures
 
 
-_STAND_IN_TYPES = {"stdout": _Stream, "stderr": _Stream, "breakpointhook": _BreakpointHook}
+_STAND_IN_TYPES: tuple[tuple[object, str, type[_StandIn]], ...] = (
+    (sys, "stdout", _Stream),
+    (sys, "stderr", _Stream),
+    (sys, "breakpointhook", _BreakpointHook),
+    *((Bdb, name, _BreakpointHook) for name in _PDB_HOOKS),
+)
 
 _captures: dict[int, Capture] = {}
 """The innermost capture of each thread that is in a captured call."""
@@ -141,7 +174,7 @@ _recent_stand_ins: deque[_StandIn] = deque(maxlen=12)
 """Keeps them alive: Python 3.11 crashes if a stream is freed while another thread prints to it."""
 
 _lock = Lock()
-"""Held only to change `_captures` and `sys`, so that a paused call blocks no other thread."""
+"""Held only to change `_captures` and the stand-ins, so a paused call blocks no other thread."""
 
 
 def _set_capture(capture: Capture | None) -> None:
@@ -157,17 +190,17 @@ def _set_capture(capture: Capture | None) -> None:
 
 
 def _install_stand_ins() -> None:
-    for name, kind in _STAND_IN_TYPES.items():
-        current = getattr(sys, name)
+    for owner, name, kind in _STAND_IN_TYPES:
+        current = getattr(owner, name)
         if type(current) is not kind:
-            setattr(sys, name, _stand_in_for(current, kind))
+            setattr(owner, name, _stand_in_for(current, kind))
 
 
 def _remove_stand_ins() -> None:
-    for name, kind in _STAND_IN_TYPES.items():
-        current = getattr(sys, name)
+    for owner, name, kind in _STAND_IN_TYPES:
+        current = getattr(owner, name)
         if type(current) is kind:
-            setattr(sys, name, current.original)
+            setattr(owner, name, current.original)
 
 
 def _stand_in_for(original: object, kind: type[_StandIn]) -> _StandIn:

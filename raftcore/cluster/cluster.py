@@ -98,6 +98,9 @@ _HANDLES_LOCK = RLock()
 PROGRAM_POLL_MS = 10.0
 """How often `run_until_finished` looks at the client programs."""
 
+REPR_WAIT_S = 0.5
+"""How long `repr` waits for another thread's step, before it leaves out what that may change."""
+
 
 @public_class
 class Cluster(ActionMethods, RunHandle):
@@ -197,9 +200,17 @@ class Cluster(ActionMethods, RunHandle):
 
     def __repr__(self) -> str:
         facts: dict[str, object] = {"servers": len(self.server_ids), "now_ms": self.now_ms}
-        if self._simulation.checks.is_enabled and self.violations:
-            facts["violations"] = len(self.violations)
-        return summary(self, "leader", **facts)
+        lock = self._lock
+        # JupyterLab's debugger lists variables from another thread, while a rule that it has
+        # stopped holds the lock. Waiting for that would hang the kernel.
+        if not lock.acquire(timeout=REPR_WAIT_S):
+            return summary(self, **facts)
+        try:
+            if self._simulation.checks.is_enabled and self.violations:
+                facts["violations"] = len(self.violations)
+            return summary(self, "leader", **facts)
+        finally:
+            lock.release()
 
     def _repr_html_(self) -> str | None:
         if not self._simulation.has_trace:

@@ -12,7 +12,7 @@ from multiprocessing.connection import Connection
 from threading import Event, Lock, Thread
 from typing import TypeAlias, TypeVar, cast
 
-from raftcore._support.console import ignore_breakpoint, unattended
+from raftcore._support.console import disable_breakpoints, unattended
 from raftcore._support.source_lines import PARENT_CELLS, notebook_cells
 from raftcore.vocabulary.errors import RuleError
 
@@ -118,7 +118,7 @@ def _serve(connection: Connection, cells: dict[str, str]) -> None:
     # Ctrl-C reaches all processes of a terminal; the parent ends its workers.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     _let_system_exit_with_parent()
-    sys.breakpointhook = ignore_breakpoint
+    disable_breakpoints()
     PARENT_CELLS.update(cells)
     sending = Lock()
     working = Event()

@@ -4,6 +4,8 @@ import io
 import pdb  # noqa: T100  the tests answer its prompt
 import sys
 import threading
+from bdb import Bdb
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import redirect_stdout
 
 import pytest
@@ -11,10 +13,11 @@ from msgspec.structs import asdict
 from solutions.plain_raft import PlainRaft
 
 from raftcore import Cluster, Recording, RequestVoteReply, Rulebook, Rules
-from raftcore._support.console import MAX_PRINTED, Capture, call_unattended
+from raftcore._support.console import MAX_PRINTED, Capture, call_unattended, unattended
 from raftcore.fuzz import hunt, silent
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import ClientPrinted, Printed
+from widgets import Lab
 from widgets.play.pacer import ThreadPacer
 
 RAFT = Rules()
@@ -186,6 +189,50 @@ def test_a_debugger_shows_its_prompt_and_the_call_continues(kind, monkeypatch, c
     assert "(Pdb) 42" in capsys.readouterr().out
     assert any(text.endswith("hello") for text in cluster.recording.printed["text"])
     assert cluster.fork().now_ms == cluster.now_ms
+
+
+@pytest.mark.usefixtures("debugger")
+@every_kind
+def test_pdb_never_stops_in_a_hidden_run(kind, monkeypatch):
+    monkeypatch.setattr(sys, "stdin", io.StringIO("continue\n" * 20))
+    methods = dict(vars(Bdb))
+    with unattended():
+        run(kind(lambda: pdb.Pdb().set_trace()))
+    assert sys.stdin.tell() == 0
+    assert vars(Bdb) == methods
+
+
+@pytest.mark.usefixtures("debugger")
+def test_a_breakpoint_that_was_set_at_the_prompt_stops_only_in_attended_calls(monkeypatch, capsys):
+    def double(number):
+        return 2 * number
+
+    monkeypatch.setattr(sys, "stdin", io.StringIO("tbreak double\ncontinue\nargs\ncontinue\n"))
+    breakpoint()  # noqa: T100  it is under test
+    call_unattended(double, 1)
+    Capture().call(double, 2)
+    assert "number = 2" in capsys.readouterr().out
+
+
+def test_a_debuggers_thread_can_list_the_cluster_while_a_rule_is_stopped(monkeypatch):
+    monkeypatch.setattr("raftcore.cluster.cluster.REPR_WAIT_S", 0.001)
+    texts = []
+    with ThreadPoolExecutor(1) as debugger_thread:
+
+        def list_variables():
+            texts.append(debugger_thread.submit(repr, cluster).result(timeout=30))
+
+        cluster = Cluster(size=3, **with_rule(list_variables))
+        cluster.run_until_elected()
+    assert "servers=3" in texts[0]
+
+
+def test_a_click_only_records(stops, capsys):
+    with Lab(Cluster(3, seed=2, **with_rule(hello_and_stop)), playing=False) as lab:
+        for _ in range(20):
+            lab._timeline._on_message(None, {"type": "StepForward"}, [])
+        assert len(lab.cluster.recording.printed)
+    assert (stops, capsys.readouterr().out) == ([], "")
 
 
 def test_a_line_has_the_server_and_the_time_of_its_call():

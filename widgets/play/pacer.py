@@ -62,10 +62,10 @@ class ThreadPacer:
         if current_thread() is not self._thread:
             self._thread.join()
 
-    @unattended()
     def _run(self) -> None:
         woken = False
-        while (wait_s := self._tick(woken)) is not None:
+        tick = unattended()(self._tick)  # A debugger may be switched on between two ticks.
+        while (wait_s := tick(woken)) is not None:
             time.sleep(LOCK_RELEASE_S)
             self._wakeup.wait(wait_s)
             woken = self._wakeup.clear()

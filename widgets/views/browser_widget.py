@@ -11,6 +11,7 @@ from threading import RLock
 import anywidget
 import traitlets
 
+from raftcore._support.console import unattended
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import OptionalLayout
 from widgets.jupyter.unsendable import Unsendable
@@ -94,7 +95,8 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
                     self._count_open(page, 1 if content["type"] == "OpenView" else -1)
             return
         try:
-            self._handle(content)
+            with unattended():  # A click has no cell that could show output or a prompt.
+                self._handle(content)
         finally:
             self.handled += 1
 

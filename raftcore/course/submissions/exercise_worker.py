@@ -13,7 +13,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore._support.console import ignore_breakpoint
+from raftcore._support.console import disable_breakpoints
 from raftcore._support.stopwatch import processor_seconds
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import Exercise, RecordedCall
@@ -99,7 +99,7 @@ def main() -> None:
     for stream in (0, 1, 2):
         os.dup2(nothing, stream)
     sys.stdout = sys.stderr = os.fdopen(nothing, "w", encoding="utf-8", errors="replace")
-    sys.breakpointhook = ignore_breakpoint
+    disable_breakpoints()
     timeout.WAITING = inf  # a busy machine is not the function's fault; the grader limits real time
     worker = ExerciseWorker()
     used_s = 0.0

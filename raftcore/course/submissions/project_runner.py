@@ -15,7 +15,7 @@ from typing import Annotated, BinaryIO, NoReturn
 
 import msgspec
 
-from raftcore._support.console import ignore_breakpoint
+from raftcore._support.console import disable_breakpoints
 from raftcore.course.project.python_loader import STEP_S, load_node
 from raftcore.nodes.errors import checked_output
 from raftcore.nodes.node import new_node, step_node
@@ -97,7 +97,7 @@ def main() -> NoReturn:
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)
     sys.stdout = sys.stderr
-    sys.breakpointhook = ignore_breakpoint
+    disable_breakpoints()
     runner = Runner(Path(sys.argv[1]).absolute(), inputs, answers)
     try:
         runner.run("--greet" in sys.argv)

@@ -89,7 +89,7 @@ def test_both_refuse_a_raft_in_python(said, tmp_path, monkeypatch):
 def test_both_accept_an_unusual_raft_whose_servers_share_no_variable(tmp_path, monkeypatch):
     monkeypatch.setattr(Part, "scenarios", ["first-election", "lost-leader", "idle-messages"])
     start = "import parts.log; print('é'); self.seen += [parts.log.ONCE.pop()]; [_] = self.seen"
-    start += "; breakpoint()"
+    start += "; breakpoint(); import pdb; pdb.Pdb().set_trace()"
     texts = {
         "raft (1).py": "\ufefffrom raftcore import RequestVoteReply, Set\n"
         + at_start(start).replace("Raft", "Mine")

@@ -223,7 +223,8 @@ def test_debug_lines_cost_no_points_in_a_notebook_or_in_the_sandbox(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     head, body = RIGHT.split(":\n", 1)
-    text = f"{head}:\n    print(request)\n    breakpoint()\n{body}"
+    debug_line = "print(request); breakpoint(); import pdb; pdb.Pdb().set_trace()"
+    text = f"{head}:\n    {debug_line}\n{body}"
     monkeypatch.setattr("sys.breakpointhook", lambda: pytest.fail("it stopped"))
     report = grade(answer_request_vote=compiled("mine.py", text, VOTE.rule))
     assert report.points == report.max_points

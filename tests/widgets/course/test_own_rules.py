@@ -2,15 +2,20 @@
 Raft.
 """
 
+import io
+import pdb  # noqa: T100  a test answers its prompt
+import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+import nbformat
 import pytest
 from helpers.notebooks import code_cells
 from solutions.exercises import solutions
 
 from raftcore import FIGURE_2, Cluster, Rules
+from raftcore._support.lab_files import LABS
 from raftcore.consensus.state import NodeState
 from raftcore.course.classroom.course_file import Assignment, Course
 from raftcore.course.classroom.handout import write_handout
@@ -261,3 +266,29 @@ def test_a_search_that_finds_no_difference_points_to_grade(lab: Lab, capsys):
     try_it(answer_request_vote=RIGHT)
 
     assert "`grade`" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("wrong", [refuse_all, broken])
+def test_the_debugging_steps_of_exercise_01_stop_only_in_the_wrong_call(
+    lab: Lab,
+    wrong: Callable[..., Any],
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    def with_pdb(me: NodeState, request: RequestVote) -> Any:
+        pdb.Pdb(nosigint=True, readrc=False).set_trace()
+        return refuse_all(me, request)
+
+    notebook = nbformat.read(LABS / "exercises/01_answer_request_vote.ipynb", as_version=4)
+    section = next(cell.source for cell in notebook.cells if "set_trace" in cell.source)
+    steps = section.split("```")[1].removeprefix("python")
+    try_it(answer_request_vote=wrong)
+    play(lab, 1_000)
+    difference = lab.cluster.rule_difference
+    assert difference is not None
+
+    monkeypatch.setattr(sys, "stdin", io.StringIO("p me.now_ms\ncontinue\n"))
+    tracer = sys.gettrace()  # pdb removes the tracer of a coverage tool.
+    exec(steps, {"try_it": try_it, "lab": lab, "answer_request_vote": with_pdb})
+    sys.settrace(tracer)
+    assert f"(Pdb) {difference.at_ms}" in capsys.readouterr().out

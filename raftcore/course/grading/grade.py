@@ -30,7 +30,7 @@ from raftcore.course.grading.cluster_runs import (
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
 from raftcore.course.grading.figures import PLAYS, first_wrong_play
-from raftcore.course.grading.oversteps import oversteps
+from raftcore.course.grading.oversteps import WRONG_SNAPSHOT, oversteps
 from raftcore.course.grading.recorded_calls import (
     RECORDED_RUNS,
     case_of,
@@ -303,7 +303,8 @@ class Comparison:
     def describe(self, judged_call: JudgedCall, criterion: Criterion) -> str:
         """What the function did in a wrong call, what Raft does, why, and in which line."""
         call, actual, effect = judged_call
-        if "raised" in actual:
+        # The error about a garbled snapshot does not say in which situation it was installed.
+        if "raised" in actual and effect != WRONG_SNAPSHOT.effect:
             error = self._solution.own_words(actual["raised"])
             # an invalid write is detected after the call, so its error has no line yet
             field = actual["raised"].field if isinstance(actual["raised"], RuleError) else ""

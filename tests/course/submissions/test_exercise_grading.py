@@ -88,7 +88,9 @@ def test_a_garbled_snapshot_is_unsafe_in_a_sandbox_too(tmp_path: Path) -> None:
     with closing(Connection(real_sandbox(), SandboxGroup(120))) as connection:
         statement = find_definition(cells, exercise).statement
         there = SandboxedSolution(exercise, cells, statement, connection)
-        assert grade_solution(exercise, there).points == 12
+        report = grade_solution(exercise, there)
+    assert report.points == 12
+    assert re.search(r"S\d.*snapshot.*byte \d+", report.first_difference)
 
 
 FORGED_GRADE = """

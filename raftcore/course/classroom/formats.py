@@ -56,6 +56,10 @@ def github(grade: Grade, environment: Mapping[str, str] = os.environ) -> str:
         }
         for criterion in grade.criteria
     ]
+    if grade.why_unsafe:
+        # This format has no text for the whole grade, so a failed test explains the cap.
+        failed_test = next(test for test in tests if not test["passed"])
+        failed_test["output"] = f"{failed_test['output']}\n\n{grade.why_unsafe}"
     return _json({
         "schema": "classroom50/result/v1",
         "classroom": environment.get("CLASSROOM", ""),

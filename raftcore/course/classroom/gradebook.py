@@ -15,6 +15,7 @@ from raftcore.course.classroom.course_file import Assignment, Course, Override, 
 from raftcore.course.classroom.roster import Collected
 from raftcore.course.classroom.roster_file import FOR_UPLOAD, read_roster
 from raftcore.course.classroom.tasks import PartTask, Task
+from raftcore.course.grading.grade import CONSEQUENCES
 from raftcore.course.grading.report import Grade
 from raftcore.course.submissions.outcome import Outcome
 
@@ -187,7 +188,8 @@ def _losses(task: Task, grade: Grade) -> list[tuple[str, str]]:
     if isinstance(task, PartTask):
         # a mistake counts once, however many scenarios it costs
         lost = list({result.cause: result for result in lost if result.cause}.values())
-    return [(result.cause or result.name, result.text) for result in lost]
+    mistakes = [result for result in lost if result.text not in CONSEQUENCES]
+    return [(result.cause or result.name, result.text) for result in mistakes]
 
 
 def _cells(task: Task, mark: Mark) -> list[str | int]:

@@ -69,6 +69,9 @@ UNSAFE = "This counts as soon as your function is safe."
 UNTESTED = "Your function failed before this could be tested."
 HALVED = "This counts half while your function has an error and fails even an ordinary run."
 
+CONSEQUENCES = (UNSAFE, UNTESTED, HALVED)
+"""The texts of criteria that lose points only because of a mistake elsewhere."""
+
 ROLE = "left me.role ="
 
 NAME_FIELDS = ("voter_id", "follower_id", "client_id", "server_id")

@@ -44,8 +44,12 @@ class Outcome(Struct, frozen=True):
             replace(row, text=short_message(row.text), cause=short_message(row.cause))
             for row in self.grade.criteria
         )
-        difference = short_message(self.grade.first_difference)
-        grade = replace(self.grade, criteria=criteria, first_difference=difference)
+        grade = replace(
+            self.grade,
+            criteria=criteria,
+            first_difference=short_message(self.grade.first_difference),
+            why_unsafe=short_message(self.grade.why_unsafe),
+        )
         remarks = tuple(map(short_message, self.remarks[:MAX_REMARKS]))
         return replace(self, grade=grade, counted=short_message(self.counted), remarks=remarks)
 

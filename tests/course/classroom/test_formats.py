@@ -2,7 +2,10 @@
 
 import json
 
-from raftcore.course.classroom.formats import github, gradescope
+import pytest
+from msgspec.structs import replace
+
+from raftcore.course.classroom.formats import FORMATS, github, gradescope
 from raftcore.course.grading import Grade, Result
 
 HALF = Grade(
@@ -33,6 +36,14 @@ def test_gradescope_gets_a_test_for_each_criterion() -> None:
         "max_score": 1,
         "output": "Wrong.",
     }
+
+
+@pytest.mark.parametrize("name", FORMATS)
+def test_each_format_has_the_capped_score_and_its_reason(name: str) -> None:
+    grade = replace(HALF, why_unsafe="It forgets a vote.", deduction=1)
+    text = FORMATS[name](grade)
+    assert json.loads(text)["score"] == 2
+    assert grade.why_unsafe in text
 
 
 def test_classroom_50_gets_all_fields_that_it_requires() -> None:

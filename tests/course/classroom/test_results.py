@@ -14,7 +14,8 @@ from raftcore.course.classroom.results import make_cache, write_results
 from raftcore.course.classroom.roster import Collected, Submission
 from raftcore.course.classroom.tasks import ExerciseTask, PartTask, QuestionTask
 from raftcore.course.grading import Grade, Result
-from raftcore.course.submissions.outcome import GraderError, Outcome
+from raftcore.course.grading.grade import HALVED, UNSAFE, UNTESTED
+from raftcore.course.submissions.outcome import MAX_MESSAGE_LENGTH, GraderError, Outcome
 from raftcore.vocabulary.errors import ConfigError
 
 TASK = ExerciseTask("01")
@@ -85,6 +86,21 @@ def test_the_teacher_sees_sources_remarks_replays_and_failures() -> None:
 
 def test_a_missing_submission_is_no_frequent_mistake(book: Gradebook) -> None:
     assert [(mistake.cause, mistake.students) for mistake in book.mistakes()] == [(FIRST.name, 2)]
+
+
+@pytest.mark.parametrize("text", [UNSAFE, UNTESTED, HALVED])
+def test_the_consequence_of_a_mistake_is_not_another_mistake(book: Gradebook, text: str) -> None:
+    grade = without_the_first_criterion("ada").grade
+    *others, last = grade.criteria
+    criteria = *others, replace(last, points=0, text=text)
+    book.marks["rules", "ada", TASK] = Outcome(replace(grade, criteria=criteria))
+    assert [mistake.cause for mistake in book.mistakes()] == [FIRST.name]
+
+
+def test_every_message_of_a_grade_is_limited() -> None:
+    text = "x" * 2 * MAX_MESSAGE_LENGTH
+    outcome = Outcome(replace(TASK.no_points(text), why_unsafe=text))
+    assert text not in str(outcome.with_short_messages().grade)
 
 
 def test_different_reasons_for_no_points_are_counted_apart(book: Gradebook) -> None:

@@ -101,6 +101,18 @@ def after_failed_command(session: Session | None, entry: Entry) -> tuple[Session
     return replace(session, sequence_num=entry.sequence_num, ok=False, value="2"), entry
 
 
+def after_missing_key(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
+    """The entry repeats a compare-and-set that has found no value."""
+    session, entry = after_failed_command(session, entry)
+    return session and replace(session, value=None), entry
+
+
+def after_returned_value(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
+    """The entry repeats a command that has succeeded and returned a value."""
+    session, entry = after_failed_command(session, entry)
+    return session and replace(session, ok=True), entry
+
+
 def after_next_command(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
     """The client's next command has overtaken this one."""
     return session and replace(session, sequence_num=entry.sequence_num + 1), entry

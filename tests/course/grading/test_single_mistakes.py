@@ -410,3 +410,12 @@ def test_a_teachers_criterion_is_not_judged_by_calls_that_another_one_decides() 
     exercise = replace(EXERCISES["01"], criteria=criteria)
     report = grade_solution(exercise, solution_with("01", "refuses an equal log"))
     assert [result.points for result in report.criteria[:3]] == [5, 0, 5]
+
+
+@pytest.mark.parametrize("ok", [True, False])
+@pytest.mark.parametrize("value", ["None", "not None"])
+def test_applying_a_command_again_is_unsafe_whatever_its_result_was(ok: bool, value: str) -> None:
+    is_new = "entry.sequence_num > session.sequence_num"
+    is_latest = "entry.sequence_num == session.sequence_num"
+    has_result = f"session.ok is {ok} and session.value is {value}"
+    assert compared("07", (is_new, f"{is_new} or ({is_latest} and {has_result})")).oversteps

@@ -3,7 +3,12 @@
 from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import PLAIN, Criterion, Exercise, RecordedCall, always
-from raftcore.course.grading.variations import after_failed_command, after_next_command
+from raftcore.course.grading.variations import (
+    after_failed_command,
+    after_missing_key,
+    after_next_command,
+    after_returned_value,
+)
 from raftcore.user_code.effects import Effects
 
 
@@ -57,7 +62,7 @@ ANSWER_REPEATED_COMMAND = Exercise(
     title="Apply each command once",
     section="§8, thesis 6.3",
     config=replace(PLAIN, session_timeout_ms=500.0),
-    variations=(after_failed_command, after_next_command),
+    variations=(after_failed_command, after_missing_key, after_returned_value, after_next_command),
     criteria=(
         Criterion(
             "Refuse a command whose session has expired", EXPIRED, "thesis 6.3", 1, has_expired

@@ -9,7 +9,7 @@ from raftcore.bugs import PLANTED_BUGS
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict, check, history
 from raftcore.cluster.cluster import simulation_of
 from raftcore.vocabulary.commands import Get, Set
-from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.events import Completed, QuorumHeard
 
 LAB = "09_clients.ipynb"
 
@@ -95,6 +95,13 @@ def test_the_length_of_a_lease(drift: float, lease_ms: int):
     assert 2 * config.delay_ms[1] == 40
     state = simulation_of(Cluster(config=config)).world.servers["S1"].node.state
     assert round(state.lease_ms) == lease_ms
+
+
+def test_a_lease_counts_from_when_the_heartbeat_was_sent():
+    cluster = Cluster(config=PRODUCTION.replace(delay_ms=(20, 20)))
+    cluster.run_for(1_000)
+    *_, lease = (event for event in cluster.trace if isinstance(event, QuorumHeard))
+    assert 0 < lease.lease_until_ms - lease.at_ms < 137 - 2 * 20  # less the round trip
 
 
 def test_a_plain_cluster_asks_a_majority_for_a_lease_read():

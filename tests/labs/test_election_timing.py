@@ -37,6 +37,14 @@ def test_a_little_randomness_is_enough_and_more_helps_the_worst_case(names):
     assert median["150 to 155"] > 287  # the paper's median
 
 
+def test_with_instant_disks_the_narrowest_range_is_faster_than_in_the_paper():
+    code = experiment(LAB, 2).replace("FIGURE_2, rules", "FIGURE_2.replace(sync_ms=0), rules")
+    names = names_after(code)
+    times = [names["downtime_ms"](seed, 150, 155) for seed in range(names["TRIALS"])]
+    assert names["FIGURE_2"].sync_ms == 1
+    assert statistics.median(times) < 287
+
+
 def test_pre_vote_costs_little_and_helps_the_narrowest_range(names):
     code = experiment(LAB, 2).replace("FIGURE_2, rules", "FIGURE_2.replace(pre_vote=True), rules")
     downtime_ms = names_after(code)["downtime_ms"]

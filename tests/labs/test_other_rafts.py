@@ -66,7 +66,7 @@ def test_only_pysyncobj_is_disturbed_by_a_follower_that_comes_back():
 
 def test_without_pysyncobj_the_lab_says_what_to_install_and_goes_on(monkeypatch, capsys):
     monkeypatch.setitem(sys.modules, "pysyncobj", None)
-    code = cells_with("PySyncObj.why_missing", "is left out").replace("lab = Lab", "# ")
+    code = cells_with("node = PySyncObj", "is left out").replace("lab = Lab", "# ")
 
     names = names_after(code)
 
@@ -74,6 +74,14 @@ def test_without_pysyncobj_the_lab_says_what_to_install_and_goes_on(monkeypatch,
     assert "PySyncObj" not in names["nodes"]
     command = re.search(r"pip install pysyncobj==[\d.]+", capsys.readouterr().out)[0]
     assert command in (LABS / LAB).read_text(encoding="utf-8")
+
+
+@needs(Etcd)
+def test_the_first_cell_switches_to_etcd_without_pysyncobj(monkeypatch):
+    monkeypatch.setitem(sys.modules, "pysyncobj", None)
+    choice, _, _ = cells_with("node = PySyncObj").partition("cluster = ")
+    code = choice.replace("node = PySyncObj", "from raftcore.nodes import Etcd\nnode = Etcd")
+    assert names_after(code)["node"] is Etcd
 
 
 @needs(Hashicorp)
@@ -165,20 +173,14 @@ def test_a_hunt_without_choices_finds_the_forgotten_vote_first():
 
 def test_the_first_hunt_names_the_mistake_and_its_one_step(answers):
     said: list[str] = []
-    found = hunt(
-        node=Tutorial,
-        faults=answers["FAULTS"],
-        cores=1,
-        on_progress=said.append,
-        **answers["QUICK"],
-    )
+    found = hunt(node=Tutorial, cores=1, on_progress=said.append, **answers["QUICK"])
     assert said[-1] == "seed 0: Entry is applied wrongly"
     assert "1 step, shrunk from" in str(found)
 
 
 @needs_pysyncobj
 def test_the_first_command_goes_straight_to_the_leader_and_waits_there_for_a_heartbeat():
-    student = Student(cells_with("PySyncObj.why_missing"))
+    student = Student(cells_with("node = PySyncObj"))
     begun_ms = student.view.at_ms
     student.click("NextNotable")
     assert student.view.at_ms - begun_ms <= student.view.config.delay_ms[1]

@@ -45,7 +45,7 @@ def judge_halfway(start: ClusterView) -> Judge:
         elif since_ms is None:
             since_ms = view.at_ms
         elif view.at_ms >= since_ms + 1_000:
-            return "The change waits for a majority of the new voters"
+            return "The change has been stuck in the joint configuration for a second"
 
 
 @owns_clock

@@ -138,8 +138,8 @@ PERSISTENCE = (
         par=6,
         judge=judge_lost_write,
         hints=(
-            "One server that still has the entry is enough to save it.",
-            "Let C1 send a command, and wait for the answer. Then all three servers must crash.",
+            "A majority that has lost the entry can elect a leader without it.",
+            "Let C1 send a command, and wait for the answer.",
             (
                 "Crash all three, and restart {other} and one more. "
                 "They elect a leader without the entry."

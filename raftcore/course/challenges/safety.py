@@ -219,7 +219,7 @@ SAFETY = (
                 "Crash S1 before it sends the next one."
             ),
             (
-                "Figure 8 (d): click Heal, and let S5 time out. It wins, "
+                "Figure 8 (d): click Heal. When S5 has stepped down, let it time out. It wins, "
                 "since its last entry is of a later term than entry 2."
             ),
         ),

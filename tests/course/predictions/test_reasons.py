@@ -206,3 +206,36 @@ def test_a_reason_that_argues_for_one_answer_is_not_given_for_the_other(text: st
 def test_a_right_answer_about_a_snapshot_gets_no_objection() -> None:
     answer = Prediction("What will the leader send to the server that returns?", seed=1).answer
     assert answer.right not in answer.why
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_the_commands_in_the_question_give_the_number_of_keys(seed: int) -> None:
+    answer = Prediction("How many keys will the leader's snapshot have?", seed=seed).answer
+    last_verbs = {key: verb for verb, key in re.findall(r"(SET|DELETE) (\w)", answer.facts)}
+    assert answer.right == list(last_verbs.values()).count("SET")
+
+
+@pytest.mark.parametrize("seed", [1, 9, 18])  # The last two begin with a split vote.
+def test_the_times_in_the_question_give_the_time_without_a_leader(seed: int) -> None:
+    answer = Prediction("For how many milliseconds will there be no leader?", seed=seed).answer
+    times_ms = [int(number) for number in re.findall(r"(\d+) ms", answer.facts)]
+    first_timeout_ms = min(times_ms[:4])
+    retry_ms = sum(times_ms[5:])
+    round_trip_ms = 30
+    assert answer.is_right(first_timeout_ms + retry_ms + round_trip_ms)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "How many servers will soon believe that they lead?",
+        "Will another server become the leader?",
+    ],
+)
+def test_a_question_whose_answer_depends_on_check_quorum_says_whether_it_is_on(text: str) -> None:
+    facts = set()
+    for check_quorum in (False, True):
+        cluster = Cluster(3, config=FIGURE_2.replace(check_quorum=check_quorum))
+        cluster.run_for(500)
+        facts.add(Prediction(text, cluster).answer.facts)
+    assert len(facts) == 2

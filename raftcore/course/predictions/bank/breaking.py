@@ -148,7 +148,7 @@ def is_violation(run: Cluster) -> Answer:
     terms = join_with_and(f"{leader.id} leads term {leader.current_term}" for leader in leaders)
     return yes_or_no(
         bool(broken),
-        not_yes=f"{terms}. The old leader can't commit anything, so this is safe.",
+        not_yes=f"{terms}. The old leader can't commit an entry that the new one lacks.",
         not_no=f"{broken}, and both could commit a command at the same index.",
         reason="Raft allows one leader per term, not one at a time. §5.2, Figure 3",
         facts=f"{terms}.",

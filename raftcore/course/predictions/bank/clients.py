@@ -29,8 +29,8 @@ HOW = {
         "Before a leader answers a read, it asks a majority whether it still leads (ReadIndex)."
     ),
     ReadMode.LEASE: (
-        "A leader answers a read on its own as long as a majority has answered it within the "
-        "last 136 ms (lease)."
+        "A leader answers a read on its own if a majority has answered a heartbeat that it sent "
+        "within the last 136 ms (lease)."
     ),
     ReadMode.STALE: "Every server answers reads from its own store.",
 }

@@ -29,7 +29,7 @@ from raftcore.staging import led_cluster
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.config import FIGURE_2
-from raftcore.vocabulary.events import EntriesAppended
+from raftcore.vocabulary.events import EntriesAppended, RoleChanged
 
 
 def timers_and_logs(seed: int) -> Cluster:
@@ -100,12 +100,28 @@ def next_term(run: Cluster) -> Answer:
 def outage(run: Cluster) -> Answer:
     """The next leader takes over as soon as the first election timer runs out."""
     require_no_leader(run)
-    facts = timers_text(run.view)
+    shortest_ms, longest_ms = run.config.delay_ms
+    facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
+    begin = len(run.trace)
     begin_ms = run.now_ms
     run_until_view(run, campaigning)
     candidate_ms = run.now_ms - begin_ms
-    elect_next(run)
+    winner = elect_next(run)
     right = round(run.now_ms - begin_ms)
+    candidacies = [
+        event
+        for event in run.trace[begin:]
+        if isinstance(event, RoleChanged) and event.role is Role.CANDIDATE
+    ]
+    starts_ms = [event.at_ms for event in candidacies if event.server == winner.id]
+    if starts_ms and candidacies[0].term < winner.current_term:
+        # The timeouts after a failed election are random, so a student can't work them out.
+        retry_ms = starts_ms[-1] - begin_ms - candidate_ms
+        facts += (
+            " The first election will fail. The winner's timer runs out "
+            f"{retry_ms:,.0f} ms after that election starts."
+        )
+        candidate_ms += retry_ms
     run.run_for(100)
     early = round(candidate_ms)
     return Number(
@@ -119,9 +135,7 @@ def outage(run: Cluster) -> Answer:
             f"After {early} ms a timer runs out, and {right - early} ms later a majority of the "
             "votes has arrived. §5.2"
         ),
-        facts=(
-            f"{facts} A message takes {run.config.delay_ms[0]:g} to {run.config.delay_ms[1]:g} ms."
-        ),
+        facts=facts,
     )
 
 

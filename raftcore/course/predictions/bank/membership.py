@@ -335,7 +335,7 @@ def removes_itself(run: Cluster) -> Answer:
             ),
             WITHOUT[2]: (
                 f"{leader} steps down only when the new configuration is committed. Before that, "
-                "it could be elected again at once."
+                "the others may still need it as their leader."
             ),
             WITHOUT[3]: f"The others start an election when they stop hearing from {leader}.",
         },

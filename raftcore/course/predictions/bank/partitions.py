@@ -49,6 +49,12 @@ def running_groups(view: ClusterView) -> list[list[ServerId]]:
     return connected_groups(sorted(running(view)), cuts)
 
 
+def _check_quorum_text(view: ClusterView) -> str:
+    """Whether check quorum is on, which the picture does not show."""
+    reaction = "step down" if view.config.check_quorum else "do not step down"
+    return f"Leaders that don't hear from a majority {reaction}."
+
+
 @question("Which group of servers can still commit commands?", lab=4, start=partitioned)
 def working_group(run: Cluster) -> Answer:
     """The group with the leader does, or every group does."""
@@ -106,7 +112,7 @@ def leaders_after_split(run: Cluster) -> Answer:
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != len(leaders)},
         reason=f"{terms}. Each term has at most one leader, but an old one may remain. §5.2",
-        facts=f"{old.id} leads term {old.current_term}.",
+        facts=f"{old.id} leads term {old.current_term}. {_check_quorum_text(run.view)}",
     )
 
 
@@ -167,7 +173,6 @@ def command_for_old_leader(run: Cluster) -> Answer:
         COMMITS: f"{first} can't commit it.",
         REFUSES: f"{first} has not stepped down.",
     }
-    steps_down = view.config.check_quorum
     rule = {
         STORES: "It still believes that it leads, but only a majority can commit. §5.3",
         COMMITS: "That is a majority, which is enough to commit. §5.3",
@@ -177,10 +182,7 @@ def command_for_old_leader(run: Cluster) -> Answer:
         right=right,
         why={option: sentence for option, sentence in why.items() if option != right},
         reason=f"{reach}. {rule[right]}",
-        facts=(
-            f"{first} was the first leader. Leaders that can't reach a majority "
-            f"{'' if steps_down else 'do not '}step down."
-        ),
+        facts=f"{first} was the first leader. {_check_quorum_text(view)}",
     )
 
 
@@ -226,7 +228,7 @@ def removed_entries(run: Cluster) -> Answer:
         old.log.last_index: "Its committed entries stay: the new leader has them too.",
     }
     if right:
-        outcome = "and removes what it could not commit"
+        outcome = "and removes the entries that conflict with that leader's log"
     else:
         outcome = "but has no entry that conflicts with that leader's log"
     return Number(
@@ -313,6 +315,11 @@ def late_commitment(run: Cluster) -> Answer:
         for name in group
         if name != old.id
     )
+    confirmers = [
+        name
+        for name, progress in old.progress.items()
+        if progress.match_index >= old.log.last_index
+    ]
     run.run_for(4 * run.config.heartbeat_ms)
     later = run.view.servers[old.id]
     commits = later.role is Role.LEADER and later.commit_index >= old.log.last_index
@@ -337,6 +344,7 @@ def late_commitment(run: Cluster) -> Answer:
         reason=reason,
         facts=(
             f"{old.id} leads term {old.current_term} and reaches only {reached}. "
+            f"Its newest entry was confirmed by {join_with_and(confirmers or ['nobody'])}. "
             f"{new.id} was elected in term {new.current_term}."
         ),
     )
@@ -402,7 +410,7 @@ def one_way_partition(run: Cluster) -> Answer:
     sends = any((leader.id, name) not in run.view.cut_ms for name in others)
     run.run_for(SETTLED_MS)
     latest = require_latest_leader(run)
-    fate = "arrive, but no answer reaches it" if sends else "are lost, but it still receives some"
+    fate = "arrive, but no answer reaches it" if sends else "are lost, but it can still receive"
     return yes_or_no(
         latest.id != leader.id,
         not_yes=(
@@ -414,5 +422,5 @@ def one_way_partition(run: Cluster) -> Answer:
             "Followers start an election if they do not hear from a leader, whether or not the "
             "leader hears them. §5.2, thesis 6.2"
         ),
-        facts=f"{leader.id} leads. Its messages {fate}.",
+        facts=f"{leader.id} leads. Its messages {fate}. {_check_quorum_text(run.view)}",
     )

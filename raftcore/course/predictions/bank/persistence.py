@@ -201,7 +201,7 @@ def slow_disk(run: Cluster) -> Answer:
     run.run_for(50)
     quick = [name for name in running(run.view) if name not in slow]
     if not waited:
-        reason = "Any majority can commit a command, so a few slow followers do not matter."
+        reason = "The leader waits only for a majority, so a few slow followers do not matter."
     elif leader.id in slow:
         reason = "This leader stores entries before it sends them, so everything waits for it."
     else:
@@ -216,8 +216,8 @@ def slow_disk(run: Cluster) -> Answer:
         not_no=f"{leader.id}'s own disk is slow." if leader.id in slow else too_few,
         reason=f"{reason} Thesis 10.2.1",
         facts=(
-            f"{leader.id} leads. These servers need {SLOW_MS:g} ms for each write to their disk: "
-            f"{join_with_and(slow)}."
+            f"{leader.id} leads, and sends entries only once they are on its disk. These servers "
+            f"need {SLOW_MS:g} ms for each write: {join_with_and(slow)}."
         ),
     )
 

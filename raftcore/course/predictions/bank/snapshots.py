@@ -5,12 +5,14 @@ Each question's docstring is false on purpose: it is the misconception that the 
 
 from random import Random
 
+from raftcore.cluster.client_calls import short_command
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, Choice, Number, Several, yes_or_no
 from raftcore.course.predictions.bank.safety import wins_if_first
 from raftcore.course.predictions.question import question
 from raftcore.course.predictions.situations import UnsuitableRun, leader_of, running, set_order
 from raftcore.staging import led_cluster
+from raftcore.vocabulary.commands import StoreCommand
 from raftcore.vocabulary.events import MessageDelivered
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 
@@ -155,6 +157,10 @@ def who_compacts(run: Cluster) -> Answer:
     )
 
 
+MAX_LISTED_ENTRIES = 20
+"""The longest log whose commands a question lists. Its picture has room for only a few."""
+
+
 def overwritten_keys(seed: int) -> Cluster:
     """Clients have written a few keys again and again, and removed some."""
     cluster = led_cluster(seed)
@@ -177,6 +183,10 @@ def overwritten_keys(seed: int) -> Cluster:
 def keys_in_snapshot(run: Cluster) -> Answer:
     """A snapshot has all commands, in a shorter form."""
     leader = leader_of(run)
+    if leader.snapshot or len(leader.log) > MAX_LISTED_ENTRIES:
+        raise UnsuitableRun(
+            f"this question needs a leader with no snapshot and up to {MAX_LISTED_ENTRIES} entries"
+        )
     run.take_snapshot(leader.id)
     snapshot = run.view.servers[leader.id].snapshot
     if snapshot is None or not snapshot.encoded_store:
@@ -185,7 +195,10 @@ def keys_in_snapshot(run: Cluster) -> Answer:
         )
     run.run_for(50)
     right = len(snapshot.encoded_store)
-    commands = [entry.command for entry in leader.log if entry.command is not None]
+    applied_entries = leader.log.window(1, leader.last_applied)
+    commands = [
+        entry.command for entry in applied_entries if isinstance(entry.command, StoreCommand)
+    ]
     keys = {getattr(command, "key", None) for command in commands} - {None}
     mistakes = {
         len(commands): "That is the number of commands. Only their result is saved.",
@@ -200,6 +213,7 @@ def keys_in_snapshot(run: Cluster) -> Answer:
             "A snapshot is the state after the commands, not the commands themselves: "
             f"{', '.join(sorted(snapshot.encoded_store))}. §7"
         ),
+        facts=f"{leader.id} leads, and has applied {', '.join(map(short_command, commands))}.",
     )
 
 

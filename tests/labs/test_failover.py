@@ -3,12 +3,12 @@
 from itertools import pairwise
 
 import pytest
-from helpers.notebooks import cluster_of, experiment
+from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
 from raftcore import Cluster
 from raftcore.vocabulary.events import Completed, Event, MessageDropped, MessageSent, RoleChanged
-from raftcore.vocabulary.messages import ClientRequest
+from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest
 
 LAB = "03_failover.ipynb"
 
@@ -71,6 +71,16 @@ def test_the_client_hardly_notices_a_transfer(capsys):
     assert transfer == pytest.approx(170, abs=5)
 
 
+def test_after_a_transfer_a_follower_names_the_new_leader():
+    sent = [event for event in cluster_of(LAB, 3).trace if isinstance(event, MessageSent)]
+    replies = [
+        (event.source, event.message.leader_id)
+        for event in sent
+        if isinstance(event.message, ClientReply) and event.message.sequence_num == 3
+    ]
+    assert replies == [("S2", None), ("S5", "S1"), ("S1", None)]
+
+
 def test_a_command_takes_60_ms_and_a_transfer_half_as_long_as_a_crash(capsys):
     cluster_of(LAB, 2)
     first, crash, third, fourth, _ = waits(capsys.readouterr().out)
@@ -118,8 +128,30 @@ def test_a_restarted_server_has_its_log_and_an_empty_store():
     assert stores(cluster) == ["4"] * 5
 
 
+def test_a_restarted_follower_learns_the_commit_index_from_the_message_that_it_accepts():
+    cluster = cluster_of(LAB, 5)
+    cluster.restart("S5")
+
+    def replies() -> list[bool]:
+        return [
+            sent.message.success
+            for sent in cluster.view.messages.values()
+            if sent.source == "S5" and isinstance(sent.message, AppendEntriesReply)
+        ]
+
+    cluster.run_until(replies)
+    assert (replies(), cluster.servers["S5"].commit_index) == ([False], 0)
+    cluster.run_until(lambda: any(replies()))
+    assert cluster.servers["S5"].commit_index == 5
+
+
+def test_with_heartbeats_no_command_of_part_5_is_slow(capsys):
+    run_cell(experiment(LAB, 6).replace("start_heartbeat=stay_silent", ""))
+    assert waits(capsys.readouterr().out) == pytest.approx([60] * 8, abs=20)
+
+
 def test_without_heartbeats_leaders_come_and_go_but_nothing_is_violated(capsys):
     cluster = cluster_of(LAB, 6)
-    assert max(waits(capsys.readouterr().out)[1:]) > 150
+    assert max(waits(capsys.readouterr().out)) > 150
     assert cluster.recording.elections["winner"].count() > 5
     assert not cluster.violations

@@ -1,6 +1,6 @@
 """What lab 07 says about its clusters, after what it asks the student to do."""
 
-from helpers.notebooks import cluster_of, experiment
+from helpers.notebooks import cluster_of, experiment, run_cell
 from helpers.student import Student, on_any_machine
 
 from raftcore.bugs import PLANTED_BUGS
@@ -11,10 +11,11 @@ LAB = "07_snapshots.ipynb"
 
 
 def test_snapshots_keep_the_file_small(capsys):
-    cluster_of(LAB, 1)
+    run_cell(experiment(LAB, 1).replace("number % 75 == 0", "True"))
     sizes = [int(line.split()[1].replace(",", "")) for line in capsys.readouterr().out.splitlines()]
-    assert sizes[0] * 3 < sizes[2] * 1.1
-    assert max(sizes[3:]) < 300
+    assert 20_000 < sizes[299] < 21_000
+    assert 3_500 < max(sizes[300:]) < 4_000
+    assert sizes[-1] < 300
 
 
 def test_a_follower_takes_a_snapshot_alone():
@@ -53,14 +54,12 @@ def test_a_follower_that_missed_20_commands_needs_a_snapshot(capsys):
 @on_any_machine
 def test_the_lab_stops_when_a_late_snapshot_has_removed_a_confirmed_entry(slice_ms: float):
     student = Student(experiment(LAB, 5), slice_ms)
-    [first] = student.view.messages.values()
-    assert isinstance(first.message, InstallSnapshot)
-    student.click("DuplicateMessage", message=first.id)
-    student.click("HoldMessage", message=first.id)
+    [held_id] = student.view.held_ms
+    assert student.view.messages[held_id].message.done, "only then Figure 13 reaches step 6"
     student.play_until(lambda: student.view.servers["S3"].snapshot)
     student.click("SubmitText", client="C1", text="SET mykey myvalue", through="S1")
     student.play_until(lambda: student.values("mykey") == ["myvalue"] * 3)
-    student.click("ReleaseMessage", message=first.id)
+    student.click("ReleaseMessage", message=held_id)
     student.play_to_stop()
     assert [server.log.last_index for server in student.view.servers.values()] == [11, 11, 10]
     assert "Monotonic Commit" in student.notice

@@ -115,7 +115,8 @@ def two_servers_lead_one_term(cluster: Cluster, _: Names) -> None:
     }
 
 
-def the_crashed_server_falls_behind_and_catches_up(cluster: Cluster, names: Names) -> None:
+def the_crashed_server_falls_behind_and_catches_up(_: Cluster, names: Names) -> None:
+    cluster = names["lab"].cluster
     names["button"].click()
     names["button"].click()
     cluster.run_for(500)
@@ -130,6 +131,9 @@ def clients_wait_longer_than_the_election_takes(cluster: Cluster, names: Names) 
     assert cluster.config.client_retry_ms == 300
     assert 600 < operations["latency_ms"].max() < 800
     assert set(operations.query("submitted_at_ms < 3_900")["outcome"]) == {"ok"}
+    slowest = operations.loc[operations["latency_ms"].idxmax(), "client"]
+    requests = cluster.recording.messages.query(f"source == '{slowest}' and sent_at_ms > 2_000")
+    assert list(requests["target"]).count("S2") == 2
     election = cluster.recording.elections.iloc[-1]
     assert 2_150 < election["from_ms"] + election["duration_ms"] < 2_250
 
@@ -190,6 +194,13 @@ def test_the_cells_show_what_the_text_says_after_any_clicks(names: Names):
 def test_no_cell_needs_another(capsys):
     for code in CODE:
         exec(code, {"__name__": "__main__", "display": display})
+
+
+def test_the_button_acts_on_the_open_lab_after_run_all(names: Names):
+    for code in CODE[-2:]:
+        exec(code, names)
+        names["lab"].pause()
+    the_crashed_server_falls_behind_and_catches_up(names["cluster"], names)
 
 
 # ---- what the lab shows where it stops

@@ -194,8 +194,8 @@ def _committed_elsewhere(
             f"{_not_counted_by_leader(view, leader, index)}"
         )
     return (
-        f"{committed}. {holder.id} learns it from the leader's next "
-        f"message{_but_unreachable(view, leader, holder)}. §5.3"
+        f"{committed}. {holder.id} learns it only when it accepts a message from the "
+        f"leader{_but_unreachable(view, leader, holder)}. §5.3"
     )
 
 

@@ -70,7 +70,9 @@ def why_no_leader(view: ClusterView) -> str:
     now = (
         _election(view) or _pre_vote_round(view) or _leader_without_majority(view) or _waiting(view)
     )
-    sentences = filter(None, [_timing_problems(view), now, _who_can_win(view)])
+    sentences = filter(
+        None, [_timing_problems(view), _one_way_candidates(view), now, _who_can_win(view)]
+    )
     return " ".join(sentences) + recent_departure(view, ABOUT_ELECTIONS)
 
 
@@ -79,6 +81,25 @@ def _timing_problems(view: ClusterView) -> str:
     # a node may ignore check_quorum
     config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
     return f"{timing_problem(config)} {slow_parts(view)}".strip()
+
+
+def _one_way_candidates(view: ClusterView) -> str:
+    """Name the candidates that get no heartbeats, but whose later terms reach the last leader."""
+    may_ignore_terms = view.config.leader_guard or view.has_nodes or not view.uses("hears_leader")
+    leader = view.last_elected
+    if may_ignore_terms or leader is None or not is_running(view.servers[leader]):
+        return ""
+    names = []
+    for server in _candidates(view):
+        is_one_way = (leader, server.id) in view.cut_ms and (server.id, leader) not in view.cut_ms
+        if is_one_way and server.votes and server.current_term > view.last_elected_term:
+            names.append(server.id)
+    if not names:
+        return ""
+    return (
+        f"{join_with_and(names)} can't hear {leader}, the last leader, but can send to it: "
+        "a request for votes in a later term makes a leader step down (§5.1)."
+    )
 
 
 def _who_can_win(view: ClusterView) -> str:
@@ -100,7 +121,7 @@ def _why_cannot_win(view: ClusterView, name: ServerId, winners: tuple[ServerId, 
     server = view.servers[name]
     configuration = server.configuration
     if name not in configuration.all_voters:
-        return "can't, without the entry that grants a vote (§6)"
+        return "can't, for lack of the latest configuration (§6)"
     reached = reachable_voters(view, server, configuration)
     if groups_without_majority(configuration, reached):
         groups = configuration.voter_groups

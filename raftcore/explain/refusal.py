@@ -70,7 +70,7 @@ _DROPS = {
         "The link from {source} to {target} was cut. Raft retries requests that get no reply. §5.5"
     ),
     Reason.SERVER_FULL: (
-        "{target} was paused or waiting for its disk, and its inbox is full. Raft retries "
+        "{target} was paused or waiting for its disk, and its inbox was full. Raft retries "
         "requests that get no reply. §5.5"
     ),
     Reason.SERVER_DOWN: "{target} is down. Raft retries requests that get no reply. §5.5",

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable
 
+from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.membership import Configuration
 
 
@@ -23,6 +24,15 @@ def counted(count: int, thing: str, plural: str = "") -> str:
     """
     plural = plural or f"{thing}s"
     return f"{count:,} {thing if count == 1 else plural}"
+
+
+def entries_text(first: Index, last: Index) -> str:
+    """The entries with these indexes.
+
+    >>> entries_text(4, 4), entries_text(4, 6)
+    ('entry 4', 'entries 4–6')
+    """
+    return f"entry {last}" if first == last else f"entries {first}–{last}"
 
 
 def describe_configuration(configuration: Configuration) -> str:

@@ -58,7 +58,7 @@ def test_controls_and_read_modes_are_explained(lab: Page):
     expect(lab.locator(".rl-tip")).to_contain_text("Each sync takes 80 ms")
     button(lab, "disk-slow").click()
     expect(server(lab, first)).to_have_attribute(
-        "aria-label", re.compile("disk 80 ms a sync"), timeout=LIMIT_MS
+        "aria-label", re.compile("disk 80 ms per sync"), timeout=LIMIT_MS
     )
     expect(lab.locator(f".rl-ring [data-notes={first}]")).to_contain_text("disk")
     lab.keyboard.press("m")

@@ -202,7 +202,7 @@ def test_a_paused_leader_commits_nothing() -> None:
         "S1 … paused … S1 commits entry 2 … 2 of 3 … stored … S1 … S2 and S3 … stored … S1 … "
         "not … §5.3"
     )
-    assert "next message, but S1 is paused. §5.3" in why_not_committed(
+    assert "leader, but S1 is paused. §5.3" in why_not_committed(
         committed_by_a_paused_leader().view, 2, "S2"
     )
 

@@ -285,3 +285,14 @@ def test_a_custom_rule_may_not_act_on_an_answer(pre_vote: bool) -> None:
     reason = why_no_leader(cluster.view)
     assert "needs 2 of 3" in reason
     assert "not answered" not in reason
+
+
+@pytest.mark.parametrize("size", [3, 5])
+def test_a_server_that_cannot_receive_is_named_when_it_has_deposed_the_leader(size: int) -> None:
+    cluster = led_by_s1(size, Config())
+    for sender in cluster.server_ids:
+        if sender != "S2":
+            cluster.set_link(sender, "S2", up=False)
+    run_until_view(cluster, lambda view: not view.leaders)
+    cluster.run_for(40)
+    assert why_no_leader(cluster.view) == Mentions("S2 can't hear S1 … later term … step down")

@@ -199,6 +199,9 @@ def check_missed_changes(findings: Findings, seeds: range) -> None:
 def test_each_kind_of_reason_occurs_and_is_true() -> None:
     findings = check_runs(range(RUNS))
     check_missed_changes(findings, range(RUNS // 3))
+    with findings.run(3, 0, Config()) as (cluster, leader):
+        cluster.set_link(leader, cluster.followers[0], up=False)
+        findings.watch(cluster, 500)
     assert not findings.false
     assert set(findings.seen) == {*CLAIMS, "can_win"}
 

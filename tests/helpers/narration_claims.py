@@ -181,7 +181,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
         rf"{S} commits (?:entry |entries \d+–){N}: it knows that {COUNT} have [^.]*\.( "
         r"It applies .*)?"
     ): commits,
-    rf"{S} knows that {COUNT} have entry {N}, but can't commit it: its term is too old\.": (
+    rf"{S} knows that {COUNT} have entry {N}, but can't commit it: it is from an older term\.": (
         waits_for_own_term
     ),
     rf"{S}, the only voter, commits (?:entry |entries \d+–){N}.*\.": lambda s, name, last: (
@@ -292,7 +292,10 @@ CLAIMS: dict[str, Callable[..., object]] = {
             ev.ProgressChanged, server=name, follower=follower, match_index=int(last)
         )
     ),
-    rf"For {S} the voters are now (.*?)(?:; .* (?:is a learner|are learners))?\.": (
+    (
+        rf"For {S} the (?:voters are|only voter is) now "
+        r"(.*?)(?:; .* (?:is a learner|are learners))?\."
+    ): (
         lambda s, name, voters: (
             list(s.after.servers[name].configuration.voters) == re.findall(S, voters)
         )

@@ -339,6 +339,11 @@ PREDICATES: dict[str, Check] = {
     "<is> cut off": lambda t, s: not t.carries(s, t.me.id) and not t.carries(t.me.id, s),
     "can't answer it": lambda t, s: not t.carries(s, t.me.id),
     "do(?:es)? not hear it": lambda t, s: not t.carries(t.me.id, s),
+    "can't hear <S>, the last leader, but can send": lambda t, s, leader: (
+        t.state[s].role is CANDIDATE
+        and t.world.network.link(s, leader).up
+        and not t.carries(leader, s)
+    ),
     "<has> a (?:slow|lossy) link": lambda t, s: s not in t.reached(),
     "<has> been cut off from <S> since <N>": lambda t, s, to, ms: (
         t.cut_since((s, to), (to, s)) == ms

@@ -12,6 +12,7 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.wording import counted
 from widgets.models.logs import first_conflict, holds, marked_fate, most_up_to_date
 
@@ -79,7 +80,12 @@ def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: 
         return status  # a snapshot may hold the same entry, so its copies can't be counted
     voters = view.configuration.all_voters
     copies = sum(server.id in voters and index <= kept_until(server) for server in holders)
-    return f"{status}: on {copies} of {len(voters)}"
+    if view.entry_history and copies >= majority(len(voters)):
+        # A majority is not enough: the leader of the entry's term has to know of it (§5.3).
+        for leader in view.leaders:
+            if leader.current_term == holders[0].log[index].term:
+                status = f"{leader.id} awaits confirmation"
+    return f"on {copies} of {len(voters)}; {status}"
 
 
 def _names(servers: Sequence[ServerView]) -> str:

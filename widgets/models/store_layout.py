@@ -246,7 +246,7 @@ class StoreLayout:
         shown = [block.row["key"] for block in blocks]
         more = len(stores.all) - sum(map(stores.has, shown))
         differing = len(stores.differing) - sum(map(stores.differs, shown))
-        verdict = f"{differing:,} different" if differing else "all equal"
+        verdict = f"{differing:,} different" if differing else "no differences"
         return f"Not shown: {counted(more, 'key')}, {verdict}." if more else ""
 
 

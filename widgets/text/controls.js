@@ -119,7 +119,7 @@ export const CONTROL_TEXTS = {
     label: "Spread",
     about:
       "Let the election timers of all followers end far apart: unless a leader resets them, " +
-      "the first one wins (§5.2).",
+      "a split vote is unlikely (§5.2).",
   },
   "disk-slow": {
     label: "Slow",

@@ -11,7 +11,7 @@ from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.wording import counted, describe_configuration
+from raftcore.vocabulary.wording import counted, describe_configuration, entries_text
 from widgets.text.commands import (
     action_text,
     call_failure_suffix,
@@ -42,11 +42,31 @@ def leads_or_not(event: events.RoleChanged) -> str:
 
 
 def entries_appended(event: events.EntriesAppended) -> str:
+    if not event.entries:
+        return f"{event.server} appended no entries"
     last = event.first_index + len(event.entries) - 1
-    where = f"entry {last}" if last == event.first_index else f"entries {event.first_index}–{last}"
+    where = entries_text(event.first_index, last)
     named = commands_text([entry.command for entry in event.entries[:4]])
     rest = f" and {len(event.entries) - 4} more" if len(event.entries) > 4 else ""
     return f"{event.server} appended {where}: {named}{rest}"
+
+
+def append_refused(event: events.AppendRefused) -> str:
+    after = f" after entry {event.prev_log_index}" if event.prev_log_index else ""
+    return f"{event.server} refuses what {event.leader} sent{after}: {reason_text(event.reason)}"
+
+
+def progress_changed(event: events.ProgressChanged) -> str:
+    if event.match_index:
+        knows = f"knows that {event.follower} has its log up to entry {event.match_index}"
+    else:
+        knows = f"does not know yet which entries {event.follower} has"
+    return f"{event.server} {knows}, and sends entry {event.next_index} next"
+
+
+def read_served(event: events.ReadServed) -> str:
+    source = f"as of entry {event.index}" if event.index else "from its empty store"
+    return f"{event.server} answered {event.client}'s read ({event.mode.value}) {source}"
 
 
 def applied(event: events.Applied) -> str:
@@ -138,13 +158,13 @@ def vote_counted(event: events.VoteCounted) -> str:
             f"term {event.term}"
         )
     if event.pre_vote:
-        return f"{event.voter} promised {event.server} its vote in term {event.term} (pre-vote)"
+        return f"{event.voter} would vote for {event.server} in term {event.term} (pre-vote)"
     return f"{event.server} has the vote of {event.voter} in term {event.term}"
 
 
 def disk_changed(event: events.DiskChanged) -> str:
     faults = disk_fault_texts(event.disk, event.disk.sync_ms) or ["no faults"]
-    return f"{event.server}'s disk: {', '.join(faults)}, {event.disk.sync_ms:g} ms a sync"
+    return f"{event.server}'s disk: {', '.join(faults)}, {event.disk.sync_ms:g} ms per sync"
 
 
 def started(event: events.Started) -> str:
@@ -218,22 +238,10 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.EntriesAppended: ("log", entries_appended),
     events.LogTruncated: (
         "log",
-        lambda e: f"{e.server} removed its entries after entry {e.last_index}",
+        lambda e: f"{e.server} removed its entries from index {e.last_index + 1} on",
     ),
-    events.AppendRefused: (
-        "log",
-        lambda e: (
-            f"{e.server} refuses what {e.leader} sent after entry {e.prev_log_index}: "
-            f"{reason_text(e.reason)}"
-        ),
-    ),
-    events.ProgressChanged: (
-        "log",
-        lambda e: (
-            f"{e.server} knows that {e.follower} has its log up to entry {e.match_index}, "
-            f"and sends entry {e.next_index} next"
-        ),
-    ),
+    events.AppendRefused: ("log", append_refused),
+    events.ProgressChanged: ("log", progress_changed),
     events.Committed: ("log", lambda e: f"{e.server} committed its log up to entry {e.index}"),
     events.TimerSet: ("elections", timer_set),
     events.QuorumHeard: ("elections", lambda e: f"{e.server} heard from a quorum"),
@@ -242,7 +250,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.TransferStarted: (
         "elections",
         lambda e: (
-            f"{e.server} transfers its leadership to {e.target}, until {e.deadline_ms:,.0f} ms"
+            f"{e.server} has until {e.deadline_ms:,.0f} ms to transfer leadership to {e.target}"
         ),
     ),
     events.TransferEnded: ("elections", transfer_ended),
@@ -253,10 +261,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
             f"entry {e.read_index}"
         ),
     ),
-    events.ReadServed: (
-        "clients",
-        lambda e: f"{e.server} answered {e.client}'s read ({e.mode.value}) as of entry {e.index}",
-    ),
+    events.ReadServed: ("clients", read_served),
     events.SnapshotTaken: (
         "log",
         lambda e: (
@@ -270,7 +275,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     ),
     events.SessionExpired: (
         "clients",
-        lambda e: f"{e.server} forgot the session {e.session_id} of {e.client}",
+        lambda e: f"{e.server} forgot {e.client}'s session {e.session_id}",
     ),
     events.Synced: ("log", synced),
     events.Applied: ("log", applied),
@@ -280,7 +285,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.Created: ("membership", lambda e: f"{e.server} was created, with an empty disk"),
     events.Crashed: (
         "faults",
-        lambda e: f"{e.server} crashed: {'power failure' if e.power_loss else 'only its process'}",
+        lambda e: f"{e.server} crashed: {'power failure' if e.power_loss else 'process killed'}",
     ),
     events.Halted: ("faults", lambda e: f"{e.server} halted: {e.reason}"),
     events.Restarted: ("faults", restarted),

@@ -28,11 +28,11 @@ def disk_fault_texts(disk: DiskState | None, healthy_sync_ms: float) -> list[str
     """The faults of a disk; none for a healthy one.
 
     >>> disk_fault_texts(DiskState(sync_ms=80.0, capacity_bytes=0), 1.0)
-    ['80 ms a sync', 'full']
+    ['80 ms per sync', 'full']
     """
     if disk is None:
         return []
-    faults = [f"{disk.sync_ms:g} ms a sync"] if disk.sync_ms != healthy_sync_ms else []
+    faults = [f"{disk.sync_ms:g} ms per sync"] if disk.sync_ms != healthy_sync_ms else []
     if disk.sync_fails:
         faults.append("fails to sync")
     if disk.capacity_bytes is not None:

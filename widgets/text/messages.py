@@ -56,6 +56,8 @@ def message_name(message: Message) -> str:
     """
     if isinstance(message, AppendEntries) and not message.entries:
         return "heartbeat"
+    if isinstance(message, RequestVoteReply | PreVoteReply) and not message.vote_granted:
+        return "refusal"
     if isinstance(message, Opaque):
         return _printable(message.label)
     return NAMES.get(type(message), type(message).__name__)
@@ -107,7 +109,8 @@ def message_summary(message: Message) -> str:
         case AppendEntries():
             return f"{entries_text(message.entries)}, term {message.term}"
         case AppendEntriesReply(success=True):
-            return f"AppendEntries reply +, has the log up to entry {message.match_index}"
+            has = f", has the log up to entry {message.match_index}" if message.match_index else ""
+            return f"AppendEntries reply +{has}"
         case AppendEntriesReply(reason=None, prev_log_index=0):  # a node need not name the index
             return "AppendEntries reply −"
         case AppendEntriesReply():

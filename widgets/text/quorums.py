@@ -39,12 +39,18 @@ class Quorum(Struct, frozen=True):
         >>> Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1")
         'all 3 servers support S1'
         >>> Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
-        '1 of 3 run: a majority is 2'
+        '1 of 3 runs: a majority is 2'
         """
         if len(self.counted) == len(self.voters) > 1:
             return f"all {len(self.voters)} servers {verb}"
         verdict = "a majority" if self.is_met else f"a majority is {self.majority}"
-        return f"{len(self.counted)} of {len(self.voters)} {verb}: {verdict}"
+        return f"{self.count_text(verb)}: {verdict}"
+
+    def count_text(self, verb: str) -> str:
+        """How many do what the verb says: "2 of 3 vote for S1", or "1 of 3 votes for S1"."""
+        first, space, rest = verb.partition(" ")
+        ending = "s" if len(self.counted) == 1 else ""
+        return f"{tally([self])} {first}{ending}{space}{rest}"
 
 
 class CurrentQuorums(NamedTuple):

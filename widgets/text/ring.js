@@ -158,7 +158,7 @@ function votes(server) {
   const refusing = server.votes.filter((vote) => vote.state === "refused").map((vote) => vote.peer);
   return [
     `has ${server.tally} ${voteKind(server)}`,
-    ...(refusing.length ? [`refused by ${refusing.join(" and ")}`] : []),
+    ...(refusing.length ? [`refused by ${new Intl.ListFormat("en-GB").format(refusing)}`] : []),
   ];
 }
 

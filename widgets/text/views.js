@@ -141,10 +141,11 @@ export const STORES = {
     crashed: "A crash loses the store, which was in memory; the server rebuilds it from its log.",
   },
   /** @param {StoreHeading} server @returns {string} */
-  condition: ({ id, applied, condition }) =>
-    condition === "crashed"
-      ? STORES.conditions.crashed
-      : `${id} has applied its log up to entry ${applied}. ${STORES.conditions[condition]}`.trim(),
+  condition({ id, applied, condition }) {
+    if (condition === "crashed") return STORES.conditions.crashed;
+    const entries = applied ? `its log up to entry ${applied}` : "no entries";
+    return `${id} has applied ${entries}. ${STORES.conditions[condition]}`.trim();
+  },
   noMatch: "No such key.",
   noneDiffers: "No key differs.",
   empty: "No running server has a key.",
@@ -238,7 +239,7 @@ export const HELP = {
   name: "Keyboard shortcuts and shapes",
   shapes: [
     { label: "colour", about: "the term, the same everywhere" },
-    { label: "dashed", about: "log entry: not committed" },
+    { label: "dashed", about: "log entry: not known to be committed" },
     { label: "▬", about: "on the scrubber: a term, pale while no leader has a majority" },
     { label: "▼", about: "on the scrubber: a fault" },
     { label: "◆", about: "on the scrubber: an invariant is violated" },

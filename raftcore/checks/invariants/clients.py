@@ -135,15 +135,16 @@ class ClientIntegrity(Invariant):
             return None
         request = state.request(event.client, event.sequence_num)
         if request is None:
-            return self._wrong_answer(position, event, NO_POSITION, ", which it never sent")
+            return self._wrong_answer(position, event, NO_POSITION, "was answered, but never sent")
         if index > state.committed_index:
-            return self._wrong_answer(
-                position, event, request.at, f" from index {index}, which is not committed"
-            )
+            problem = f"got the result of index {index}, which is not committed"
+            return self._wrong_answer(position, event, request.at, problem)
         if isinstance(event.command, Get):
             return self._check_read(position, event, event.command, request)
         if not index:
-            return self._wrong_answer(position, event, request.at, " before it was committed")
+            return self._wrong_answer(
+                position, event, request.at, "was answered before it was committed"
+            )
         entry = state.committed_entry(index)
         if entry.sequence_num == event.sequence_num and entry.client_id == event.client:
             return self._check_write(position, event, request)
@@ -154,7 +155,7 @@ class ClientIntegrity(Invariant):
             position,
             event,
             request.at,
-            f" from index {index}, where {committed} is committed",
+            f"got the result of index {index}, where {committed} is committed",
             index=index,
         )
 
@@ -185,7 +186,7 @@ class ClientIntegrity(Invariant):
             position,
             event,
             request.at,
-            f": {answer}, but {problem}",
+            f"returned {answer}, but {problem}",
             reference.applied_at[index],
             index=index,
         )
@@ -202,7 +203,8 @@ class ClientIntegrity(Invariant):
         if event.value != held and not state.commands_diverged:
             given, right = contrast(event.value, held)
             problem = (
-                f": {given} at index {index}, where the value of {key_text(read.key)} was {right}"
+                f"read {given} at index {index}, "
+                f"where the value of {key_text(read.key)} was {right}"
             )
             return self._wrong_answer(position, event, request.at, problem)
         if index >= request.answered_index:
@@ -211,8 +213,8 @@ class ClientIntegrity(Invariant):
         if allows_stale or state.leases.is_exempt(read, request.at_ms):
             return None
         problem = (
-            f" from index {index}, but index {request.answered_index} had been answered before "
-            "the read was sent"
+            f"read an outdated store: it reflects the log up to index {index}, but a client had "
+            f"seen index {request.answered_index} before the read was sent"
         )
         return self._wrong_answer(position, event, request.at, problem, request.answered_at)
 
@@ -226,7 +228,7 @@ class ClientIntegrity(Invariant):
         index: Index = 0,
     ) -> Violation:
         """A wrong answer. index: that of the committed entry which `problem` names, if any."""
-        sentence = f"{event.client} got an answer to its command {event.sequence_num}{problem}"
+        sentence = f"{event.client}'s command {event.sequence_num} {problem}"
         state = self.state
         entries = [(state.commitments[index].server, state.committed[index])] if index else []
         return self.violation(position, event, sentence, (), sent_at, *earlier, entries=entries)

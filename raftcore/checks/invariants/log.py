@@ -24,7 +24,7 @@ from raftcore.vocabulary.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from raftcore.vocabulary.wording import describe_configuration
+from raftcore.vocabulary.wording import describe_configuration, entries_text
 
 
 class LeaderAppendOnly(Invariant):
@@ -55,8 +55,8 @@ class LeaderAppendOnly(Invariant):
         if server.role is not LEADER or last_index >= server.last.index:
             return None
         sentence = (
-            f"{event.server}, the leader of term {server.term}, deleted entries {last_index + 1} "
-            f"to {server.last.index} from its log"
+            f"{event.server}, the leader of term {server.term}, deleted "
+            f"{entries_text(last_index + 1, server.last.index)} from its log"
         )
         deleted = range(last_index + 1, server.last.index + 1)
         entries = [(event.server, server.node_at(index)) for index in deleted]
@@ -257,8 +257,8 @@ class TermsOrdered(Invariant):
         self, position: int, event: ev.MessageSent, server: TracedServer, term: Term
     ) -> Violation:
         sentence = (
-            f"{server.id} is in term {server.term} and sent a "
-            f"{type(event.message).__name__} of term {term}"
+            f"{server.id} is in term {server.term} and sent "
+            f"{type(event.message).__name__} with term {term}"
         )
         return self.violation(position, event, sentence, (server.id,), server.role_at)
 

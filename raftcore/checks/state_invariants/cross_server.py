@@ -178,7 +178,7 @@ class TermAndVoteAreDurable(StateInvariant):
         term = getattr(message, "term", 0)  # messages to clients and pre-votes have none
         if term > disk_term:
             return (
-                f"{me} sent a {type(message).__name__} in term {term}, "
+                f"{me} sent {type(message).__name__} in term {term}, "
                 f"but its disk has term {disk_term}"
             )
         grants_vote = isinstance(message, RequestVoteReply) and message.vote_granted

@@ -187,8 +187,8 @@ def test_an_answer_must_come_from_the_commands_own_committed_entry() -> None:
     assert found(trace) == [
         Mentions("C1 … command 2 … index 9 … not committed"),
         Mentions("C1 … command 2 … index 2 … command 1 of C1, SET x 1 … committed"),
-        Mentions("C1 … answer … command 7 … never sent"),
-        Mentions("C1 … answer … command 2 … committed"),
+        Mentions("C1 … command 7 … answered … never sent"),
+        Mentions("C1 … command 2 … answered … committed"),
     ]
 
 
@@ -312,7 +312,7 @@ def test_a_stale_read_is_found(mode: ReadMode) -> None:
     trace.invoke(1, Get("x", mode), client="C2")
     trace.complete(1, Get("x", mode), 2, "1", client="C2")
     (violation,) = trace.violations
-    assert violation.sentence == Mentions("C2 … command 1 … index 2 … index 3 … answered … read")
+    assert violation.sentence == Mentions("C2 … command 1 … index 2 … index 3 … before … read")
     assert answered == violation.evidence[0]
 
 

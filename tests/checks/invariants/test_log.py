@@ -20,14 +20,14 @@ def test_a_leader_must_not_delete_or_overwrite_its_own_entries() -> None:
     removed = trace.emit(ev.LogTruncated, "S1", 1)
     trace.append("S1", no_op(1), behind=0)
     first, second = trace.found("Leader Append-Only")
-    assert first.sentence == Mentions("S1 … leader … term 1, deleted … 2 to 2")
+    assert first.sentence == Mentions("S1 … leader … term 1, deleted entry 2")
     assert first.evidence == (elected, removed)
-    assert second.sentence == Mentions("S1 … leader … term 1, deleted … 1 to 1")
+    assert second.sentence == Mentions("S1 … leader … term 1, deleted entry 1")
     trace.append("S1", no_op(1), no_op(1))
     trace.emit(ev.SnapshotInstalled, "S1", 1, 1, True, b"")
     trace.emit(ev.SnapshotInstalled, "S1", 2, 1, False, b"")
     assert [violation.sentence for violation in trace.found("Leader Append-Only")][2:] == [
-        Mentions("S1 … leader … term 1, deleted … 3 to 3")
+        Mentions("S1 … leader … term 1, deleted entry 3")
     ]
 
 

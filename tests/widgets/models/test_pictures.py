@@ -279,6 +279,21 @@ def test_copies_are_not_counted_where_a_snapshot_may_hold_one():
     assert not any("1 of 3" in note for note in notes)
 
 
+def test_the_note_on_an_uncommitted_entry_names_the_leader_once_a_majority_has_it():
+    cluster = Cluster(size=5)
+    cluster.client().set("x", 1)
+    index = cluster.servers[cluster.leader].commit_index + 1
+    cluster.submit("SET x 2")
+    names_leader = {}
+    while cluster.servers[cluster.leader].commit_index < index:
+        for line in log_lines(cluster.view, [index]):
+            assert f"{len(line.holders)} of 5" in line.note
+            names_leader[len(line.holders)] = cluster.leader in line.note
+        cluster.run_for(0.5)
+    assert set(names_leader.values()) == {True, False}
+    assert all(is_named == (copies >= 3) for copies, is_named in names_leader.items())
+
+
 class Given(ShapesPanel):
     name = "given"
 

@@ -27,7 +27,9 @@ SWITCHES = {
     "leader_guard": r"stickiness|\b[Ll]ease|hesis (4\.2\.3|6\.4\.1)",
     "client_sessions": r"session|hesis 6\.3",
 }
-COMMITS = r"counts replicas only|once it knows that|about to commit|too old|of its own term\. §"
+COMMITS = (
+    r"counts replicas only|once it knows that|about to commit|an older term|of its own term\. §"
+)
 PRE_VOTES = r"about to become a candidate|asking for pre-votes .* not answered yet"
 RULES = {
     "advance_commit_index": COMMITS,

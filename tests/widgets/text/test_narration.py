@@ -1,5 +1,6 @@
 """The narration: what it tells of each kind of event, and that this is true."""
 
+import re
 from functools import cache
 from random import Random
 from typing import get_args
@@ -10,11 +11,13 @@ from helpers.mentions import Mentions
 from helpers.narration_claims import CLAIMS, claims_of, is_true
 from helpers.recorded_runs import every_run, run_of
 
-from raftcore import PRODUCTION, Cluster, Config
+from raftcore import PRODUCTION, Cluster, Config, Rules
 from raftcore.cluster.cluster import run_until_view
+from raftcore.consensus import replication
 from raftcore.staging import by_hand
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
+from widgets.text.events import event_text
 from widgets.text.narration import SENTENCES, Narration, beginning, narrate
 
 MOMENTS = 250
@@ -347,3 +350,35 @@ def test_links_that_change_together_are_counted():
     for source, target in (("S1", "S2"), ("S2", "S1")):
         cluster.set_link(source, target, up=True)
     assert latest(cluster).text == Mentions("S1 and S2 … works again … both directions")
+
+
+def rewritten_logs() -> Cluster:
+    """Followers replace the end of their logs with nothing, even where there is nothing."""
+
+    def discard_first(me, request):
+        me.log.replace_from(min(request.prev_log_index, me.log.last_index) + 1, ())
+        return replication.answer_append_entries(me, request)
+
+    cluster = led_by_s1(3)
+    cluster.swap_rules(Rules(answer_append_entries=discard_first))
+    cluster.submit("SET x 1", through="S1")
+    cluster.run_for(300)
+    assert any(type(event) is ev.EntriesAppended and not event.entries for event in cluster.trace)
+    return cluster
+
+
+def shrunk_to_one_voter() -> Cluster:
+    cluster = led_by_s1(2)
+    cluster.remove_server("S2")
+    cluster.run_for(200)
+    return cluster
+
+
+@pytest.mark.parametrize("scenario", [rewritten_logs, shrunk_to_one_voter, figure_8, one_server])
+def test_sentences_fit_none_one_and_many(scenario):
+    trace = scenario().trace
+    for position, event in enumerate(trace, 1):
+        for text in (narrate(trace, position).text, event_text(event)):
+            ranges = re.findall(r"entries (\d+)–(\d+)", text)
+            assert all(int(first) < int(last) for first, last in ranges), text
+            assert not re.search(r"entry 0|\b1 entries|are (now )?S\d[.;]", text), text

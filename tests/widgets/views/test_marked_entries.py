@@ -36,8 +36,8 @@ def test_the_violations_of_a_planted_bug_mark_the_entries_that_they_name(number:
     for broken in report.visible_violations:
         sentence = broken.violation.sentence
         named = {int(one or other) for one, other in NAMES_AN_ENTRY.findall(sentence)}
-        if deleted := re.search(r"deleted entries (\d+) to (\d+)", sentence):
-            named = set(range(int(deleted[1]), int(deleted[2]) + 1))
+        if deleted := re.search(r"deleted entr\w+ (\d+)(?:–(\d+))?", sentence):
+            named = set(range(int(deleted[1]), int(deleted[2] or deleted[1]) + 1))
         alone = replace(report, first_violations=(broken,))
         marked = set()
         for position in broken.violation.evidence:

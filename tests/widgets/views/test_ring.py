@@ -67,10 +67,10 @@ def test_a_joint_configuration_has_two_groups_with_their_followers():
     old, new = picture["membership"]["groups"]
 
     assert (old["name"], old["text"]) == ("old", "all 3 servers support S1")
-    assert (new["name"], new["text"]) == ("new", "1 of 3 support S1: a majority is 2")
+    assert (new["name"], new["text"]) == ("new", "1 of 3 supports S1: a majority is 2")
     assert [(group["tally"], group["is_met"]) for group in (old, new)] == [
         ("3 of 3 support S1", True),
-        ("1 of 3 support S1", False),
+        ("1 of 3 supports S1", False),
     ]
     assert [one["id"] for one in new["servers"] if one["counts"]] == ["S1"]
     assert picture["membership"]["changing"]
@@ -180,7 +180,7 @@ def test_faults_of_clock_and_disk_and_the_reason_of_a_halt_are_named():
     )
     assert servers["S1"]["clock_rate"] == 2.0
     assert servers["S1"]["disk"]["faults"] == [
-        "80 ms a sync",
+        "80 ms per sync",
         "fails to sync",
         "full",
         "loses writes",

@@ -105,15 +105,15 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
     changes = context.later(events.ProgressChanged, leader)
     progress = next((change for change in changes if change.follower == follower), None)
     match reply:
-        case AppendEntriesReply(success=True, match_index=match) if progress:
+        case AppendEntriesReply(success=True, match_index=match) if progress and match:
             return f"{leader} learns that {follower}'s log matches its own up to entry {match}."
         case AppendEntriesReply(success=False) if progress:
             return (
-                f"{leader} learns that {follower} refused its entries, "
+                f"{leader} learns that {follower} refused its message, "
                 f"and sends entry {progress.next_index} next."
             )
         case AppendEntriesReply(success=False):
-            return f"{leader} learns that {follower} refused its entries."
+            return f"{leader} learns that {follower} refused its message."
         case InstallSnapshotReply(installed=True):
             return f"{leader} learns that {follower} has installed its snapshot."
         case InstallSnapshotReply(offset=offset):

@@ -7,12 +7,12 @@ from raftcore.staging import HOLDING_DELAY_MS
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions, events
 from raftcore.vocabulary.basic_types import Role
-from raftcore.vocabulary.wording import counted
+from raftcore.vocabulary.wording import counted, entries_text, join_with_and
 from widgets.text.commands import action_text, command_text, timing_text
 from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
 from widgets.text.format import clip
 from widgets.text.messages import message_name
-from widgets.text.narration.moment import EventContext, Narration, entries_text
+from widgets.text.narration.moment import EventContext, Narration
 
 
 def crashed(event: events.Crashed, context: EventContext) -> Narration:
@@ -151,7 +151,7 @@ def _links_changed(
         )
     waiting = sum(link.delay_ms == HOLDING_DELAY_MS for link in links)
     if waiting == len(changed):
-        senders = " and ".join(sorted({source for source, _ in changed}))
+        senders = join_with_and(sorted({source for source, _ in changed}))
         return Narration(f"From now on, messages from {senders} wait until you deliver them.")
     return Narration(_links_counted(changed, context.after))
 

@@ -130,12 +130,3 @@ class EventContext:
 def count_text(configuration: Configuration, counted: Container[ServerId]) -> str:
     """How many of the voters count: "3 of 5"."""
     return tally(quorums(configuration, counted))
-
-
-def entries_text(first: Index, last: Index) -> str:
-    """The entries with these indexes.
-
-    >>> entries_text(4, 4), entries_text(4, 6)
-    ('entry 4', 'entries 4–6')
-    """
-    return f"entry {last}" if first == last else f"entries {first}–{last}"

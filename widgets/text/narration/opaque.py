@@ -4,9 +4,10 @@ from collections.abc import Callable
 from typing import Any
 
 from raftcore.vocabulary import events
+from raftcore.vocabulary.wording import entries_text
 from widgets.text.events import event_text
 from widgets.text.narration import elections, faults, replication
-from widgets.text.narration.moment import EventContext, Narration, entries_text
+from widgets.text.narration.moment import EventContext, Narration
 
 
 def applied(event: events.Committed, context: EventContext) -> Narration:

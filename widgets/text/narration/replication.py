@@ -15,16 +15,18 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
-from raftcore.vocabulary.wording import join_with_and
+from raftcore.vocabulary.wording import entries_text, join_with_and
 from widgets.text.commands import command_text
-from widgets.text.narration.moment import EventContext, Narration, count_text, entries_text
+from widgets.text.narration.moment import EventContext, Narration, count_text
 from widgets.text.quorums import quorums, tally
 
 
-def committed(event: events.Committed, context: EventContext) -> Narration:
+def committed(event: events.Committed, context: EventContext) -> Narration | None:
     """A leader has committed entries by counting replicas, or a follower has learned of it."""
     name = event.server
     server = context.server(event.server)
+    if event.index == server.commit_index:
+        return None
     if event.index < server.commit_index:
         text = f"{name} lowers its commitIndex from {server.commit_index} to {event.index}."
         return Narration(f"{text} Figure 2", (name,))
@@ -41,7 +43,9 @@ def committed(event: events.Committed, context: EventContext) -> Narration:
     cause = context.delivery(name)
     new = context.earlier(events.EntriesAppended, name)
     source = f" from {cause.source}" if cause else ""
-    learns = f"appends {_appended_text(new)}{source}, and learns" if new else f"learns{source}"
+    learns = f"learns{source}"
+    if new and new.entries:
+        learns = f"appends {_appended_text(new)}{source}, and learns"
     verb, pronoun = ("is", "it") if event.index == server.commit_index + 1 else ("are", "them")
     applies = f", and applies {pronoun}" if _applies(event, context) else ""
     others = (cause.source,) if cause else ()
@@ -114,7 +118,7 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
         return None
     text = (
         f"{leader.id} knows that {tally(groups)} have entry {index}, but can't commit it: "
-        "its term is too old. §5.4.2"
+        "it is from an older term. §5.4.2"
     )
     return Narration(text, (leader.id, event.follower), entry=index)
 
@@ -129,11 +133,14 @@ def _answered_clients(leader: ServerId, context: EventContext) -> tuple[str, ...
     return tuple(dict.fromkeys(sent.target for sent in replies))
 
 
-def truncated(event: events.LogTruncated, context: EventContext) -> Narration:
+def truncated(event: events.LogTruncated, context: EventContext) -> Narration | None:
     """A follower has deleted entries that conflict with the leader's."""
     name = event.server
     cause = context.delivery(event.server)
-    what = entries_text(event.last_index + 1, context.server(name).log.last_index)
+    last = context.server(name).log.last_index
+    if last <= event.last_index:
+        return None
+    what = entries_text(event.last_index + 1, last)
     # a node or a custom rule may delete them without a conflict
     if (
         cause is None
@@ -167,20 +174,24 @@ def append_refused(event: events.AppendRefused, context: EventContext) -> Narrat
     return Narration(text, (name, event.leader), cause.id if cause else 0)
 
 
-def appended(event: events.EntriesAppended, context: EventContext) -> Narration:
+def appended(event: events.EntriesAppended, context: EventContext) -> Narration | None:
     name = event.server
     entries = event.entries
+    if not entries:  # a custom rule may replace the end of a log with nothing
+        return None
     cause = context.delivery(event.server)
     last = event.first_index + len(entries) - 1
     what = _appended_text(event)
     server = context.server(name)
     if server.role is Role.LEADER:
+        pronoun = "them"
+        if len(entries) == 1:
+            what = f"{_command(entries[0])} as {what}"
+            pronoun = "it"
         copies = ""
         if len(server.configuration.members) > 1 and not server.node:
-            copies = ", and starts to copy it to the others"
-        return Narration(
-            f"{name} appends {_command(entries[0])} as {what}{copies}. §5.3", (name,), entry=last
-        )
+            copies = f", and starts to copy {pronoun} to the others"
+        return Narration(f"{name} appends {what}{copies}. §5.3", (name,), entry=last)
     source = f" from {cause.source}" if cause else ""
     label = f" ({_command(entries[0])})" if len(entries) == 1 else ""
     return Narration(
@@ -236,7 +247,7 @@ def _sent_after_sync(event: events.Synced, sent: events.MessageSent) -> Narratio
             last = event.last_index
             text = f"{name} has stored entry {last}, and sends it to its followers. §5.3"
             return Narration(text, (name,), entry=last)
-        case AppendEntriesReply(success=True, match_index=match):
+        case AppendEntriesReply(success=True, match_index=match) if match:
             text = f"{name} has stored entry {match}, and tells {sent.target}. §5.3"
             return Narration(text, (name, sent.target), sent.id, match)
     return None
@@ -276,7 +287,8 @@ def configuration_used(
     else:
         are = "is a learner" if len(now.learners) == 1 else "are learners"
         learners = f"; {join_with_and(now.learners)} {are}" if now.learners else ""
-        text = f"For {event.server} the voters are now {join_with_and(now.voters)}{learners}. §6"
+        voters = join_with_and(now.voters)
+        text = f"For {event.server} {_voters_are(now)} now {voters}{learners}. §6"
     return Narration(text, (event.server,), entry=event.index)
 
 
@@ -289,7 +301,12 @@ def membership_change_ended(
             f"{event.server} does not complete the membership change: {event.why}. §6",
             (event.server,),
         )
-    voters = join_with_and(context.server(event.server).configuration.voters)
+    now = context.server(event.server).configuration
+    voters = join_with_and(now.voters)
     return Narration(
-        f"The membership change is complete: the voters are {voters}. §6", (event.server,)
+        f"The membership change is complete: {_voters_are(now)} {voters}. §6", (event.server,)
     )
+
+
+def _voters_are(configuration: Configuration) -> str:
+    return "the only voter is" if len(configuration.voters) == 1 else "the voters are"

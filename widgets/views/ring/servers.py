@@ -212,6 +212,6 @@ def quorum_state(name: QuorumName, group: Quorum, verb: str) -> QuorumState:
         "name": name,
         "servers": servers,
         "is_met": group.is_met,
-        "tally": f"{tally([group])} {verb}",
+        "tally": group.count_text(verb),
         "text": group.text(verb),
     }

@@ -19,6 +19,9 @@ def test_a_new_server_stays_a_learner_until_the_student_goes_on():
         assert student.view.configuration.learners == ("S4",)
         assert student.logs["S4"] == ""
         student.click("NextNotable")
+    assert student.view.configuration.learners == ("S4",)
+    assert student.logs["S4"] == student.logs["S1"]
+    student.click("NextNotable")
     assert student.view.configuration.voters == ("S1", "S2", "S3", "S4")
     assert student.values("x") == ["1", "1", "1", "1"]
 

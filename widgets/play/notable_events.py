@@ -4,7 +4,7 @@ The narration and the keyboard step through them, and the scrubber marks the fau
 """
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import chain
 from typing import Literal, Self, TypeAlias, get_args
 
@@ -29,6 +29,7 @@ NotableKind: TypeAlias = Literal[
     "copy",
     "commit",
     "apply",
+    "catch-up",
     "read",
     "refusal",
     "truncation",
@@ -64,6 +65,16 @@ QUIET_ACTIONS = (
 """Actions that are not notable, or whose own events are notable."""
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
+
+CATCH_UP_EVENTS = frozenset(
+    {
+        events.Restarted,
+        events.AppendRefused,
+        events.SnapshotInstalled,
+        events.EntriesAppended,
+        events.Committed,
+    }
+)
 
 
 class NotableEvent(Struct, frozen=True, gc=False):
@@ -126,6 +137,45 @@ class _LatestWrite(Struct):
         return is_first
 
 
+class _CatchUps(Struct):
+    """Finds the events in which a server gets what it has missed."""
+
+    restarted: set[ServerId] = field(default_factory=set)
+    """These servers have committed nothing since their restart."""
+    mismatched: set[ServerId] = field(default_factory=set)
+    """These servers have refused their leader's entries, and have appended none since."""
+    appended: dict[ServerId, events.EntriesAppended] = field(default_factory=dict)
+    """For each server, the latest entries that it appended as a follower."""
+
+    def absorb(self, event: Event, leaders: Container[ServerId]) -> bool:
+        """Record an event, and return whether a server catches up in it."""
+        match event:
+            case events.EntriesAppended(server=server) if server not in leaders:
+                self.appended[server] = event
+                is_repair = server in self.mismatched
+                self.mismatched.discard(server)
+                return is_repair
+            case events.Committed(server=server):
+                rebuilds_store = server in self.restarted
+                self.restarted.discard(server)
+                return rebuilds_store or self._commits_on_arrival(event)
+            case events.Restarted(server=server):
+                self.restarted.add(server)
+            case events.AppendRefused(server=server) if event.reason is not Reason.STALE_TERM:
+                self.mismatched.add(server)
+            case events.SnapshotInstalled(server=server):
+                self.restarted.discard(server)
+                self.mismatched.discard(server)
+        return False
+
+    def _commits_on_arrival(self, commit: events.Committed) -> bool:
+        """Whether the follower has just got entries that were committed without it."""
+        appended = self.appended.get(commit.server)
+        if appended is None:
+            return False
+        return appended.at_ms == commit.at_ms and appended.first_index <= commit.index
+
+
 class _Context(Struct):
     """What earlier events decide about whether the next one is notable."""
 
@@ -135,6 +185,7 @@ class _Context(Struct):
     """For each server, the prevLogIndex of the latest AppendEntries that it refused."""
     inherited: _InheritedEntries = field(default_factory=_InheritedEntries)
     write: _LatestWrite = field(default_factory=_LatestWrite)
+    catch_ups: _CatchUps = field(default_factory=_CatchUps)
 
 
 class _Savepoint(Struct, frozen=True):
@@ -153,6 +204,8 @@ class NotableEvents(TraceReader[_Savepoint]):
     - Four events of a write: the request, the leader's entry, the commit that answers the client,
       and the first follower that applies it.
     - Copies and commits of entries that a leader has from earlier terms (§5.4.2).
+    - Catching up: a follower gets entries that it had refused or that are already committed, or a
+      restarted server rebuilds its store.
     - Faults, other actions such as repairs, membership changes and violations.
     """
 
@@ -185,6 +238,7 @@ class NotableEvents(TraceReader[_Savepoint]):
             self._found[kind] = parent._found[kind][:count]
 
     def _absorb(self, batch: Sequence[Event]) -> None:
+        context = self._context
         for position, event in enumerate(batch, self._position):
             if type(event) is events.MessageSent:  # nearly half of all events
                 if type(event.message) is ClientReply:
@@ -197,9 +251,13 @@ class NotableEvents(TraceReader[_Savepoint]):
                 or self._absorb_cluster_event(event)
                 or self._absorb_log_event(event, position)
             )
+            if type(event) in CATCH_UP_EVENTS:
+                catches_up = context.catch_ups.absorb(event, context.leaderships.current)
+                if catches_up and not kind:
+                    kind = "catch-up"
             if kind:
                 self._found[kind].append(NotableEvent(position, event.at_ms, kind))
-            if type(event) in FAULT_EVENTS and self._context.faults.absorb(event):
+            if type(event) in FAULT_EVENTS and context.faults.absorb(event):
                 self._add_fault(event, position)
 
     def _absorb_role(self, event: Event, position: int) -> None:

@@ -5,7 +5,7 @@ from itertools import pairwise
 import pytest
 from helpers.playheads import recorded
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import FIGURE_2, PRODUCTION, Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ControlError
@@ -71,7 +71,40 @@ def test_the_restart_of_a_leader_that_crashed_ends_no_leadership():
     cluster.run_for(100)
     assert cluster.view.servers[leader].current_term == 2
     # the commit is that of the first no-op
-    assert kinds(cluster) == [*ELECTED, "fault", *ELECTED, "commit", "action"]
+    assert kinds(cluster) == [
+        *ELECTED,
+        "fault",
+        *ELECTED,
+        "commit",
+        "action",
+        "catch-up",
+        "catch-up",
+    ]
+
+
+@pytest.mark.parametrize("config", [FIGURE_2, PRODUCTION], ids=["figure 2", "production"])
+@pytest.mark.parametrize("fault, missed", [("crash", 0), ("crash", 3), ("isolate", 1)])
+@pytest.mark.parametrize("seed", [1, 2, 8])
+def test_a_step_stops_where_a_follower_catches_up(config, fault: str, missed: int, seed: int):
+    cluster = Cluster(seed=seed, config=config)
+    client = cluster.client("C1")
+    client.set("x", 1)
+    cluster.run_for(100)
+    follower = max(set(cluster.server_ids) - {cluster.leader})
+    getattr(cluster, fault)(follower)
+    for value in range(missed):
+        client.set("x", value)
+    committed = cluster.servers[cluster.leader].commit_index
+    if fault == "crash":
+        cluster.restart(follower)
+    else:
+        cluster.heal()
+
+    head = Playhead(cluster)
+    while head.view.servers[follower].commit_index < committed:
+        head.next_notable()
+    just_before = cluster.trace.view_after(cluster.trace.position_before(head.shown_ms))
+    assert just_before.servers[follower].commit_index < committed
 
 
 def test_a_refusal_that_is_repeated_is_notable_once():

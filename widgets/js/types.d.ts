@@ -883,14 +883,14 @@ interface SessionState {
   differing: string[];
 }
 
-/** What is left of the leader's lease. */
+/** What is left of a leader's lease. */
 interface LeaseState {
   leader: string;
   left_ms: number;
   share: number;
 }
 
-/** Sessions, reads and the lease.
+/** Sessions, reads and leases.
 
 Attributes:
     more: How many sessions are not shown. */
@@ -898,7 +898,7 @@ interface SessionsState {
   sessions: SessionState[];
   more: number;
   reads: string[];
-  lease: LeaseState | null;
+  leases: LeaseState[];
 }
 
 /** A message as a line from sent_ms to end_ms.

@@ -5,7 +5,7 @@ import re
 from helpers.mentions import Mentions
 from helpers.view_builders import cluster_view, server
 
-from raftcore import PRODUCTION, Cluster
+from raftcore import PRODUCTION, RECIPES, Cluster
 from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ServerView, SessionView
 from raftcore.vocabulary.basic_types import Role
@@ -81,13 +81,20 @@ def test_a_pending_read_counts_both_groups_of_a_joint_configuration():
     assert "2 of 3 and 2 of 2 servers" in line
 
 
-def lease_of(one: ServerView) -> dict | None:
-    return Sessions().view_state(Frame(view=cluster_view(one, config=PRODUCTION)))["lease"]
+def leases_of(one: ServerView) -> list[dict]:
+    return Sessions().view_state(Frame(view=cluster_view(one, config=PRODUCTION)))["leases"]
 
 
 def test_the_lease_shrinks_and_is_never_negative():
-    half = lease_of(leading(quorum_heard_ms=950.0, lease_until_ms=1_050.0))
-    over = lease_of(leading(quorum_heard_ms=800.0, lease_until_ms=900.0))
+    [half] = leases_of(leading(quorum_heard_ms=950.0, lease_until_ms=1_050.0))
+    [over] = leases_of(leading(quorum_heard_ms=800.0, lease_until_ms=900.0))
     assert (half["left_ms"], half["share"]) == (50.0, 0.5)
     assert (over["left_ms"], over["share"]) == (0.0, 0.0)
-    assert lease_of(server("S1")) is None
+    assert leases_of(server("S1")) == []
+
+
+def test_the_lease_of_a_replaced_leader_is_shown_beside_that_of_the_new_one():
+    cluster = RECIPES["Stale lease read"].cluster()
+    cluster.run_for(50)
+    leases = Sessions().view_state(Frame(view=cluster.view))["leases"]
+    assert [lease["leader"] for lease in leases if lease["left_ms"]] == ["S1", cluster.leader]

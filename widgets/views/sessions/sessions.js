@@ -1,5 +1,5 @@
 // What the servers remember of each client, the latest reads that bypassed the log, and the
-// leader's lease.
+// leaders' leases.
 
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -10,15 +10,8 @@ class Sessions {
   constructor(root) {
     this.sessions = html("ul");
     this.more = html("p");
-    this.lease = html("span");
-    this.bar = html("progress", { max: "1", "aria-label": SESSIONS.lease });
+    this.leases = html("ul", { title: SESSIONS.leaseAbout });
     this.reads = html("ol");
-    const lease = html(
-      "div",
-      { class: "rl-lease", title: SESSIONS.leaseAbout },
-      this.lease,
-      this.bar,
-    );
     const body = html(
       "div",
       { class: "rl-list-body", tabindex: "0" },
@@ -26,7 +19,7 @@ class Sessions {
       this.more,
       html("p", { class: "rl-list-note" }, SESSIONS.about),
       html("h4", {}, "Reads"),
-      lease,
+      this.leases,
       this.reads,
       html("p", { class: "rl-list-note" }, SESSIONS.readsAbout),
     );
@@ -35,9 +28,14 @@ class Sessions {
   }
 
   /** @param {SessionsState} state */
-  update({ sessions, more, reads, lease }) {
-    setAttributes(this.lease, { text: leaseText(lease) });
-    setAttributes(this.bar, { value: lease ? lease.share : 0, hidden: !lease?.left_ms });
+  update({ sessions, more, reads, leases }) {
+    reconcile(
+      this.leases,
+      leases.length ? leases : [null],
+      (lease) => lease?.leader ?? "",
+      makeLease,
+      updateLease,
+    );
     reconcile(
       this.sessions,
       sessions,
@@ -56,6 +54,18 @@ class Sessions {
       (line) => html("li", {}, line),
     );
   }
+}
+
+function makeLease() {
+  const bar = html("progress", { max: "1", "aria-label": SESSIONS.lease });
+  return html("li", {}, html("span"), bar);
+}
+
+/** @param {Element} row @param {LeaseState | null} lease */
+function updateLease(row, lease) {
+  const [text, bar] = row.children;
+  setAttributes(text, { text: leaseText(lease) });
+  setAttributes(bar, { value: lease?.share ?? 0, hidden: !lease?.left_ms });
 }
 
 /** @param {LeaseState | null} lease */

@@ -1,4 +1,4 @@
-"""Client sessions, reads that bypass the log, and the leader's lease.
+"""Client sessions, reads that bypass the log, and the leaders' leases.
 
 The number of rows is bounded.
 """
@@ -21,7 +21,7 @@ MAX_SESSIONS_READ = 200
 
 
 class Sessions(View):
-    """The latest sessions and reads, and the lease."""
+    """The latest sessions and reads, and the leases."""
 
     _esm = read_assets("js/dist/sessions.js")
     _css = read_assets("js/list_panel.css", "views/sessions/sessions.css")
@@ -44,7 +44,7 @@ class Sessions(View):
             "sessions": sessions(view, leader, view.config.session_timeout_ms),
             "more": max(0, len(leader.sessions) - MAX_ROWS) if leader else 0,
             "reads": reads[:MAX_ROWS],
-            "lease": lease(view, leader),
+            "leases": leases(view),
         }
 
     def _remember_served_reads(self, frame: Frame) -> None:
@@ -110,18 +110,16 @@ def served_read_text(view: ClusterView, read: ReadServed) -> str:
     )
 
 
-def lease(view: ClusterView, leader: ServerView | None) -> LeaseState | None:
-    if (
-        not view.config.leader_guard
-        or leader is None
-        or leader.quorum_heard_ms is None
-        or leader.lease_until_ms is None
-    ):
-        return None
-    left_ms = max(0.0, leader.lease_until_ms - view.at_ms)
-    whole_ms = leader.lease_until_ms - leader.quorum_heard_ms
-    return {
-        "leader": leader.id,
-        "left_ms": left_ms,
-        "share": min(1.0, left_ms / whole_ms) if whole_ms > 0 else 0.0,
-    }
+def leases(view: ClusterView) -> list[LeaseState]:
+    """The lease of each leader, including one that does not know that it has been replaced."""
+    if not view.config.leader_guard:
+        return []
+    rows: list[LeaseState] = []
+    for leader in view.leaders:
+        if leader.quorum_heard_ms is None or leader.lease_until_ms is None:
+            continue
+        left_ms = max(0.0, leader.lease_until_ms - view.at_ms)
+        whole_ms = leader.lease_until_ms - leader.quorum_heard_ms
+        share = min(1.0, left_ms / whole_ms) if whole_ms > 0 else 0.0
+        rows.append({"leader": leader.id, "left_ms": left_ms, "share": share})
+    return rows

@@ -20,7 +20,7 @@ class SessionState(TypedDict):
 
 
 class LeaseState(TypedDict):
-    """What is left of the leader's lease."""
+    """What is left of a leader's lease."""
 
     leader: ServerId
     left_ms: float
@@ -28,7 +28,7 @@ class LeaseState(TypedDict):
 
 
 class SessionsState(TypedDict):
-    """Sessions, reads and the lease.
+    """Sessions, reads and leases.
 
     Attributes:
         more: How many sessions are not shown.
@@ -37,4 +37,4 @@ class SessionsState(TypedDict):
     sessions: list[SessionState]
     more: int
     reads: list[str]
-    lease: LeaseState | None
+    leases: list[LeaseState]

@@ -328,7 +328,7 @@ def test_the_lab_reports_unchecked_lease_reads_and_what_they_would_contradict() 
     old = next(event.server for event in cluster.trace if isinstance(event, ClockRateChanged))
     other = next(name for name in cluster.server_ids if name != old)
     picture = pause_at(cluster, len(cluster.trace))
-    assert (picture["history"]["state"], picture["broken"]) == ("holds", [])
+    assert (picture["history"]["state"], picture["broken"]) == ("unknown", [])
     said = picture["unchecked"]
     assert said["title"] == "1 lease read is not checked"
     assert said["sentence"] == Mentions(

@@ -24,6 +24,7 @@ from raftcore.statemachine.display_text import value_text
 from raftcore.trace.run import Run
 from raftcore.vocabulary.commands import Call, Get
 from raftcore.vocabulary.public import public_function
+from raftcore.vocabulary.wording import counted
 from widgets.figures.background import Background, background_of, fault_bars
 from widgets.figures.canvas import (
     BAR_LABEL,
@@ -115,6 +116,7 @@ class _HistoryPlot:
         background: Background,
     ) -> None:
         self._result = result
+        self._stale_read_count = sum(operation.stale for operation in operations)
         self._background = background
         shown = _shown_operations(operations, result)
         self._operations = shown
@@ -142,9 +144,13 @@ class _HistoryPlot:
             *self._operation_bars(),
             *self._order(),
         ]
+        title = WORDS[self._result.verdict]
         sentence = clip(self._result.sentence, LONGEST_SENTENCE)
+        if self._result.verdict is Verdict.LINEARIZABLE and self._stale_read_count:
+            title = f"? {counted(self._stale_read_count, 'read')} not checked"
+            sentence = "without the reads that may be stale, the history is linearizable"
         note = f"{sentence[:1].upper()}{sentence[1:]}.\n{KEY}"
-        figure = canvas(traces, WORDS[self._result.verdict], note, **BARS, **self._layout())
+        figure = canvas(traces, title, note, **BARS, **self._layout())
         height = figure.layout.margin.t + BOTTOM + ROW * (self._rows - self._top)
         return figure.update_layout(height=height)
 

@@ -79,6 +79,7 @@ class CheckReport(Struct, frozen=True):
         first_violations: The first violation of each property in the whole run. Later ones mostly
             follow from it.
         operation_count: The length of the clients' history; 0 while the run plays.
+        stale_read_count: How many of these operations the check of linearizability ignores.
         result: Whether that history is linearizable; None while the run plays, or if the history is
             too long. A linearizable result may be that of a later position.
         has_state_invariants: Whether the servers' internal state is checked too.
@@ -96,6 +97,7 @@ class CheckReport(Struct, frozen=True):
     violations: tuple[ViolationReport, ...] = ()
     first_violations: tuple[ViolationReport, ...] = ()
     operation_count: int = 0
+    stale_read_count: int = 0
     result: LinearizabilityResult | None = None
     has_state_invariants: bool = False
     unchecked_lease_reads: UncheckedLeaseReads | None = None
@@ -226,6 +228,7 @@ class RunChecker(TraceReader[_Savepoint]):
             ),
             first_violations=(*self._first_violations.values(), *contradictions),
             operation_count=begun,
+            stale_read_count=sum(operation.stale for operation in operations or ()),
             result=result,
             has_state_invariants=self._adapter.has_state_invariants,
             unchecked_lease_reads=self._unchecked_lease_reads(

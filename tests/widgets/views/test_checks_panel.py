@@ -5,7 +5,7 @@ import time
 from helpers.mentions import Mentions
 from helpers.waiting import wait_until
 
-from raftcore import Cluster, Config, Rules
+from raftcore import RECIPES, Cluster, Config, Rules
 from raftcore.checks.causes import Diagnosis
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.linearizability import Verdict
@@ -130,6 +130,22 @@ def test_the_tab_counts_the_invariants_that_hold_and_were_exercised():
     states = [invariant["state"] for invariant in drawn(cluster)["invariants"]]
     assert set(states) == {"holds", "idle"}
     assert checks_note(rows_to_frame(cluster)) == (f"✓ {states.count('holds')}", False)
+
+
+def test_a_lease_read_that_is_not_checked_gets_no_tick():
+    cluster = RECIPES["Stale lease read"].cluster()
+    cluster.run_for(50)
+    assert drawn(cluster)["history"]["state"] == "unknown"
+    assert "✓" not in checks_note(rows_to_frame(cluster)).text
+
+
+def test_a_history_with_a_stale_read_gets_no_tick():
+    cluster = Cluster(size=3, seed=3)
+    cluster.client("C1").set("x", 1)
+    cluster.client("C1").get("x")
+    assert drawn(cluster)["history"]["state"] == "holds"
+    cluster.submit("GET x STALE").result()
+    assert drawn(cluster)["history"]["state"] == "unknown"
 
 
 def test_linearizability_is_not_exercised_without_reads():

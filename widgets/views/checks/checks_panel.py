@@ -8,6 +8,7 @@ from raftcore.checks.linearizability import LinearizabilityResult, Verdict
 from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
 from raftcore.checks.needs import NOT_REPORTED, checks_all_step_rules
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
+from raftcore.checks.state_invariants.cross_server import LeaseExcludesElection
 from raftcore.checks.vacuity import LINEARIZABILITY_PREMISE
 from raftcore.checks.violation import RuleDifference, Violation
 from raftcore.trace.view import ClusterView
@@ -34,6 +35,7 @@ from widgets.views.checks.state import (
 MAX_SHOWN = 3
 
 MAY_STOP = "If the lab has to stop checking a server, the Events tab says so."
+STALE_READS = "STALE reads are never checked. Without the unchecked reads, the run is linearizable."
 STEPS_ROW = "Figures 2 and 13"
 
 ABOUT_APPLICATION = {DeterministicCommands.name: DETERMINISM, CLIENT_PROGRAMS: OWN_PROGRAMS}
@@ -112,6 +114,8 @@ def invariant_row(
     about = f"{' '.join((invariant.__doc__ or '').split())} {invariant.section}".rstrip()
     if invariant.name in broken:
         return {"name": invariant.name, "about": about, "state": "broken"}
+    if invariant is LeaseExcludesElection and checked.unchecked_lease_reads:
+        return {"name": invariant.name, "about": about, "state": "skipped"}
     if invariant.name in checked.not_checked:
         why = checked.not_checked[invariant.name]
         if invariant.name in checked.observed_rules:
@@ -168,6 +172,12 @@ def linearizability_row(checked: CheckReport) -> InvariantState:
         Verdict.UNKNOWN: "unknown",
     }
     result = checked.result
+    if result is not None and result.verdict is Verdict.LINEARIZABLE and checked.stale_read_count:
+        return {
+            "name": f"{LINEARIZABLE}: {counted(checked.stale_read_count, 'read')} not checked",
+            "about": f"{LINEARIZABILITY} {STALE_READS}",
+            "state": "unknown",
+        }
     if result is not None:
         about = f"{LINEARIZABILITY} Now {result.sentence}."
         row: InvariantState = {

@@ -6,9 +6,9 @@ VerdictName: TypeAlias = Literal["holds", "broken", "idle", "skipped", "ahead", 
 """Besides "holds" and "broken":
 
 - "idle": nothing has happened yet that could violate the property.
-- "skipped": it is not checked for this Raft.
+- "skipped": it is not checked for this Raft, or in this run.
 - "ahead": it is violated later than the moment shown.
-- "unknown": the check would take too long.
+- "unknown": the check would take too long, or leaves out some reads.
 - "waits": it is checked when the run is paused.
 """
 

@@ -28,12 +28,14 @@ class TabNote(NamedTuple):
 
 
 def checks_note(frame: Frame) -> TabNote:
-    """How many properties are violated, or else how many the run has exercised."""
+    """The number of violated properties, or else of unchecked reads, or else of ticks."""
     violated = {visible.violation.property for visible in frame.check_report.visible_violations}
     if hunted := hunted_violation(frame):
         violated.add(hunted.property)
     if violated:
         return TabNote(f"{len(violated)} violated", alarming=True)
+    if lease_reads := frame.check_report.unchecked_lease_reads:
+        return TabNote(f"{lease_reads.reads:,} unchecked")
     properties = checked_properties(frame.check_report)
     exercised = sum(
         invariant.premise.name in frame.check_report.situations

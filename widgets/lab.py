@@ -40,7 +40,7 @@ from widgets.views.static_output import NO_KERNEL_TEXT, StaticOutput
 from widgets.views.status.status_line import StatusLine
 from widgets.views.svg import StaticPicture
 
-CLOSED_TEXT = "This lab is closed, or a newer one has taken its place. This is its last picture."
+CLOSED_TEXT = "This lab is closed or was replaced. To bring it back, run the cell that made it."
 
 
 class _Lifecycle(Enum):
@@ -348,7 +348,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         There is one such pane. It opens in the right half of the window, and documents that were
         side by side become tabs in the left half. If you close it, time stops; `dock` opens it
         again. In a front end without panes, such as Jupyter Notebook 7, the lab appears below the
-        cell.
+        cell. The pane's title names the notebook, and the last `##` heading above the cell.
 
         Returns:
             The lab, so that you can write `lab = Lab(cluster).dock()`.
@@ -361,9 +361,9 @@ class Lab(Unsendable, VBox, PlayerTraits):
         if isinstance(replaced, Lab):
             # If no browser has opened it yet, none will report that it is hidden.
             replaced._set_unless_visible(_Visibility.HIDDEN)  # noqa: SLF001  of the same class
-        pane = dock_pane.show(self)
-        self._set_unless_visible(_Visibility.EXPECTED)
         cell, self._docking_execution = cell_outputs.current_execution()
+        pane = dock_pane.show(self, cell)
+        self._set_unless_visible(_Visibility.EXPECTED)
         self._cells.add(cell)
         if cell_outputs.has_kernel():
             self._display_preface()

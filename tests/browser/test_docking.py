@@ -10,10 +10,20 @@ from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import WINDOW, Jupyter
 from browser.lab_page import LIMIT_MS, leader, opened, printed, wait_until
-from browser.notebook_page import NOTEBOOK, RUN_ALL, SHARED, open_notebook, run_all, write_notebook
+from browser.notebook_page import (
+    NOTEBOOK,
+    RUN_ALL,
+    SHARED,
+    open_notebook,
+    run_all,
+    run_cell,
+    write_notebook,
+)
+from widgets.jupyter.dock_output import REPLACED_TEXT
 
 SIDECAR = "@jupyter-widgets/jupyterlab-sidecar"
 AS_SAVED = f"() => {NOTEBOOK}.content.model.toString()"
+INSERT_CELLS = f"(cells) => void {NOTEBOOK}.content.model.sharedModel.insertCells(0, cells)"
 DOCKED = (
     "from raftcore import Cluster\nfrom widgets import Lab\n"
     "cluster = Cluster(size=5, seed=7)\n"
@@ -62,6 +72,29 @@ def test_a_docked_lab_is_seen_beside_the_cells_that_act_on_it(notebook: Page):
     expect(notebook.locator(".rl-lab")).to_have_count(1)
     # a saved widget would become "model not found"
     wait_until(notebook, lambda: "widget-view" not in notebook.evaluate(AS_SAVED))
+
+
+def test_the_pane_names_its_part_and_a_replaced_lab_says_how_to_get_it_back(notebook: Page):
+    cells = [
+        {"cell_type": "markdown", "source": "## 1. Votes"},
+        {"cell_type": "code", "source": f"{DOCKED}\n## a comment"},
+        {"cell_type": "markdown", "source": "An answer.\n\n## 2. What a crash takes away"},
+        {"cell_type": "code", "source": DOCKED},
+        {"cell_type": "markdown", "source": "## Summary"},
+    ]
+    notebook.evaluate(INSERT_CELLS, cells)
+    run_all(notebook)
+    first = notebook.locator(".jp-CodeCell").nth(0)
+    second = notebook.locator(".jp-CodeCell").nth(1)
+    expect(notebook.locator(TAB)).to_contain_text("2. What a crash takes away", timeout=LIMIT_MS)
+    expect(first.get_by_text(REPLACED_TEXT)).to_be_visible(timeout=LIMIT_MS)
+    expect(first.locator(".rl-static")).to_be_hidden()
+    expect(second.get_by_text(REPLACED_TEXT)).to_have_count(0)
+
+    run_cell(notebook, "a comment")
+    expect(notebook.locator(TAB)).to_contain_text("1. Votes", timeout=LIMIT_MS)
+    expect(second.get_by_text(REPLACED_TEXT)).to_be_visible(timeout=LIMIT_MS)
+    expect(first.get_by_text(REPLACED_TEXT)).to_have_count(0)
 
 
 def assert_halves(page: Page, title: str, notebook: str) -> None:

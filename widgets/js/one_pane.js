@@ -8,12 +8,14 @@ const OPENED = "raft-lab-pane-opened";
 /** How its title begins, as in dock_pane.py. Other widgets may have panes too. */
 const TITLE = "Raft lab";
 
+const TAB_CLASS = "rl-pane-tab";
+
 /** Marks a pane that has got its place. From then on, its size is the user's choice. */
 const PLACED = "data-rl-placed";
 
 /**
  * Closes the panes of the notebook's earlier kernels now, and the one of this kernel once another
- * notebook opens a lab in its own. A new pane gets half the window.
+ * notebook opens a lab in its own. A new pane gets half the window, and each lab sets its title.
  * Returns what ends this.
  * @param {Model} model @param {HTMLElement} root
  */
@@ -29,6 +31,7 @@ export function keepOnePane(model, root) {
     opening.disconnect();
     // sizes must not change while the browser reports them
     requestAnimationFrame(() => placeOnce(model, node));
+    showHeading(model, node);
     window.dispatchEvent(new CustomEvent(OPENED, { detail: notebook }));
   });
   window.addEventListener(OPENED, makeRoom);
@@ -55,6 +58,41 @@ async function closePanes(model, isOld) {
   }
 }
 
+/** @param {Model} model @param {Element} node @returns {Promise<any>} */
+async function paneView(model, node) {
+  const owner = (await labPanes(model)).find((pane) => pane.get("_widget_id") === node.id);
+  return Object.values(owner?.views ?? {})[0];
+}
+
+/**
+ * Adds to the pane's title which part of the notebook its lab comes from.
+ * @param {Model} model @param {Element} node
+ */
+async function showHeading(model, node) {
+  const view = await paneView(model, node);
+  if (!view) return;
+  const [output] = view.model.get("outputs");
+  const cells = model.widget_manager?.context?.model?.cells ?? [];
+  const heading = headingAbove(cells, output?.metadata.cell);
+  const { title } = view._outputView;
+  title.label = [view.model.get("title"), heading].filter(Boolean).join(" · ");
+  if (!title.className.includes(TAB_CLASS)) title.className += ` ${TAB_CLASS}`;
+}
+
+/**
+ * The last `##` heading above a cell, or "" if there is none.
+ * @param {Iterable<any>} cells @param {string | null} cellId
+ */
+function headingAbove(cells, cellId) {
+  let heading = "";
+  for (const { id, type, sharedModel } of cells) {
+    if (id === cellId) return heading;
+    if (type !== "markdown") continue;
+    for (const [, text] of sharedModel.source.matchAll(/^## +(.+)$/gm)) heading = text;
+  }
+  return "";
+}
+
 /**
  * Gives a new pane the right half of JupyterLab's main area. By itself, sidecar splits whatever was
  * clicked last, which may be a half already.
@@ -63,9 +101,7 @@ async function closePanes(model, isOld) {
 async function placeOnce(model, node) {
   if (node.hasAttribute(PLACED)) return;
   node.setAttribute(PLACED, "");
-  const owner = (await labPanes(model)).find((pane) => pane.get("_widget_id") === node.id);
-  const [view] = await Promise.all(Object.values(owner?.views ?? {}));
-  const pane = view?._outputView;
+  const pane = (await paneView(model, node))?._outputView;
   const dock = pane?.parent;
   if (dock?.mode !== "multiple-document") return; // the simple interface shows one tab at a time
   const rest = oneColumn(dock.saveLayout().main, pane, model.widget_manager?.context);

@@ -28,7 +28,7 @@ import { answerQuestions } from "./why.js";
  * @typedef {{
  *   get(name: string): any, on(event: string, listener: () => void): void, off(event: string,
  *   listener: () => void): void, send: Send,
- *   widget_manager?: { _models?: Record<string, Promise<any>>, context?: object },
+ *   widget_manager?: { _models?: Record<string, Promise<any>>, context?: any },
  * }} Model
  */
 /**

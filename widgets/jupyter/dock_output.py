@@ -5,17 +5,22 @@ it without a message to the kernel. So each such output asks the browser once.
 """
 
 import sys
+from threading import RLock
 
 import anywidget
 import traitlets
-from IPython.display import display
 from ipywidgets import HTML, DOMWidget
 
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import OptionalLayout, VBox, close_widgets
 from widgets.jupyter.dock_pane import dock_pane
+from widgets.jupyter.updatable_output import UpdatableOutput
 
 DOCKED_TEXT = "When this cell runs in JupyterLab, the lab opens beside the notebook."
+REPLACED_TEXT = "Another lab has replaced this cell's lab. Run this cell again to bring it back."
+
+_outputs: "set[DockOutput]" = set()
+"""The outputs whose widgets have not been removed."""
 
 
 class PaneProbe(OptionalLayout, anywidget.AnyWidget):
@@ -29,20 +34,36 @@ class DockOutput:
     """Shows the docked widget below the cell where there is no pane, and reopens a lost pane.
 
     Until the browser answers, it has advice on what to install. The lab's style sheet hides that,
-    and loads only where anywidget works.
+    and loads only where anywidget works. While the pane shows another widget, it says so.
     """
 
     def __init__(self, widget: DOMWidget, pane: dict[str, str]) -> None:
         self._widget = widget
+        self._has_pane = False
+        """Whether the browser has answered that it supports panes."""
+        self._is_replaced = False
+        self._lock = RLock()  # the browser's answer may arrive on another thread than cells
         advice = HTML(_advice()).add_class("rl-docked")
         probe = PaneProbe(pane=pane)
         probe.on_msg(self._on_status)
         probe.comm.handle_msg = probe._handle_msg  # noqa: SLF001  skips IPython's hooks, as views do
         self._parts = (probe, advice, advice.layout, advice.style)
         self._box = VBox([advice, probe])
-        widget.observe(self._close, "comm")
+        widget.observe(self._on_removed, "comm")
         data = self._box._repr_mimebundle_() | {"text/plain": advice.value}
-        self._output = display(data, raw=True, display_id=True)
+        self._output = UpdatableOutput()
+        self._output.display(data)
+        for earlier in tuple(_outputs):
+            earlier.record_docking(widget)
+        _outputs.add(self)
+
+    def record_docking(self, widget: DOMWidget) -> None:
+        """Record that the pane now shows this widget, and update the text if that changes it."""
+        with self._lock:
+            was_replaced = self._is_replaced
+            self._is_replaced = widget is not self._widget
+            if self._has_pane and self._is_replaced != was_replaced:
+                self._show_text()
 
     def _on_status(self, _probe: object, content: dict[str, str], _buffers: object) -> None:
         if content["status"] == "unsupported":
@@ -52,13 +73,24 @@ class DockOutput:
             return
         if content["status"] == "closed":
             dock_pane.reopen(self._widget)
-        # In a saved notebook, a widget would become "model not found". JupyterLab shows the first
-        # line of a collapsed output, so that must not be markup.
-        html = f'{DOCKED_TEXT}\n<span class="rl-docked"></span>'
-        self._output.update({"text/html": html, "text/plain": DOCKED_TEXT}, raw=True)
+        with self._lock:
+            self._has_pane = True
+            self._show_text()
         self._close()
 
-    def _close(self, _change: object = None) -> None:
+    def _show_text(self) -> None:
+        text = REPLACED_TEXT if self._is_replaced else DOCKED_TEXT
+        css_class = "rl-lab-replaced" if self._is_replaced else "rl-docked"
+        # In a saved notebook, a widget would become "model not found". JupyterLab shows the first
+        # line of a collapsed output, so that must not be markup.
+        html = f'{text}\n<span class="{css_class}"></span>'
+        self._output.update({"text/html": html, "text/plain": text})
+
+    def _on_removed(self, _change: object) -> None:
+        _outputs.discard(self)
+        self._close()
+
+    def _close(self) -> None:
         self._box.close()
         close_widgets(self._parts)
 

@@ -18,11 +18,17 @@ class DockPane:
     def __init__(self) -> None:
         self._sidecar: Sidecar | None = None
         self._shown: DOMWidget | None = None
+        self._cell: str | None = None
         self._is_open = False
         self._lock = RLock()  # the browser's messages may arrive on another thread than cells
 
-    def show(self, widget: DOMWidget) -> dict[str, str]:
+    def show(self, widget: DOMWidget, cell: str | None) -> dict[str, str]:
         """Show this widget in place of the one before.
+
+        Args:
+            widget: What to show.
+            cell: The id of the cell that docks it. The browser adds the heading above that cell to
+                the pane's title (js/one_pane.js).
 
         Returns:
             The "id" and the "version" of the pane's model, by which a browser finds it.
@@ -34,9 +40,11 @@ class DockPane:
                 self._open()
             assert self._sidecar is not None
             self._shown = widget
+            self._cell = cell
             self._is_open = True
+            data = widget._repr_mimebundle_()
             self._sidecar.outputs = (
-                {"output_type": "display_data", "data": widget._repr_mimebundle_(), "metadata": {}},
+                {"output_type": "display_data", "data": data, "metadata": {"cell": cell}},
             )
             version = self._sidecar._model_module_version  # noqa: SLF001  of the widget protocol
             return {"id": self._sidecar.model_id, "version": version}
@@ -46,7 +54,7 @@ class DockPane:
         with self._lock:
             if widget is self._shown:
                 self.close()
-                self.show(widget)
+                self.show(widget, self._cell)
 
     @property
     def shown(self) -> DOMWidget | None:

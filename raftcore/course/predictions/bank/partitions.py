@@ -345,7 +345,8 @@ def late_commitment(run: Cluster) -> Answer:
         facts=(
             f"{old.id} leads term {old.current_term} and reaches only {reached}. "
             f"Its newest entry was confirmed by {join_with_and(confirmers or ['nobody'])}. "
-            f"{new.id} was elected in term {new.current_term}."
+            f"{new.id} was elected in term {new.current_term}. "
+            "The label “can't commit” is only about future commands."
         ),
     )
 

@@ -444,7 +444,8 @@ def parts_agree(truth: Truth, text: str) -> bool:
     winners = _compile("<SS> can win").search(text)
     if winners is None:
         return True
-    losers = _compile("<SS> (?:can't|counts? votes by|<is> campaigning, but)").findall(text)
+    loses = "<SS> (?:can't(?! hear)|counts? votes by|<is> campaigning, but)"
+    losers = _compile(loses).findall(text)
     if names(winners[1]) & names(" ".join(losers)):
         return False
     blamed = names(" ".join(_compile("<SS> can't reach a majority").findall(text)))

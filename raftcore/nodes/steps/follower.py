@@ -141,8 +141,8 @@ class FollowerCheck:
             self.findings.violate(
                 SafetyRule.LOG_AFTER_SNAPSHOT,
                 f"kept its entries up to index {before.last_index} after {self.step.input_text}, "
-                f"although its entry at index {index} was from another term. Discard the whole log "
-                "then",
+                f"although its entry at index {index} was from another term. If the terms "
+                "differ, discard the whole log",
             )
         elif not log.has(index, request.last_included_term):
             self.findings.depart(

@@ -163,7 +163,7 @@ def who_knows(run: Cluster) -> Answer:
         why={
             name: f"{name} counts who has stored the command, so it knows first."
             if name in informed
-            else f"{name} learns it from the leader's next message."
+            else f"{name} learns it when it accepts a later AppendEntries."
             for name in run.view.servers
         },
         reason=(

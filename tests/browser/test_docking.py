@@ -87,6 +87,8 @@ def test_the_pane_names_its_part_and_a_replaced_lab_says_how_to_get_it_back(note
     first = notebook.locator(".jp-CodeCell").nth(0)
     second = notebook.locator(".jp-CodeCell").nth(1)
     expect(notebook.locator(TAB)).to_contain_text("2. What a crash takes away", timeout=LIMIT_MS)
+    label = notebook.locator(f"{TAB} .lm-TabBar-tabLabel")
+    assert label.evaluate("(label) => label.scrollWidth <= label.clientWidth")
     expect(first.get_by_text(REPLACED_TEXT)).to_be_visible(timeout=LIMIT_MS)
     expect(first.locator(".rl-static")).to_be_hidden()
     expect(second.get_by_text(REPLACED_TEXT)).to_have_count(0)

@@ -35,7 +35,7 @@ def checks_note(frame: Frame) -> TabNote:
     if violated:
         return TabNote(f"{len(violated)} violated", alarming=True)
     if lease_reads := frame.check_report.unchecked_lease_reads:
-        return TabNote(f"{lease_reads.reads:,} unchecked")
+        return TabNote(f"? {lease_reads.reads:,}")
     properties = checked_properties(frame.check_report)
     exercised = sum(
         invariant.premise.name in frame.check_report.situations

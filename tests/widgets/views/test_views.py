@@ -469,7 +469,9 @@ def test_a_crashed_server_shows_its_log_as_it_was_and_no_store():
     assert LogGrid().view_state(Frame(view=view))["servers"][1]["synced"] == 2
     # an entry on its disk need not be committed
     assert log_svg(view).count("stroke-dasharray") == 2
-    assert 'fill="none"' not in stores_svg(view), "no dot is hollow"
+    dots = ET.fromstring(stores_svg(view)).findall(".//{*}circle")
+    assert dots
+    assert all(dot.get("fill") != "none" for dot in dots), "no dot is hollow"
     assert ABSENT not in stores_svg(view)
 
 

@@ -77,7 +77,7 @@ def test_with_two_of_five_servers_the_client_gives_up_after_ten_seconds():
 
 
 def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
-    cluster = cluster_of(LAB, 3)
+    cluster = cluster_of(LAB, 4)
     cluster.run_for(200)
     assert cluster.leader == "S1"
     logs = [
@@ -88,7 +88,7 @@ def test_the_leader_overwrites_what_differs_and_keeps_its_own_log():
 
 
 def test_a_leader_without_the_uncommitted_entry_replaces_it():
-    student = Student(experiment(LAB, 4))
+    student = Student(experiment(LAB, 5))
     sentences = student.step_until(lambda: student.logs["S1"] != "1 1")
     assert Mentions("S1 refuses S5") in sentences
     assert (student.leaders, student.logs["S1"]) == ({"S5": 2}, "1 2")
@@ -96,7 +96,7 @@ def test_a_leader_without_the_uncommitted_entry_replaces_it():
 
 
 def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
-    student = Student(experiment(LAB, 4))
+    student = Student(experiment(LAB, 5))
     student.click("TimeOut", server="S1")
     student.play_for(200)
     assert (student.leaders, student.values("x")) == ({"S1": 2}, ["1", None, "1", "1", "1"])
@@ -109,7 +109,7 @@ def test_a_leader_with_the_uncommitted_entry_commits_it_and_its_repeat():
 
 @on_any_machine
 def test_a_leader_that_waits_for_nobody_breaks_its_promise(slice_ms: float):
-    student = Student(experiment(LAB, 5), slice_ms)
+    student = Student(experiment(LAB, 6), slice_ms)
     assert not student.notice, "the lab would stop before anything has happened"
     student.play_to_stop_with(lambda: "S5" in student.leaders)
     assert [answer.ok for answer in student.view.completed] == [True]

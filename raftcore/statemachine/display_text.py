@@ -31,6 +31,9 @@ _BLANK = re.compile(
 )
 """Python calls these characters printable, but they have no visible form."""
 
+_VIEW_MARK = re.compile(r"[\N{HORIZONTAL ELLIPSIS}\N{RIGHTWARDS ARROW}]")
+"""The views write these marks themselves, so a word that contains one gets quotes."""
+
 _REPEATED_SPACE = re.compile(r" (?<=  )")
 _NOT_PLAIN_ASCII = re.compile(r"[^ -~]")
 _RIGHT_TO_LEFT = re.compile(
@@ -106,8 +109,7 @@ def _excerpt(text: str, differences: list[int]) -> str:
 
 def _word_text(word: str) -> str:
     is_plain = format_word(word) == word and _escape_hidden(word) == word
-    has_our_marks = "…" in word or "→" in word
-    return word if is_plain and not has_our_marks else _quote(word)
+    return word if is_plain and not _VIEW_MARK.search(word) else _quote(word)
 
 
 def _quote(string: str) -> str:

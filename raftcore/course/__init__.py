@@ -3,6 +3,9 @@
 CHALLENGES, QUESTIONS and EXERCISES list everything available. `grade` gives points for a rule,
 `verify` for a challenge, `score` for predictions, and `grade_project` for a whole Raft, which
 `load_raft` reads from a file. The other names are for writing new ones.
+
+Only some of these names are stable; the others are provisional, and may change in a minor
+release. docs/use/reference/stability.md lists the stable ones.
 """
 
 from importlib.util import find_spec

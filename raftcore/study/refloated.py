@@ -1,5 +1,7 @@
 """The experiment of "Raft Refloated" (Howard et al., 2015), and the timers of candidates that it
 compares.
+
+This module is provisional: it may change in a minor release.
 """
 
 from random import Random

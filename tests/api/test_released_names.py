@@ -1,36 +1,37 @@
-"""The public names, parameters and columns of the latest release still work.
+"""The stable names, parameters, columns and commands of the latest release still work.
 
 If they have changed, they may warn. Run this file at each release, to record them.
 """
 
 import inspect
+import re
 import warnings
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from contextlib import redirect_stdout, suppress
 from enum import Enum
 from inspect import Parameter, Signature
+from io import StringIO
 from pathlib import Path
 from typing import Any
 
 import pandas as pd
 import pytest
-from helpers.needs import needs_posix
-from helpers.public_modules import (
-    OURS,
-    PUBLIC,
-    RETURNED,
-    public_definitions,
-    public_values,
-    resolve,
+from helpers.public_modules import RETURNED
+from helpers.stable_names import (
+    PROVISIONAL_PARTS,
+    RULE_OBJECTS,
+    is_stable_parameter,
+    stable_members,
+    stable_object,
 )
 
-from raftcore import Cluster, Recording, study
-from raftcore.study.raft_paper import FIGURE_16
+from raftcore import Cluster, Recording
+from raftcore.cli.main import main
 from raftcore.vocabulary.public import public_members
 from widgets import LivePlot
 
 NAMES = Path(__file__).with_name("released_names.txt")
-"""A line has a public name, and then its members if it is a class."""
+"""A line has a stable name, and then its stable members."""
 
 PARAMETERS = Path(__file__).with_name("released_parameters.txt")
 """A line has a function, method or class, and then its signature. `...` stands for a default."""
@@ -38,20 +39,23 @@ PARAMETERS = Path(__file__).with_name("released_parameters.txt")
 COLUMNS = Path(__file__).with_name("released_columns.txt")
 """A line has a table, and then its columns."""
 
+COMMANDS = Path(__file__).with_name("released_commands.txt")
+"""A line has a command of `raft-lab`, and then its options."""
+
+NEVER_CONSTRUCTED = (
+    "raftcore.Recording",
+    "raftcore.Store",
+    "raftcore.checks.Violation",
+    "raftcore.consensus.NodeState",
+    "raftcore.course.Report",
+)
+"""Like the RETURNED classes, these have constructors that only the lab calls."""
+
+STABLE_COMMANDS = ("open", "labs", "handout", "grade", "assignment")
+
 POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
 KEYWORD = (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
 VARIADIC = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
-
-MEASURES = (
-    study.availability,
-    study.client_latency,
-    study.commit_latency,
-    study.elections,
-    study.throughput,
-    study.traffic,
-)
-
-pytestmark = needs_posix("raftcore.live")
 
 
 def released(file: Path) -> list[str]:
@@ -64,7 +68,7 @@ def find(path: str) -> Any:
     """The object with this path, even if it is deprecated, or None."""
     with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
         try:
-            return resolve(path)
+            return stable_object(path)
         except AttributeError:
             return None
 
@@ -73,15 +77,8 @@ def find(path: str) -> Any:
 
 
 def name_lines() -> Iterator[str]:
-    for path, value in public_values().items():
-        members = own_members(value) if isinstance(value, type) else []
+    for path, members in stable_members().items():
         yield " ".join([path, *members])
-
-
-def own_members(kind: type) -> list[str]:
-    """The public members, without those that come from another project's base class."""
-    ours = [base for base in kind.__mro__ if base.__module__.startswith(OURS)]
-    return [name for name in public_members(kind) if any(name in vars(base) for base in ours)]
 
 
 def missing_names(line: str) -> list[str]:
@@ -91,6 +88,10 @@ def missing_names(line: str) -> list[str]:
         return [path]
     with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
         return [f"{path}.{member}" for member in members if not hasattr(value, member)]
+
+
+def test_the_record_has_the_names_that_the_page_calls_stable() -> None:
+    assert [line.split()[0] for line in released(NAMES)] == list(stable_members())
 
 
 def test_no_released_name_is_gone() -> None:
@@ -112,21 +113,24 @@ def test_a_removed_name_would_be_noticed(line: str, missing: str) -> None:
 
 
 def parameter_lines() -> Iterator[str]:
-    for path in public_definitions():
-        if is_called_by_users(path):
-            parameters = signature_of(find(path)).parameters.values()
-            bare = Signature([without_details(parameter) for parameter in parameters])
-            yield f"{path} {bare}".replace("=Ellipsis", "=...")
+    for owner, members in stable_members().items():
+        for path in [owner, *(f"{owner}.{member}" for member in members)]:
+            if is_called_by_users(path):
+                yield f"{path} {stable_signature(path)}".replace("=Ellipsis", "=...")
 
 
 def is_called_by_users(path: str) -> bool:
     value = find(path)
-    if inspect.isclass(value):
-        return path not in RETURNED and not issubclass(value, Enum | Exception)
-    owner, _, name = path.rpartition(".")
-    if owner not in PUBLIC and inspect.isclass(kind := find(owner)):
-        return callable(value) and name in public_members(kind)
-    return callable(value)
+    if not inspect.isclass(value):
+        return inspect.isroutine(value)
+    is_given_to_users = path in RETURNED or path in NEVER_CONSTRUCTED or path in RULE_OBJECTS
+    return not is_given_to_users and not issubclass(value, Enum | Exception)
+
+
+def stable_signature(path: str) -> Signature:
+    parameters = signature_of(find(path)).parameters.values()
+    stable = [parameter for parameter in parameters if is_stable_parameter(path, parameter.name)]
+    return Signature([without_details(parameter) for parameter in stable])
 
 
 def signature_of(value: Any) -> Signature:
@@ -216,12 +220,6 @@ def test_a_changed_parameter_would_be_noticed(old: str, new: str, broken: list[s
 # ---- columns
 
 
-def short_run(seed: int) -> Cluster:
-    cluster = Cluster(size=3, seed=seed)
-    cluster.client().set("city", "Oslo")
-    return cluster
-
-
 def tables_of_recording(run: Recording) -> Iterator[tuple[str, pd.DataFrame]]:
     for name in public_members(run):
         if isinstance(value := getattr(run, name), pd.DataFrame):
@@ -238,29 +236,22 @@ def tables_of_plots(cluster: Cluster) -> Iterator[tuple[str, pd.DataFrame]]:
         plot.close()
 
 
-def tables_of_studies() -> Iterator[tuple[str, pd.DataFrame]]:
-    with ThreadPoolExecutor(1) as executor:
-        for measure in MEASURES:
-            table = study.campaign(short_run, measure, seeds=1, executor=executor)
-            yield f"campaign({measure.__name__})", table
-    results = pd.DataFrame({"timeout_ms": list(FIGURE_16), "downtime_ms": 200.0})
-    yield "compare", study.compare(results, FIGURE_16)
-
-
 def current_columns() -> dict[str, list[str]]:
-    with short_run(seed=1) as cluster:
+    with Cluster(size=3, seed=1) as cluster:
+        cluster.client().set("city", "Oslo")
         tables = [
             *tables_of_recording(cluster.recording),
+            ("Servers.to_pandas", cluster.servers.to_pandas()),
             ("ServerLog.to_pandas", cluster.servers["S1"].log.to_pandas()),
             *tables_of_plots(cluster),
-            *tables_of_studies(),
         ]
     return {name: list(table.columns) for name, table in tables}
 
 
 def column_lines() -> Iterator[str]:
     for table, columns in current_columns().items():
-        yield " ".join([table, *columns])
+        provisional = PROVISIONAL_PARTS.get(table, [])
+        yield " ".join([table, *(column for column in columns if column not in provisional)])
 
 
 def test_no_released_column_is_gone() -> None:
@@ -272,6 +263,28 @@ def test_no_released_column_is_gone() -> None:
     assert missing == []
 
 
+# ---- commands
+
+
+def options_of(command: str) -> list[str]:
+    with redirect_stdout(StringIO()) as help_text, suppress(SystemExit):
+        main([command, "--help"])
+    usage = help_text.getvalue().partition("\n\n")[0]
+    assert f"raft-lab {command}" in usage
+    return re.findall(r"--[a-z-]+", usage)
+
+
+def command_lines() -> Iterator[str]:
+    for command in STABLE_COMMANDS:
+        yield " ".join([command, *options_of(command)])
+
+
+def test_no_released_option_is_gone() -> None:
+    for line in released(COMMANDS):
+        command, *options = line.split()
+        assert set(options) <= set(options_of(command))
+
+
 def record(file: Path, lines: Iterator[str]) -> None:
     file.write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
 
@@ -280,3 +293,4 @@ if __name__ == "__main__":
     record(NAMES, name_lines())
     record(PARAMETERS, parameter_lines())
     record(COLUMNS, column_lines())
+    record(COMMANDS, command_lines())

@@ -55,6 +55,7 @@ ROUND_TRIP_MS = 25
 def cluster_with_leader(
     seed: int,
     size: int = 5,
+    *,
     config: Config = DEFAULTS,
     rules: Rules | Rulebook | None = None,
     clients: int = 0,
@@ -131,6 +132,7 @@ def with_logs(
 def by_hand(
     logs: Mapping[ServerId, str],
     senders: Iterable[ServerId] = (),
+    *,
     rules: Rules | None = None,
     entries_per_message: int = 64,
 ) -> Cluster:

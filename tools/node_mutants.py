@@ -151,7 +151,7 @@ def _load(source: bytes) -> type[Node]:
 
 def run(node: type[Node], scenario: str, seed: int) -> ScenarioResult:
     """The result of one scenario, without shrinking."""
-    return check_node(node, scenario, seed, shrink=False, cores=1, on_progress=silent)[0]
+    return check_node(node, scenario, seed=seed, shrink=False, cores=1, on_progress=silent)[0]
 
 
 def cheapest_first() -> list[str]:

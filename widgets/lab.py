@@ -107,12 +107,12 @@ class Lab(Unsendable, VBox, PlayerTraits):
         "compare",
         "dock",
         "is_closed",
-        "is_open",
         "layout",
         "leader",
         "notice",
         "observe",
         "pause",
+        "picture",
         "play",
         "playing",
         "remove",
@@ -121,7 +121,6 @@ class Lab(Unsendable, VBox, PlayerTraits):
         "servers",
         "show",
         "shown_ms",
-        "snapshot",
         "speed",
         "undo",
         "unobserve",
@@ -287,7 +286,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         return self._lifecycle is _Lifecycle.CLOSED or self._player.closed
 
     @property
-    def is_open(self) -> bool:
+    def may_be_visible(self) -> bool:
         """Whether the lab may be visible in a browser: it is neither closed nor hidden."""
         return not self.is_closed and self._visibility is not _Visibility.HIDDEN
 
@@ -301,7 +300,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         """
         self._player.undo_now()
 
-    def snapshot(self) -> StaticPicture:
+    def picture(self) -> StaticPicture:
         """Return a static picture of this moment, which any notebook viewer can show.
 
         Raises:

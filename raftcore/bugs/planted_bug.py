@@ -62,7 +62,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
         return summary(self, "number", "name")
 
     def cluster(
-        self, size: int | None = None, seed: int | None = None, config: Config | None = None
+        self, size: int | None = None, *, seed: int | None = None, config: Config | None = None
     ) -> Cluster:
         """Return a new cluster whose servers have the bug.
 
@@ -85,7 +85,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
         return cluster
 
     def hunt(
-        self, cores: int | None = None, on_progress: Callable[[str], object] | None = None
+        self, *, cores: int | None = None, on_progress: Callable[[str], object] | None = None
     ) -> Counterexample | None:
         """Find the bug by random testing: `hunt(bug.rules)`, without any hint.
 

@@ -76,8 +76,8 @@ def run(wanted: argparse.Namespace) -> int:
     results = check_node(
         node,
         wanted.only,
-        wanted.seed,
-        wanted.runs,
+        seed=wanted.seed,
+        runs=wanted.runs,
         ignore=wanted.ignore,
         min_size=usual_min_size if wanted.min_size is None else wanted.min_size,
         cores=wanted.cores,

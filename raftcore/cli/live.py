@@ -251,7 +251,11 @@ def _serve(wanted: argparse.Namespace) -> int:
     trace = bool(wanted.trace) if is_new else wanted.trace  # None: as it is
     with catch_warnings(record=True) as warnings:
         cluster = LiveCluster(
-            wanted.servers, wanted.data, _config(wanted.set), trace=trace, voters=wanted.voters
+            wanted.servers,
+            data=wanted.data,
+            config=_config(wanted.set),
+            trace=trace,
+            voters=wanted.voters,
         )
     with cluster:
         for warning in warnings:

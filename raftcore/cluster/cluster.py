@@ -344,7 +344,7 @@ class Cluster(ActionMethods, RunHandle):
 
     # ---- forks
 
-    def fork(self, at_ms: float | None = None, reference: Rules | None = None) -> "Cluster":
+    def fork(self, at_ms: float | None = None, *, reference: Rules | None = None) -> "Cluster":
         """Return an independent copy of this run, as it is now or as it was earlier.
 
         The past is replayed from the latest savepoint before that time. Your own rules, nodes and
@@ -471,7 +471,11 @@ class Cluster(ActionMethods, RunHandle):
 
     @property
     def leader(self) -> ServerId | None:
-        """The running leader of the highest term that a majority follows, or None."""
+        """The running leader of the highest term that a majority follows, or None.
+
+        The column `leader` of `recording.servers_at()` needs no majority, so it can name a server
+        while this is None.
+        """
         return self.view.leader if self._simulation.has_trace else self._world.leader
 
     @property
@@ -644,6 +648,7 @@ class Cluster(ActionMethods, RunHandle):
         self,
         condition: Callable[["Cluster"], object] | Callable[[], object],
         limit_ms: float = 60_000,
+        *,
         after: AbstractSet[type[Event]] = frozenset(),
     ) -> None:
         """Run the cluster until a condition is true.

@@ -93,7 +93,9 @@ _VALUES = re.compile(r"had last received .*|\([^()]*\)|\{.*|\S{0,100}\d\S*|\b[A-
 
 @public_class
 class ScenarioResult(Struct, frozen=True):
-    """The result of a named scenario or a random run of `check_node`.
+    """The result of a named scenario or a random run.
+
+    Get a list of these from `check_node`.
 
     Attributes:
         part: The part of the suite, such as "elections".
@@ -165,9 +167,9 @@ class ScenarioResult(Struct, frozen=True):
 def check_node(
     node: NodeType,
     only: str | Iterable[str] = PARTS,
+    *,
     seed: int = 1,
     runs: int = RUNS,
-    *,
     ignore: str | Iterable[str] = (),
     min_size: int = 1,
     shrink: bool = True,

@@ -43,6 +43,7 @@ class RaftNode:
     It follows `rules`. The other arguments are the same as for `NodeState`.
     """
 
+    __all__ = ("rules", "start", "state", "step")
     __slots__ = ("_output", "rules", "state")
 
     emits_timers = False  # the server emits each new deadline

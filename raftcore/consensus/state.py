@@ -26,8 +26,8 @@ class NodeState(BaseState):
     """One server's state. Every rule gets it as `me`.
 
     It inherits its `id`, the cluster's `configuration` and its `peers` in it, the settings in
-    `config`, a clock (`now_ms`, `deadline_ms`), `send` and `emit`. The inherited `on_…` methods and
-    `leader_state` keep the extensions up to date.
+    `config`, the time `now_ms`, and `send`. The members in `__all__` are for your rules. The others
+    serve the lab and the built-in extensions, and may change in any release.
 
     Args:
         server_id: This server's name.
@@ -38,6 +38,41 @@ class NodeState(BaseState):
         snapshot: The snapshot on the disk, if any.
         entries: The log entries on the disk.
     """
+
+    __all__ = (
+        "become_candidate",
+        "become_follower",
+        "become_leader",
+        "commit_index",
+        "commit_to",
+        "config",
+        "configuration",
+        "count_vote",
+        "current_term",
+        "follow",
+        "id",
+        "incoming_snapshot",
+        "is_quorum",
+        "last_applied",
+        "leader_id",
+        "leader_state",
+        "log",
+        "max_timeout_ms",
+        "now_ms",
+        "peers",
+        "progress",
+        "quorum_index",
+        "reads",
+        "reset_election_timer",
+        "role",
+        "send",
+        "snapshot",
+        "step_down",
+        "synced_index",
+        "vote_for",
+        "voted_for",
+        "votes",
+    )
 
     # persistent state on all servers: saved before responding to RPCs
     current_term: Term

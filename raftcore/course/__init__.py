@@ -20,7 +20,7 @@ from raftcore.course.predictions.situations import crash_some, leader_of
 from raftcore.course.project import grade_part as grade_project
 from raftcore.course.project import load_raft
 from raftcore.course.submissions.notebook_grading import grade
-from raftcore.staging import cluster_with_leader, led_cluster, with_logs
+from raftcore.staging import cluster_with_leader, with_logs
 from raftcore.vocabulary.public import public_module
 
 if TYPE_CHECKING:
@@ -48,7 +48,6 @@ __all__ = [
     "grade",
     "grade_project",
     "leader_of",
-    "led_cluster",
     "load_raft",
     "question",
     "score",
@@ -58,5 +57,11 @@ __all__ = [
 if find_spec("raftcore.course.tutorial_raft"):
     __all__ += ["Tutorial"]
 
-# the handout for a project does not have this file
-public_module(__name__, lazy={"Tutorial": "raftcore.course.tutorial_raft"})
+public_module(
+    __name__,
+    lazy={
+        "Tutorial": "raftcore.course.tutorial_raft",  # the handout for a project lacks this file
+        "led_cluster": "raftcore.staging",  # its replacement would change the answers to questions
+    },
+    deprecated={"led_cluster": "cluster_with_leader"},
+)

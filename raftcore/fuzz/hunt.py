@@ -78,6 +78,7 @@ EXTRA_RUNS = 100
 @public_function
 def hunt(
     rules: AnyRules = None,
+    *,
     faults: FaultMix | str | Iterable[str] | None = None,
     seeds: int | Iterable[int] | None = None,
     wanted: str | None = None,
@@ -87,7 +88,6 @@ def hunt(
     config: Config | None = None,
     node: AnyNode = None,
     seconds: float | None = None,
-    *,
     keep_going: bool = False,
     ignore: str | Iterable[str] = (),
     min_size: int = 1,

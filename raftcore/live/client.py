@@ -136,7 +136,7 @@ class Client:
     """
 
     def __init__(
-        self, data: str | Path, limit_ms: float | None = None, name: ClientId = ""
+        self, data: str | Path, limit_ms: float | None = None, *, name: ClientId = ""
     ) -> None:
         if name and not is_client_name(name):
             raise ConfigError(

@@ -119,9 +119,9 @@ class LiveCluster(LiveRun):
     def __init__(
         self,
         size: int | None = None,
+        *,
         data: str | Path | None = None,
         config: Config | None = None,
-        *,
         trace: bool | None = None,
         voters: int | None = None,
         rules: "AnyRules" = None,

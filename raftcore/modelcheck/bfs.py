@@ -114,6 +114,7 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
 def explore(
     bounds: Bounds | ModelPath,
     limit: int = 1_000_000,
+    *,
     on_progress: Callable[[ExploreResult], object] | None = None,
 ) -> ExploreResult:
     """Search all states within the bounds, breadth first, until an invariant is violated.

@@ -77,12 +77,6 @@ class Recording(RunHandle):
     Get one from `cluster.recording`, which grows with the run, or from `Recording.load`. Display it
     in a notebook to list its tables. Times are simulated milliseconds since the start of the run.
 
-    Args:
-        run: The cluster to record.
-        table: The events of a finished run, if they are already in Arrow columns.
-        find_violations: Returns the run's violations. By default, the trace is checked on demand.
-        paused: A reusable context manager that keeps the run from advancing, if there is one.
-
     Examples:
         >>> from raftcore import Cluster
         >>> cluster = Cluster(size=3)
@@ -115,11 +109,14 @@ class Recording(RunHandle):
     def __init__(
         self,
         run: Source,
+        *,
         table: pa.Table | None = None,
         find_violations: Callable[[], tuple[Violation, ...]] | None = None,
         # it can be entered many times
         paused: AbstractContextManager[object] = nullcontext(),  # noqa: B008
     ) -> None:
+        # `table` has the events of a finished run, if they are already in Arrow columns.
+        # Without `find_violations`, the trace is checked on demand.
         if isinstance(run, str | Path):
             raise ConfigError("Recording() takes a run, not a path; use Recording.load(path)")
         self.paused = paused
@@ -357,7 +354,8 @@ class Recording(RunHandle):
             One row for each `at_ms` and `server`, with its state as in `servers`. `leader` is the
             leader of the highest term, and `lag` is the number of entries by which the server's
             log is shorter than that leader's. Both are missing while there is no leader, and
-            `lag` also for a server that is not a member.
+            `lag` also for a server that is not a member. Unlike `cluster.leader`, the column
+            `leader` names a leader even if no majority follows it.
 
         Raises:
             ConfigError: The moment is outside the run, the step is too small, or both are given.
@@ -582,8 +580,8 @@ def _from_bytes(data: bytes, name: str) -> Recording:
     violations = header.violations
     return Recording(
         FileSource(table, header),
-        table,
-        (lambda: violations) if violations is not None else None,
+        table=table,
+        find_violations=(lambda: violations) if violations is not None else None,
     )
 
 

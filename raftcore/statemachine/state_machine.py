@@ -178,7 +178,8 @@ class StateMachine:
         """Run a custom command, and then make all its changes at once."""
         if call.name not in self.commands:
             return CallOutcome(False, f"this server has no command {call.name}")
-        outcome = self.commands[call.name](Store(self.kv_store, index, entry.at_ms), call)
+        store = Store(self.kv_store, index=index, now_ms=entry.at_ms)
+        outcome = self.commands[call.name](store, call)
         for key, value in outcome.changes:
             if value is None:
                 del self.kv_store[key]

@@ -25,9 +25,23 @@ class Store(MutableMapping[str, Any]):
         now_ms: The time that the leader wrote into that entry. It is the same on every server.
     """
 
+    __all__ = (
+        "clear",
+        "copy",
+        "get",
+        "index",
+        "items",
+        "keys",
+        "now_ms",
+        "pop",
+        "popitem",
+        "setdefault",
+        "update",
+        "values",
+    )
     __slots__ = ("_removed", "_stored", "_values", "index", "now_ms")
 
-    def __init__(self, stored: Mapping[str, str], index: Index = 0, now_ms: float = 0.0) -> None:
+    def __init__(self, stored: Mapping[str, str], *, index: Index = 0, now_ms: float = 0.0) -> None:
         self.index = index
         self.now_ms = now_ms
         self._stored = stored

@@ -54,6 +54,7 @@ def compare(
     table: "pd.DataFrame",
     published: Lines,
     by: str | list[str] = "timeout_ms",
+    *,
     measure: str = "downtime_ms",
 ) -> "pd.DataFrame":
     """Compare the results of a campaign with the curves of a published figure.

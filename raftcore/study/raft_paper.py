@@ -93,6 +93,7 @@ def crash_leader(
     timeout_ms: tuple[float, float] = (150.0, 300.0),
     config: Config = PAPER_NETWORK,
     logs: Mapping[ServerId, str] = TWO_CANNOT_WIN,
+    *,
     rules: Rules | None = None,
     limit_ms: float = 1e7,
     node: AnyNode = None,
@@ -193,7 +194,7 @@ or as at the end of §5.3.
 
 
 @public_function
-def repair_logs(seed: int = 1, rules: Rules | None = None, node: AnyNode = None) -> Cluster:
+def repair_logs(seed: int = 1, *, rules: Rules | None = None, node: AnyNode = None) -> Cluster:
     """Let S1 campaign with the logs of Figure 7, and run for a second to repair them.
 
     Args:

@@ -63,6 +63,7 @@ The longest is twice that.
 def elect_leader(
     seed: int,
     timeout_ms: tuple[float, float] = (150.0, 300.0),
+    *,
     rules: Rules | None = None,
     node: AnyNode = None,
 ) -> Cluster:

@@ -304,7 +304,7 @@ class StoreInvariants:
         self._checked_index = index
         verdicts = []
         for name, function in self._code.by_name.items():
-            store = Store(kv_store, index, at_ms)
+            store = Store(kv_store, index=index, now_ms=at_ms)
             try:
                 problem = _problem(function, store)
             except MissingKeyError as error:

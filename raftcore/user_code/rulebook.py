@@ -51,6 +51,7 @@ from raftcore.vocabulary.config import MAX_COUNT, Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS, Application, CustomRule
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 from raftcore.vocabulary.facts import Facts, known_of_node
+from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.server_names import store_plain_names
@@ -94,7 +95,7 @@ def _is_any_node(value: object) -> bool:
 
 
 @public_class
-class Rulebook(Struct, frozen=True):
+class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     """The rules of each server, and how custom code is run. Pass it to `Cluster` as `rules`.
 
     Attributes:
@@ -106,10 +107,7 @@ class Rulebook(Struct, frozen=True):
         reference: Rules to compare the custom ones with on every call. The first difference is
             reported as a violation.
         node: Another Raft for all servers, or for some by name. These servers ignore the rules.
-        node_steps: A list that collects the nodes' steps, to detect nondeterminism.
-        max_node_steps: The limit on a node's steps per simulated second, or 0 for none.
-        node_filter: Changes each output of a node before the lab sees it, except for opaque nodes.
-        commands: The custom commands by server and verb, as `Rulebook.of` arranges them.
+        commands: The custom commands by server and verb, from `Cluster(commands=[…])`.
         invariants: The invariants of the store, by name.
         programs: The client programs that `StartWorkload` actions name.
 
@@ -123,10 +121,7 @@ class Rulebook(Struct, frozen=True):
         "everywhere",
         "functions",
         "invariants",
-        "max_node_steps",
         "node",
-        "node_filter",
-        "node_steps",
         "programs",
         "reference",
         "server",
@@ -141,8 +136,11 @@ class Rulebook(Struct, frozen=True):
     reference: Rules | None = None
     node: AnyNode = None
     node_steps: list[NodeStep] | None = None
+    """A list that collects the nodes' steps, to detect nondeterminism."""
     max_node_steps: int = 0
+    """The limit on a node's steps per simulated second, or 0 for none."""
     node_filter: Callable[..., Any] | None = None
+    """Changes each output of a node before the lab sees it, except for opaque nodes."""
     commands: CommandsByServer = {}
     invariants: Mapping[str, Callable[..., Any]] = {}
     programs: Mapping[str, Callable[..., Any]] = {}
@@ -247,7 +245,7 @@ class Rulebook(Struct, frozen=True):
             else:
                 table = by_server.get(name.server, RAFT)
                 by_server[name.server] = replace(table, **{name.rule: imported})
-        return cls(by_server, everywhere, server_class)
+        return cls(by_server=by_server, everywhere=everywhere, server=server_class)
 
     # ---- other Rafts
 

@@ -120,6 +120,32 @@ class Config(
         Config(loss=0.1, pre_vote=True)
     """
 
+    __all__ = (
+        "check_quorum",
+        "client_limit_ms",
+        "client_retry_ms",
+        "client_sessions",
+        "delay_ms",
+        "delay_quantiles",
+        "election_timeout_ms",
+        "heartbeat_ms",
+        "late_replies_ms",
+        "leader_guard",
+        "loss",
+        "max_bytes_per_message",
+        "max_clock_drift",
+        "max_entries_per_message",
+        "max_messages_in_flight",
+        "pre_vote",
+        "reads",
+        "replace",
+        "reply_delays_ms",
+        "session_timeout_ms",
+        "snapshot_chunk_bytes",
+        "snapshot_every",
+        "sync_ms",
+    )
+
     election_timeout_ms: tuple[float, float] = (150.0, 300.0)
     heartbeat_ms: float = 50.0
     delay_ms: tuple[float, float] = (10.0, 20.0)

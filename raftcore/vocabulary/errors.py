@@ -18,6 +18,9 @@ NO_LIVE_COMMANDS = (
 class RaftLabError(Exception):
     """The base class of all errors for invalid input."""
 
+    __all__: tuple[str, ...] = ()
+    """An error offers users its class and its message. Its attributes are for the lab."""
+
     is_mid_step = False
     """Whether it came from the middle of a step, when it is too late to refuse an action."""
 
@@ -124,25 +127,25 @@ NEVER_RETURNS = "does not return"
 
 
 class RuleError(RaftLabError, TypeError):
-    """A custom rule or a node gave an invalid value, raised an exception, or did not return.
-
-    Attributes:
-        finding: The fuzzer's label for an error that occurs only in some runs, such as
-            "ZeroDivisionError in mine". Empty if it must be fixed before any run can be checked.
-        place: The line at which the rule raised or was stopped, or "" if unknown.
-        line: The same, without the calls that led to it in a node.
-        field: The field of the state to which the rule wrote an invalid value, or "".
-        servers: The server whose node made the mistake, if any.
-        problem: A node's mistake without its server and its input, or "".
-        raised: The class name of the exception that the code raised, or "".
-        timed_out: Whether the code was stopped because it did not return in time.
-    """
+    """A custom rule or a node gave an invalid value, raised an exception, or did not return."""
 
     finding = ""
+    """The fuzzer's label for an error that occurs only in some runs.
+
+    An example is "ZeroDivisionError in mine". Empty if it must be fixed before any run can be
+    checked.
+    """
     place = ""
+    """The line at which the rule raised or was stopped, or "" if unknown."""
     line = ""
+    """The same, without the calls that led to it in a node."""
     field = ""
+    """The field of the state to which the rule wrote an invalid value, if any."""
     servers: tuple[str, ...] = ()
+    """The server whose node made the mistake, if any."""
     problem = ""
+    """A node's mistake without its server and its input, if any."""
     raised = ""
+    """The class name of the exception that the code raised, if any."""
     timed_out = False
+    """Whether the code was stopped because it did not return in time."""

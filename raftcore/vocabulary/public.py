@@ -50,17 +50,19 @@ def public_module(
         name: The module's `__name__`.
         lazy: The names to import on first use, so that programs start faster, with their modules.
         deprecated: The old names that still work with a warning, each with its new name.
+            One that is also in `lazy` keeps its own value.
     """
     module = sys.modules[name]
 
     def find(attribute: str) -> object:
-        if deprecated and attribute in deprecated:
-            new_name = deprecated[attribute]
+        new_name = deprecated.get(attribute) if deprecated else None
+        if new_name:
             message = f"{name}.{attribute} is deprecated; use {name}.{new_name}"
             warnings.warn(message, DeprecationWarning, stacklevel=2)
-            return getattr(module, new_name)
         if lazy and attribute in lazy:
             return getattr(import_module(lazy[attribute]), attribute)
+        if new_name:
+            return getattr(module, new_name)
         try:
             raise _unknown(f"module {name!r}", attribute, module.__all__)
         except AttributeError as error:

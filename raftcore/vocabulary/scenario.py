@@ -68,6 +68,27 @@ class Scenario(
             if you add or remove actions.
     """
 
+    __all__ = (
+        "actions",
+        "application",
+        "commands",
+        "config",
+        "from_json",
+        "gestures",
+        "invariants",
+        "live",
+        "load",
+        "logs",
+        "programs",
+        "rules",
+        "save",
+        "seed",
+        "size",
+        "term",
+        "to_json",
+        "until",
+    )
+
     size: int
     seed: int
     config: Config = Config()

@@ -66,7 +66,7 @@ def test_a_docked_lab_is_seen_beside_the_cells_that_act_on_it(notebook: Page):
 
     # After a reload, the kernel counts a view of the old page, and so misses that the pane closes.
     notebook.locator(f"{TAB} .lm-TabBar-tabCloseIcon").click()
-    wait_until(notebook, lambda: printed(notebook, "lab.is_open") == "False")
+    wait_until(notebook, lambda: printed(notebook, "lab.may_be_visible") == "False")
     opened(notebook, "lab._watch(watched=True)\nlab.dock()")
     expect(notebook.locator(TAB)).to_have_count(1)
     expect(notebook.locator(".rl-lab")).to_have_count(1)

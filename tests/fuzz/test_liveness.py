@@ -460,7 +460,9 @@ def test_membership_change_of_an_earlier_leader_is_not_waited_for() -> None:
 @pytest.mark.slow
 def test_hunt_finds_a_membership_change_that_never_ends() -> None:
     faults = FaultMix(**dict.fromkeys(FaultMix.__struct_fields__, 0) | {"membership": 1})
-    found = hunt(Rules(advance_change=take_no_step), faults, seeds=5, cores=1, on_progress=silent)
+    found = hunt(
+        Rules(advance_change=take_no_step), faults=faults, seeds=5, cores=1, on_progress=silent
+    )
     assert found is not None
     assert re.search("neither completed.*membership change", found.violation.sentence)
 

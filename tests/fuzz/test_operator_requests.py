@@ -151,7 +151,9 @@ def test_only_requests_with_a_custom_rule_are_made() -> None:
 
 @pytest.mark.slow
 def test_counterexample_of_an_ignored_timeout_now_fails_until_the_rule_is_corrected() -> None:
-    found = hunt(Rules(answer_timeout_now=ignore_timeout_now), "commands", seeds=1, cores=1, size=3)
+    found = hunt(
+        Rules(answer_timeout_now=ignore_timeout_now), faults="commands", seeds=1, cores=1, size=3
+    )
     assert found is not None
     assert found.violation.property == "Answered"
     assert "transfer leadership" in found.violation.sentence

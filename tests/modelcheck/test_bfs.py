@@ -467,7 +467,7 @@ def test_trace_checks_hold_on_random_paths(seed: int, slow_disks: bool) -> None:
         (lambda: Bounds(rules=None), "rules .*all servers"),
         (lambda: Bounds(rules={"S1": Rules()}), "all servers, .*, not a dict$"),
         (
-            lambda: Bounds(rules=Rulebook({"S2": Rules()})),
+            lambda: Bounds(rules=Rulebook(by_server={"S2": Rules()})),
             "same rules.*S2",
         ),
         (lambda: Bounds(slow_disks=1), "slow_disks=1 must be True or False"),

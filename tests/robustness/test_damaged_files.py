@@ -89,7 +89,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 def use_recording(table: pa.Table, header: Header, folder: Path) -> None:
     """Load the columns as if their checksum were right, and make the tables and the page."""
     check_names(table, "forged")
-    loaded = Recording(FileSource(table, header), table, lambda: ())
+    loaded = Recording(FileSource(table, header), table=table, find_violations=lambda: ())
     for name in TABLES:
         getattr(loaded, name)
     to_html(loaded, folder / "run.html")

@@ -57,7 +57,7 @@ def test_elections_take_as_long_as_in_figure_16(line, most):
 def test_elections_take_as_long_as_in_raft_refloated(timer, line, most):
     shortest, longest = map(float, line.split("–"))
     times = [
-        election_time(elect_leader(seed, (shortest, longest), TIMERS[timer]))["downtime_ms"]
+        election_time(elect_leader(seed, (shortest, longest), rules=TIMERS[timer]))["downtime_ms"]
         for seed in range(60)
     ]
     assert REFLOATED[timer, line].distance(pd.Series(times)) < most
@@ -72,7 +72,7 @@ def test_equal_timeouts_may_split_every_vote():
 def test_the_authors_candidates_come_closer_to_raft_refloated():
     def distance(rules) -> float:
         times = [
-            election_time(elect_leader(seed, (150, 155), rules))["downtime_ms"]
+            election_time(elect_leader(seed, (150, 155), rules=rules))["downtime_ms"]
             for seed in range(100)
         ]
         return REFLOATED["fixed", "150–155"].distance(pd.Series(times))

@@ -217,7 +217,11 @@ def test_server_class_is_imported_by_name() -> None:
 
 
 def test_rulebook_survives_a_file() -> None:
-    book = Rulebook({"S2": Rules()}, Rules(answer_request_vote=refuse_all), PatientServer)
+    book = Rulebook(
+        by_server={"S2": Rules()},
+        everywhere=Rules(answer_request_vote=refuse_all),
+        server=PatientServer,
+    )
     cluster = Cluster(3, seed=7, rules=book)
     with pytest.raises(
         UnknownRulesError,

@@ -269,9 +269,9 @@ def hidden(cluster: Cluster) -> Lab:
 def test_a_hidden_lab_is_not_open_until_it_is_shown_again(
     hidden: Lab, show: Callable[[Lab], object]
 ):
-    assert not hidden.is_open
+    assert not hidden.may_be_visible
     show(hidden)
-    assert hidden.is_open
+    assert hidden.may_be_visible
 
 
 def test_try_it_shows_a_hidden_lab_again(hidden: Lab):

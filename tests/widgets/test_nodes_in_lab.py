@@ -237,7 +237,7 @@ def test_a_faulty_node_is_shown_as_it_is(node, told, mixed, tmp_path):
     with Lab(cluster, playing=False) as lab:
         for at_ms in range(0, int(cluster.now_ms), 450):
             lab.show(cluster, at_ms, playing=False)
-            lab.snapshot()
+            lab.picture()
     to_html(cluster, tmp_path / "run.html")
     for name in TABLES:
         getattr(cluster.recording, name)

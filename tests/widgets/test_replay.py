@@ -46,7 +46,7 @@ def test_each_moment_of_a_replay_equals_that_of_the_run(cluster: Cluster, record
         for at_ms in (1_500, 20, 999):
             handle_command(lab._player, {"type": "GoToTime", "at_ms": at_ms})
             assert lab._player.playhead.view == cluster.trace.view_at(at_ms)
-        assert "999 ms" in lab.snapshot().data
+        assert "999 ms" in lab.picture().data
 
 
 def test_an_action_in_a_replay_is_taken_in_a_fork(recording: Recording):

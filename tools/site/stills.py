@@ -28,7 +28,7 @@ def load_ipython_extension(shell: InteractiveShell) -> None:
         if isinstance(lab, Lab) and lab not in shown:
             shown.append(lab)
             lab.pause()
-            display({STILL: {"picture": lab.snapshot().data, **_way_in(lab)}}, raw=True)
+            display({STILL: {"picture": lab.picture().data, **_way_in(lab)}}, raw=True)
 
     shell.events.register("post_run_cell", after_cell)
     formatter = shell.display_formatter.ipython_display_formatter

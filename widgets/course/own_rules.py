@@ -144,4 +144,4 @@ def _open_lab() -> Lab:
     labs = [lab for lab in labs if not isinstance(lab, StoryLab)]
     if not labs:
         return Lab(Cluster(config=FIGURE_2), playing=False).dock()
-    return next((lab for lab in labs if lab.is_open), None) or labs[0].dock()
+    return next((lab for lab in labs if lab.may_be_visible), None) or labs[0].dock()

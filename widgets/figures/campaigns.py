@@ -126,8 +126,8 @@ def distributions(
     table: pd.DataFrame,
     x: str,
     by: str | Sequence[str] = (),
-    published: Lines | None = None,
     *,
+    published: Lines | None = None,
     log: bool = False,
     title: str = "",
 ) -> Figure:

@@ -87,7 +87,10 @@ class PlayerTraits(HasTraits):
     servers = PlayerTrait(lambda player: Servers(player.playhead))
     """The servers, as in `cluster.servers`, but always at the moment on display. Read-only."""
     leader = PlayerTrait(lambda player: player.playhead.view.leader)
-    """The leader at the moment on display, or None. Read-only."""
+    """The leader that a majority follows at the moment on display, or None. Read-only.
+
+    The column `leader` of `recording.servers_at()` needs no majority, so the two can differ.
+    """
     commit_index = PlayerTrait(lambda player: _commit_index(player.playhead.view))
     """The highest commit index of any server at the moment on display. Read-only."""
 

@@ -15,7 +15,6 @@ from raftcore.course import (
     cluster_with_leader,
     crash_some,
     leader_of,
-    led_cluster,
     question,
 )
 
@@ -23,7 +22,7 @@ from raftcore.course import (
 
 
 def some_crashed(seed: int) -> Cluster:
-    cluster, random = led_cluster(seed), Random(seed)
+    cluster, random = cluster_with_leader(seed), Random(seed)
     crash_some(cluster, random.randint(1, 2), random)
     return cluster
 

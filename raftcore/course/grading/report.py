@@ -111,14 +111,20 @@ class Grade(Struct, frozen=True):
 
 @public_class
 class Report:
-    """The result of `grade` or `grade_project`.
+    """The points of a solution. Get one from `grade` or `grade_project`.
 
     Its last lines say what is wrong, and `show()` opens a short run in which that happens.
-
-    Args:
-        grade: The points as data, which are kept in the attribute `grade`.
-        find: Computes the counterexample when it is first needed.
     """
+
+    __all__ = (
+        "counterexample",
+        "criteria",
+        "first_difference",
+        "max_points",
+        "points",
+        "show",
+        "to_html",
+    )
 
     grade: Grade
 

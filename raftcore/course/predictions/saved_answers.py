@@ -167,7 +167,7 @@ class Score(Struct, frozen=True):
 
 
 @public_function
-def score(path: str | Path = FILE_NAME, student: str | None = None) -> Score:
+def score(path: str | Path = FILE_NAME, *, student: str | None = None) -> Score:
     """Score the saved answers to predictions.
 
     Each run is repeated, so the results stored in the file are ignored.

@@ -49,8 +49,8 @@ def grade_part(
     node: NodeType,
     part: str,
     seed: int = 0,
-    cores: int | None = None,
     *,
+    cores: int | None = None,
     points: Mapping[str, int] | None = None,
     shrink: bool = True,
 ) -> Report:
@@ -186,6 +186,11 @@ def _shrunk(node: NodeType, failed: ScenarioResult) -> Counterexample | None:
     if _is_endless(failed) or _property(failed) in EXPECTATIONS:
         return failed.found
     [again] = check_node(
-        node, failed.name, failed.seed, ignore=SafetyRule.MATCH_INDEX, cores=1, on_progress=silent
+        node,
+        failed.name,
+        seed=failed.seed,
+        ignore=SafetyRule.MATCH_INDEX,
+        cores=1,
+        on_progress=silent,
     )
     return again.found or failed.found

@@ -33,7 +33,9 @@ def test_sweep_shows_a_share_with_its_confidence_interval():
 
 
 def test_distributions_show_published_points():
-    three, points, five = distributions(TABLE, "waited_ms", "size", {3: Line({50: 40.0})}).data
+    three, points, five = distributions(
+        TABLE, "waited_ms", "size", published={3: Line({50: 40.0})}
+    ).data
     assert (three.name, points.name, five.name) == ("3", "3, published", "5")
     assert (points.x, points.y) == ((40,), (50,))
     assert three.x[-1] == 99
@@ -58,7 +60,9 @@ def test_random_points_and_runs_without_a_value_are_shown_as_they_are():
     assert list(line.x) == [0.1, 0.5]
     assert [
         (one.name, one.y[-1])
-        for one in distributions(table, "latency_ms", ["size"], {5: Line({50: 40.0})}).data
+        for one in distributions(
+            table, "latency_ms", ["size"], published={5: Line({50: 40.0})}
+        ).data
     ] == [
         ("5", 50),
         ("5, published", 50),

@@ -99,5 +99,5 @@ def test_a_second_lab_on_a_fork_closes_the_lab_that_has_it(cluster: Cluster):
     with Lab(cluster, playing=False) as first:
         first.show(fork, fork.now_ms)
         with Lab(fork, playing=False):
-            assert not first.is_open
+            assert not first.may_be_visible
             assert not first.playing

@@ -180,7 +180,7 @@ def test_a_cell_can_act_while_the_lab_plays(cluster: Cluster):
 def test_a_snapshot_escapes_keys_and_values(cluster: Cluster):
     cluster.client("C1").set("<b>", "<script>")
     with Lab(cluster) as lab:
-        picture = lab.snapshot().data
+        picture = lab.picture().data
     assert "&lt;script" in picture
     assert "<script" not in picture
 
@@ -221,7 +221,7 @@ def test_a_closed_lab_refuses_requests_with_a_sentence(cluster: Cluster):
     lab.pause()
     lab._watch(True)
     assert (lab.playing, lab.speed, lab.notice) == (False, 3, "")
-    for request in (lab.play, lab.snapshot, lambda: lab.cluster):
+    for request in (lab.play, lab.picture, lambda: lab.cluster):
         with pytest.raises(ControlError, match="this lab is closed"):
             request()
 

@@ -24,7 +24,7 @@ def cluster_that_calls(waiting: list[Callable[[], object]]) -> Cluster:
     return cluster
 
 
-@pytest.mark.parametrize("use", [Lab.pause, Lab.play, Lab.snapshot, Lab.close])
+@pytest.mark.parametrize("use", [Lab.pause, Lab.play, Lab.picture, Lab.close])
 def test_a_rule_may_use_the_lab_that_plays_it(use: Callable[[Lab], object]):
     waiting: list[Callable[[], object]] = []
     lab = Lab(cluster_that_calls(waiting))

@@ -91,7 +91,7 @@ def test_only_the_copies_in_pages_that_answer_count(kernel: Kernel):
     assert lab.playing
     kernel.receive("second", ring, "CloseView")
     assert not lab.playing
-    assert not lab.is_open
+    assert not lab.may_be_visible
 
 
 def test_a_long_cell_has_heartbeats_and_needs_no_answers(kernel: Kernel):

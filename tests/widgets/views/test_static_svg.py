@@ -38,4 +38,4 @@ def test_a_snapshot_escapes_characters_that_xml_cannot_contain(character: str):
     cluster = Cluster(size=3)
     cluster.client("C1").set("x", f"a{character}b")
     with Lab(cluster) as lab:
-        assert f"a\\u{ord(character):04x}b" in lab.snapshot().data
+        assert f"a\\u{ord(character):04x}b" in lab.picture().data

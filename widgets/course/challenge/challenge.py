@@ -43,8 +43,8 @@ class Challenge(Lab):
         self,
         challenge: str | ChallengeSpec,
         seed: int = 1,
-        student: str | None = None,
         *,
+        student: str | None = None,
         attempt: Cluster | None = None,
         layout: LayoutLike = None,
     ) -> None:

@@ -102,7 +102,7 @@ class PredictionWidget(Unsendable, VBox):
         """
         docked = None if isinstance(dock_pane.shown, Challenge) else dock_pane.shown
         candidates = (_lab_with(self.prediction.cluster), docked, self._lab)
-        lab = next((one for one in candidates if isinstance(one, Lab) and one.is_open), None)
+        lab = next((one for one in candidates if isinstance(one, Lab) and one.may_be_visible), None)
         continuation = separate_cluster(self.prediction.run)
         if lab is None:
             lab = self._lab = Lab(continuation, playing=False)
@@ -157,7 +157,7 @@ def _lab_with(cluster: Cluster | None) -> Lab | None:
         (
             lab
             for lab in cell_outputs.all_outputs()
-            if isinstance(lab, Lab) and lab.is_open and has_run(lab, cluster)
+            if isinstance(lab, Lab) and lab.may_be_visible and has_run(lab, cluster)
         ),
         None,
     )
@@ -213,6 +213,7 @@ class Predict:
         self,
         question: str,
         cluster: Cluster | None = None,
+        *,
         seed: int | None = None,
         student: str | None = None,
     ) -> PredictionWidget:

@@ -79,8 +79,8 @@ class Ring(View):
     def __init__(
         self,
         run: Run | None = None,
-        available_commands: Iterable[str] | None = None,
         *,
+        available_commands: Iterable[str] | None = None,
         layout: LayoutLike = None,
     ) -> None:
         self._available_commands = None if available_commands is None else list(available_commands)

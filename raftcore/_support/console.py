@@ -90,17 +90,6 @@ class Capture:
             self.printed += text
 
 
-@contextmanager
-def uncaptured() -> Iterator[None]:
-    """Within this block, output is shown as usual and is not collected."""
-    capture = _captures.get(get_ident())
-    try:
-        _set_capture(None)
-        yield
-    finally:
-        _set_capture(capture)
-
-
 def call_unattended(function: Callable[..., Result], *arguments: Any) -> Result:
     """Return `function(*arguments)`, discarding its output and ignoring its breakpoints."""
     with unattended():

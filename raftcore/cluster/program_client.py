@@ -1,12 +1,10 @@
 """The public class `ProgramClient`, whose methods a client program awaits."""
 
-import warnings
 from collections.abc import Awaitable, Callable
 from functools import partial
 from random import Random
 from typing import Any, TypeAlias
 
-from raftcore._support.console import uncaptured
 from raftcore._support.reprs import summary
 from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
 from raftcore.cluster.world import SimWorld
@@ -59,15 +57,6 @@ class ProgramClient:
     @property
     def id(self) -> ClientId:
         """The client's name, such as "C101"."""
-        return self._id
-
-    @property
-    def name(self) -> ClientId:
-        """Deprecated: use `id`, which every kind of client has."""
-        # Python shows a warning only once, so recording it would make equal runs differ.
-        with uncaptured():
-            message = "client.name is deprecated; use client.id"
-            warnings.warn(message, DeprecationWarning, stacklevel=2)
         return self._id
 
     @property

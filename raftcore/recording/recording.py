@@ -363,8 +363,7 @@ class Recording(RunHandle):
             ConfigError: The moment is outside the run, the step is too small, or both are given.
         """
         times_ms = moments(at_ms, every_ms, self.now_ms)
-        periods = self.servers.drop(columns="at_ms")  # the deprecated name of `from_ms`
-        return with_lag(sample(periods, times_ms, ["server"]))
+        return with_lag(sample(self.servers, times_ms, ["server"]))
 
     def stores_at(
         self, at_ms: float | None = None, *, every_ms: float | None = None

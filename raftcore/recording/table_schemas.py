@@ -35,25 +35,18 @@ class Column(NamedTuple):
     """A column of a table.
 
     categories: the same in every run; empty for other dtypes.
-    same_as: the column whose values it repeats, if any.
     is_shared: whether its texts may be long, so that rows refer to them instead of copying them.
     """
 
     dtype: str
     meaning: str
     categories: tuple[str, ...] = ()
-    same_as: str = ""
     is_shared: bool = False
 
 
 def category(meaning: str, words: Iterable[str]) -> Column:
     """A column with the same categories in every run, so that pandas.concat keeps the dtype."""
     return Column(CATEGORY, meaning, tuple(sorted(words)))
-
-
-def _renamed(new_name: str) -> Column:
-    """A time under its name of 0.4.0, which is kept for one release."""
-    return Column(TIME, f"deprecated: use {new_name}", same_as=new_name)
 
 
 def _values(kinds: Iterable[type[Enum]]) -> set[str]:
@@ -165,7 +158,6 @@ MESSAGES: Columns = {
     "copy_of": Column(COUNT, "the id of the message that the network duplicated"),
     "label": Column(TEXT, "the label of an opaque node's message"),
     "fields": Column(TEXT, "the fields of an opaque node's message, as a JSON object"),
-    "ended_at_ms": _renamed("to_ms"),
 }
 
 SERVERS: Columns = {
@@ -193,7 +185,6 @@ SERVERS: Columns = {
     ),
     "to_ms": Column(TIME, "when the server left this state"),
     **INTERVAL,
-    "at_ms": _renamed("from_ms"),
 }
 
 STORES: Columns = {
@@ -332,8 +323,6 @@ ELECTIONS: Columns = {
     ),
     **INTERVAL,
     "split": Column(BOOLEAN, "True if it ended with several candidates and no leader"),
-    "started_at_ms": _renamed("from_ms"),
-    "ended_at_ms": _renamed("to_ms"),
 }
 
 CAUSES = (
@@ -379,8 +368,6 @@ PRE_VOTES: Columns = {
     ),
     "to_ms": Column(TIME, "when the round ended"),
     **INTERVAL,
-    "started_at_ms": _renamed("from_ms"),
-    "ended_at_ms": _renamed("to_ms"),
 }
 
 LEADERSHIPS: Columns = {
@@ -556,9 +543,7 @@ class NullableIntegers(NamedTuple):
 
 def to_frame(columns: Columns, data: Mapping[str, Any]) -> pd.DataFrame:
     """The table with these columns. No dtype depends on the data: a VALUE column holds objects."""
-    series = {
-        name: _series(data[column.same_as or name], column) for name, column in columns.items()
-    }
+    series = {name: _series(data[name], column) for name, column in columns.items()}
     return pd.DataFrame(series, copy=False)
 
 

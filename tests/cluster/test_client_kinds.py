@@ -1,7 +1,5 @@
 """The three kinds of client are alike. tests/live runs the same programs with real servers."""
 
-import sys
-import warnings
 from inspect import getattr_static, signature
 
 import pytest
@@ -26,7 +24,6 @@ from raftcore.nodes import PySyncObj
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Cas, Delete
 
-DEPRECATED = {"name"}
 NEED_CONNECTIONS = {"close", "watch", "status", "act", "change_membership"}
 
 simulated_kinds = pytest.mark.parametrize("run", [run_directly, run_as_workload])
@@ -43,36 +40,13 @@ def members(kind: type, without: set[str]) -> dict[str, object]:
 
 
 def test_all_clients_have_the_same_members_and_parameters():
-    assert members(ProgramClient, DEPRECATED) == members(Client, set())
+    assert members(ProgramClient, set()) == members(Client, set())
     assert members(LiveClient, NEED_CONNECTIONS) == members(Client, set())
 
 
 @simulated_kinds
 def test_all_clients_have_the_same_results_and_errors(run):
     run(use_every_member)
-
-
-def test_the_name_of_a_program_client_still_works():
-    async def program(client):
-        with pytest.warns(DeprecationWarning, match="client.id"):
-            assert client.name == client.id
-
-    run_as_workload(program)
-
-
-def test_the_warning_about_the_name_is_shown_but_does_not_change_the_run(capsys):
-    async def program(client):
-        print(client.name)
-
-    cluster = Cluster(size=3)
-    with warnings.catch_warnings(action="always"):
-        # as outside pytest, which collects warnings instead of showing them
-        warnings.showwarning = lambda message, *_: print(message, file=sys.stderr)
-        cluster.start_workload(program, clients=1)
-        cluster.run_until_finished()
-
-    assert "client.id" in capsys.readouterr().err
-    assert list(cluster.recording.printed["text"]) == ["C101"]
 
 
 @simulated_kinds

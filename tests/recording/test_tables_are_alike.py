@@ -28,24 +28,6 @@ def test_periods_have_the_same_columns(run: Recording, name: str) -> None:
     assert table["duration_ms"].equals(table["to_ms"].fillna(run.now_ms) - table["from_ms"])
 
 
-@pytest.mark.parametrize(
-    "name, old, new",
-    [
-        ("servers", "at_ms", "from_ms"),
-        ("messages", "ended_at_ms", "to_ms"),
-        ("elections", "started_at_ms", "from_ms"),
-        ("elections", "ended_at_ms", "to_ms"),
-        ("pre_votes", "started_at_ms", "from_ms"),
-        ("pre_votes", "ended_at_ms", "to_ms"),
-    ],
-)
-def test_a_renamed_column_keeps_its_old_name(run: Recording, name: str, old: str, new: str) -> None:
-    table = getattr(run, name)
-    assert table[old].equals(table[new])
-    table.loc[0, old] = -1.0
-    assert table.loc[0, new] != -1.0
-
-
 def test_events_tell_a_pre_vote_from_a_vote(run: Recording, tmp_path: Path) -> None:
     expected = {
         position: "pre-vote" if getattr(event, "pre_vote", False) else "vote"

@@ -157,11 +157,7 @@ def test_each_message_has_its_end(seed: int) -> None:
                 )
             )
     assert (
-        plain(
-            run_of(seed).recording.messages.drop(
-                columns=["size_bytes", "label", "fields", "ended_at_ms"]
-            )
-        )
+        plain(run_of(seed).recording.messages.drop(columns=["size_bytes", "label", "fields"]))
         == expected
     )
 

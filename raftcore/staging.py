@@ -16,6 +16,7 @@ from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.basic_types import LEADER, ServerId
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.initial_logs import count_servers
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.validation import as_list
 
@@ -122,7 +123,7 @@ def with_logs(
         config: The cluster's settings.
         rules: Custom rules, or None for the built-in Raft.
     """
-    cluster = Cluster(len(logs), seed, config, rules, logs=logs)
+    cluster = Cluster(count_servers(logs), seed, config, rules, logs=logs)
     cluster.run_for(1)
     return cluster
 
@@ -149,8 +150,7 @@ def by_hand(
         ConfigError: An argument is invalid.
         ServerNotFound: A name is not in this cluster.
     """
-    given: object = logs
-    size = len(logs) if isinstance(given, Mapping) else 1  # Cluster reports invalid logs
+    size = count_servers(logs)
     names = as_list(senders)
     if names is None:
         raise ConfigError(

@@ -76,6 +76,7 @@ from raftcore.vocabulary.errors import (
     RuleError,
 )
 from raftcore.vocabulary.events import Event, check_kinds
+from raftcore.vocabulary.initial_logs import count_servers
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
@@ -86,6 +87,7 @@ from raftcore.vocabulary.validation import check_time, sorted_names
 if TYPE_CHECKING:
     from raftcore.recording import Recording
 
+DEFAULT_SIZE = 5
 DEFAULTS = Config()
 NO_LOGS: Mapping[ServerId, str] = {}
 
@@ -111,7 +113,8 @@ class Cluster(ActionMethods, RunHandle):
     run that the lab controls, also after Undo, a fork or a recipe.
 
     Args:
-        size: The number of servers, from 1 to 9. They are named S1, S2 and so on.
+        size: The number of servers, from 1 to 9. They are named S1, S2 and so on. The default is 5,
+            or the servers that `logs` names.
         seed: The integer from which all random choices follow.
         config: Timeouts, network delays and Raft's extensions. The default is the paper's Raft;
             `PRODUCTION` adds pre-vote, check-quorum and leader stickiness.
@@ -124,6 +127,7 @@ class Cluster(ActionMethods, RunHandle):
             `{"S1": "1 1 4", "S2": "1 1"}`. As after a restart of all servers, none knows which
             entries are committed. Logs that break Log Matching or whose terms decrease are
             refused, but the lab does not check that real elections could have produced them.
+            With a `size`, the servers that you leave out have empty logs.
         term: The initial term of all servers. The default is the latest term in `logs`.
         node: Your own Raft, as a subclass of `Node` or a `Program`, or a dict of them by server
             name (docs/your_raft/write.md). This turns off `Config.leader_guard`, and snapshots are
@@ -158,7 +162,7 @@ class Cluster(ActionMethods, RunHandle):
     @takes_settings
     def __init__(
         self,
-        size: int = 5,
+        size: int | None = None,
         seed: int = 1,
         config: "Config" = DEFAULTS,
         rules: "AnyRules" = None,
@@ -172,6 +176,8 @@ class Cluster(ActionMethods, RunHandle):
         invariants: "AnyInvariants" = None,
         **settings: object,
     ) -> None:
+        if size is None:
+            size = count_servers(logs) or DEFAULT_SIZE
         rulebook = Rulebook.of(rules, node, commands, invariants)
         config = rulebook.fitted(with_settings(config, settings))
         scenario = Scenario(

@@ -25,11 +25,10 @@ from raftcore.vocabulary.actions import Crash, StartNemesis
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from raftcore.vocabulary.initial_logs import FIGURE_7
+from raftcore.vocabulary.initial_logs import FIGURE_7, count_servers
 from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.public import public_function, public_module
 from raftcore.vocabulary.scalars import check_range
-from raftcore.vocabulary.validation import as_list
 
 __all__ = [
     "ALL_CAN_WIN",
@@ -118,13 +117,14 @@ def crash_leader(
     shortest, longest = check_range("timeout_ms", timeout_ms, minimum=SHORTEST_TIMEOUT_MS)
     if not isinstance(config, Config):
         raise ConfigError(f"config={short_repr(config)} must be a Config")
-    if len(as_list(logs) or ()) < 3:
+    size = count_servers(logs)
+    if size < 3:
         raise ConfigError(
             f"logs={short_repr(logs)} must have at least 3 servers: without the leader, no "
             "majority is left"
         )
     config = replace(config, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
-    cluster = Cluster(len(logs), seed, config, rules, trace=False, logs=logs, node=node)
+    cluster = Cluster(size, seed, config, rules, trace=False, logs=logs, node=node)
     random = Random(f"{seed} crash")
     cluster.act(Crash(random.uniform(0, shortest / 2), "S1"))
     heard = {server: _draw_delay_ms(config, random) for server in cluster.server_ids[1:]}

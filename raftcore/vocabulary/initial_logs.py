@@ -57,6 +57,24 @@ def log_of(terms: str) -> tuple[Entry, ...]:
     )
 
 
+def count_servers(logs: object) -> int:
+    """The number of servers that these logs name.
+
+    Raises ConfigError if they skip a server. Giving it an empty log could change who is elected.
+
+    >>> count_servers({"S1": "1 1 4", "S2": ""})
+    2
+    """
+    names = _logs_by_name(logs)
+    for number in range(1, len(names) + 1):
+        if f"S{number}" not in names:
+            raise ConfigError(
+                f"logs has a log for {max(names, key=_number_of)} but none for S{number}; name "
+                'every server, with "" for an empty log, or create a Cluster with a size'
+            )
+    return len(names)
+
+
 def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, str], Term]:
     """The logs with normalised values, and the term that all servers have reached.
 
@@ -66,12 +84,7 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
     leader appends all entries of a term. This does not check whether each of these leaders could
     have been elected.
     """
-    if not isinstance(logs, Mapping):
-        raise ConfigError(
-            f"logs={short_repr(logs)} must be the terms of each server's entries, "
-            f"for example {EXAMPLE}"
-        )
-    terms = {str(name): _terms_of(name, log, size) for name, log in logs.items()}
+    terms = {str(name): _terms_of(name, log, size) for name, log in _logs_by_name(logs).items()}
     reached = as_int(term)
     latest = max((log[-1] for log in terms.values() if log), default=0)
     if reached is None or not 0 <= reached <= LATEST_TERM:
@@ -90,8 +103,27 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
     return texts, reached or latest
 
 
-def _terms_of(name: object, log: object, size: int) -> list[Term]:
-    if not is_server_name(name) or int(str(name)[1:]) > size:
+def _logs_by_name(logs: object) -> Mapping[ServerId, object]:
+    """Return `logs`. Raises ConfigError unless it is a mapping whose keys are names of servers."""
+    if not isinstance(logs, Mapping):
+        raise ConfigError(
+            f"logs={short_repr(logs)} must be the terms of each server's entries, "
+            f"for example {EXAMPLE}"
+        )
+    for name in logs:
+        if not is_server_name(name):
+            raise ConfigError(
+                f"logs has a log for {short_repr(name)}, but servers are named S1, S2 and so on"
+            )
+    return logs
+
+
+def _number_of(name: ServerId) -> int:
+    return int(name[1:])
+
+
+def _terms_of(name: ServerId, log: object, size: int) -> list[Term]:
+    if _number_of(name) > size:
         servers = "S1" if size == 1 else f"S1 to S{size}"
         raise ConfigError(
             f"logs has a log for {short_repr(name)}, but the cluster has {servers}; pass a larger "

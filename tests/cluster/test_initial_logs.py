@@ -1,5 +1,6 @@
 """A run can start with the logs that the paper's figures draw."""
 
+from collections.abc import Callable
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -9,7 +10,8 @@ from helpers.broken_rules import deny_every_vote
 from helpers.histories import read_edn
 from helpers.raft_network import terms_of
 
-from raftcore import Cluster, Role, Rules, Scenario
+from raftcore import Cluster, Config, Role, Rules, Scenario
+from raftcore.checks import can_win
 from raftcore.checks.linearizability import Verdict, check
 from raftcore.checks.linearizability.client_history import history
 from raftcore.fuzz import FaultMix
@@ -18,8 +20,10 @@ from raftcore.fuzz.runner import replay, run_seed
 from raftcore.fuzz.shrink import shrink
 from raftcore.recording import Recording
 from raftcore.server import Server
+from raftcore.staging import by_hand, with_logs
 from raftcore.storage.wal import WriteAheadLog
 from raftcore.storage.wal_format import Recovered
+from raftcore.study.raft_paper import crash_leader
 from raftcore.trace.diff import diff
 from raftcore.user_code.rulebook import Rulebook
 from raftcore.vocabulary.errors import ConfigError, CorruptLogError, FileError
@@ -154,7 +158,7 @@ def test_servers_without_a_log_and_new_ones_start_empty() -> None:
             ("term 2: .*empty.* '1'"),
         ),
         ({"logs": {"S6": "1"}}, "'S6'.*S1 to S5.*size"),
-        ({"logs": {"C1": "1"}}, "'C1'.*S1 to S5"),
+        ({"logs": {"C1": "1"}}, "'C1'.*S1, S2"),
         ({"logs": {5: "1"}}, "log for 5,"),
         ({"logs": "1 1 4"}, "logs=.*for example"),
         ({"logs": {"S1": "1 x"}}, "S1, '1 x', .*terms"),
@@ -166,7 +170,69 @@ def test_servers_without_a_log_and_new_ones_start_empty() -> None:
 )
 def test_a_state_that_raft_cannot_reach_is_refused(given: dict[str, object], sentence: str) -> None:
     with pytest.raises(ConfigError, match=sentence):
-        Cluster(**given)
+        Cluster(size=5, **given)
+
+
+TAKE_LOGS: dict[str, Callable[[Any], Cluster]] = {
+    "Cluster": lambda logs: Cluster(logs=logs),
+    "with_logs": lambda logs: with_logs(1, logs, Config()),
+    "by_hand": by_hand,
+    "crash_leader": lambda logs: crash_leader(1, logs=logs),
+}
+entry_points = pytest.mark.parametrize("start", TAKE_LOGS.values(), ids=list(TAKE_LOGS))
+
+
+@entry_points
+@pytest.mark.parametrize("size", [3, 4, 5, 9])
+def test_the_servers_are_those_that_the_logs_name(
+    start: Callable[[Any], Cluster], size: int
+) -> None:
+    names = [f"S{number}" for number in range(1, size + 1)]
+    logs = dict.fromkeys(reversed(names), "1") | {names[-1]: ""}
+    assert list(start(logs).server_ids) == names
+
+
+@entry_points
+@pytest.mark.parametrize(
+    "names, sentence",
+    [
+        (["S1", "S3", "S4"], "none for S2;"),
+        (["S2", "S3", "S4"], "none for S1;"),
+        (["S1", "S2", "S9999"], "none for S3;"),
+        (["S1", "S2", "C1"], "'C1'.*S1, S2"),
+        ([0, 1, 2], "for 0,.*S1, S2"),
+        ([f"S{number}" for number in range(1, 11)], "10 servers"),
+    ],
+)
+def test_no_server_is_added_to_those_that_the_logs_name(
+    start: Callable[[Any], Cluster], names: list[object], sentence: str
+) -> None:
+    with pytest.raises(ConfigError, match=sentence):
+        start(dict.fromkeys(names, "1"))
+
+
+def test_the_size_decides_who_can_win_with_three_logs() -> None:
+    logs = {"S1": "1 2 3", "S2": "1 4", "S3": "1 4"}
+    assert can_win(Cluster(logs=logs).view) == ("S2", "S3")
+    assert can_win(Cluster(size=5, logs=logs).view) == ("S1", "S2", "S3")
+    assert len(Cluster(logs={}).servers) == 5
+
+
+@pytest.mark.parametrize(
+    "size, names", [(None, ["S1"]), (None, ["S1", "S2"]), (5, ["S1", "S2"]), (3, ["S1", "S3"])]
+)
+def test_every_copy_of_a_run_has_its_servers(size: int | None, names: list[str]) -> None:
+    cluster = Cluster(size, logs=dict.fromkeys(names, "1 2"))
+    cluster.run_for(500)
+    replayed = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()))
+    replayed.run_to(cluster.now_ms)
+    variables: dict[str, Any] = {}
+    exec(cluster.as_code(), variables)
+    linked = Cluster.from_url(cluster.to_url("https://example.org/"))
+
+    for copy in (replayed, variables["cluster"], linked, cluster.fork()):
+        assert len(copy.servers) == (size or len(names))
+        assert diff(copy, cluster) is None
 
 
 def test_a_run_is_repeated_with_its_logs(tmp_path: Path) -> None:

@@ -112,7 +112,7 @@ def test_a_cluster_in_another_situation_is_refused() -> None:
         )
     for text, unsuitable in {
         "Which servers become candidates in the next term?": Cluster(1),
-        "Which log can't exist beside that of S1?": Cluster(logs={"S1": "5 6"}),
+        "Which log can't exist beside that of S1?": Cluster(5, logs={"S1": "5 6"}),
         "Which election timeouts elect a first leader soonest?": Cluster(
             config=Config(heartbeat_ms=120)
         ),

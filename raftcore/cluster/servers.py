@@ -6,7 +6,7 @@ servers follow it, even into another run.
 
 from collections.abc import ItemsView, Iterator, Mapping, ValuesView
 from functools import lru_cache
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore._support.small_tables import html_table, text_table
@@ -18,6 +18,9 @@ from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.read_only import ReadOnly, ReadOnlyDict, read_only
 from raftcore.vocabulary.server_names import Named
 from raftcore.vocabulary.values import decode_value
+
+if TYPE_CHECKING:
+    import pandas as pd
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
 
@@ -212,8 +215,7 @@ _COMPARED = [name for name in vars(ServerState) if not name.startswith("_") and 
 class Servers(ReadOnly, Mapping[ServerId, ServerState]):
     """The live, read-only servers, by name. An unknown name raises ServerNotFound.
 
-    `copy.copy(servers)` keeps the present moment. For a DataFrame with a row for each server, use
-    `cluster.recording.servers_at()`.
+    `copy.copy(servers)` keeps the present moment.
     """
 
     __slots__ = ("_source",)
@@ -246,6 +248,21 @@ class Servers(ReadOnly, Mapping[ServerId, ServerState]):
     def items(self) -> ItemsView[ServerId, ServerState]:
         """The servers that exist now, each with its name."""
         return self._by_name().items()
+
+    def to_pandas(self) -> "pd.DataFrame":
+        """Return a table with a row for each server, at this moment.
+
+        Its columns are `server`, and the attributes that are also columns of `run.servers_at()`.
+        """
+        # These import pandas, which is slow.
+        from raftcore.recording.server_tables import STATE  # noqa: PLC0415
+        from raftcore.recording.table_schemas import SERVERS, to_frame  # noqa: PLC0415
+
+        servers = ClusterState(self._source.view).servers
+        columns = {"server": list(servers)}
+        for name in STATE:
+            columns[name] = [getattr(server, name) for server in servers.values()]
+        return to_frame({name: SERVERS[name] for name in columns}, columns)
 
     def _by_name(self) -> dict[ServerId, ServerState]:
         """All servers from one view, since a lab's thread may change the run during a loop."""

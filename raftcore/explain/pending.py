@@ -3,6 +3,8 @@
 Each helper describes one place where a command can wait, and returns "" if it is not there.
 """
 
+from typing import Protocol, runtime_checkable
+
 from raftcore._support.reprs import short_repr
 from raftcore.explain.commit import why_not_committed
 from raftcore.explain.connectivity import (
@@ -16,8 +18,9 @@ from raftcore.explain.connectivity import (
 )
 from raftcore.explain.election import why_no_leader
 from raftcore.explain.refusal import why_refused
+from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView, OperationView, ServerView, require_view
-from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.basic_types import ClientId, Index
 from raftcore.vocabulary.commands import OpenSession, ReadMode
 from raftcore.vocabulary.errors import ClientNotFound, ConfigError
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
@@ -25,40 +28,78 @@ from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.public import public_function
 
 
+@runtime_checkable
+class SubmittedOperation(Protocol):
+    """What `Cluster.submit` returns. This package is below that class, so it can't import it."""
+
+    @property
+    def client(self) -> ClientId: ...
+
+    @property
+    def sequence_num(self) -> int: ...
+
+    @property
+    def submitted_at_ms(self) -> float: ...
+
+    @property
+    def outcome(self) -> str: ...
+
+
 @public_function
-def why_pending(view: ClusterView, operation: OperationView) -> str:
+def why_pending(view: ClusterView, operation: SubmittedOperation | OperationView) -> str:
     """Explain why a client has no answer to its operation yet.
 
     Args:
         view: The state of the cluster, such as `cluster.view`.
-        operation: A value of `view.pending`, or the same operation from an earlier view.
+        operation: What `cluster.submit` returned, or a value of `pending` in this view or an
+            earlier one.
 
     Raises:
-        ClientNotFound: The operation is not pending in this view.
+        ClientNotFound: The client is not waiting for the operation in this view.
         ConfigError: An argument has the wrong type.
     """
     require_view(view)
-    if not isinstance(operation, OperationView):
+    if not isinstance(operation, OperationView | SubmittedOperation):
         raise ConfigError(
-            f"{short_repr(operation)} is not a pending operation; pass one from view.pending, "
-            f"which has these clients: {', '.join(view.pending) or 'none'}"
+            f"{short_repr(operation)} is not an operation; pass one from cluster.submit, or from "
+            f"view.pending, which has these clients: {', '.join(view.pending) or 'none'}"
         )
-    now = view.pending.get(operation.client)
-    if now is None or now.sequence_num != operation.sequence_num:
-        waiting = ", ".join(view.pending) or "none"
-        raise ClientNotFound(
-            f"{operation.client} is not waiting for this operation at {view.at_ms:,.0f} ms; "
-            f"waiting clients: {waiting}"
-        )
+    current = view.pending.get(operation.client)
+    if current is not None and not _is_undone(operation):
+        if current.sequence_num == operation.sequence_num:
+            return _why_no_answer(view, current)
+        if current.sequence_num < operation.sequence_num and _was_submitted(view, operation):
+            return (
+                f"{current.client} sends one command at a time, and is still waiting for the "
+                f"answer to {short_repr(format_command(current.command), show=str)}. "
+                f"{_why_no_answer(view, current)}"
+            )
+    raise ClientNotFound(
+        f"{operation.client} is not waiting for this operation at {view.at_ms:,.0f} ms; "
+        f"waiting clients: {', '.join(view.pending) or 'none'}"
+    )
+
+
+def _is_undone(operation: SubmittedOperation | OperationView) -> bool:
+    """Whether the operation has left the run, in which another one may now have its number."""
+    return isinstance(operation, SubmittedOperation) and operation.outcome == "undone"
+
+
+def _was_submitted(view: ClusterView, operation: SubmittedOperation | OperationView) -> bool:
+    """Whether the client is known to have had the operation at the time of the view."""
+    return isinstance(operation, SubmittedOperation) and operation.submitted_at_ms <= view.at_ms
+
+
+def _why_no_answer(view: ClusterView, operation: OperationView) -> str:
     return (
-        _reply_in_flight(view, now)
-        or _read_waits(view, now)
-        or _entry_waits(view, now)
-        or _request_in_flight(view, now)
-        or _refused(view, now)
-        or _read_before_first_commit(view, now)
-        or _no_leader(view, now)
-        or _unanswered(view, now)
+        _reply_in_flight(view, operation)
+        or _read_waits(view, operation)
+        or _entry_waits(view, operation)
+        or _request_in_flight(view, operation)
+        or _refused(view, operation)
+        or _read_before_first_commit(view, operation)
+        or _no_leader(view, operation)
+        or _unanswered(view, operation)
     )
 
 

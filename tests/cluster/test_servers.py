@@ -42,10 +42,22 @@ def check_server_rows(cluster: Cluster) -> None:
         assert [getattr(server, column) for column in STATE] == state, (at_ms, name)
     assert cluster.followers == ClusterState(cluster.view).followers
 
+    rows = cluster.recording.servers_at().drop(columns=["at_ms", "leader", "lag"])
+    pd.testing.assert_frame_equal(cluster.servers.to_pandas(), rows)
+
 
 @some_runs
 def test_servers_agree_with_their_rows(seed):
     check_server_rows(run_of(seed))
+
+
+def test_the_table_of_servers_is_of_the_moment_that_they_show(cluster):
+    earlier = copy(cluster.servers)
+    roles = [server.role for server in earlier.values()]
+    cluster.crash(*cluster.servers)
+    assert list(earlier.to_pandas()["role"]) == roles
+    assert list(cluster.servers.to_pandas()["role"]) == ["down"] * 3
+    assert list(Cluster().servers.to_pandas()["role"]) == ["follower"] * 5
 
 
 @some_runs

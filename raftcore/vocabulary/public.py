@@ -7,6 +7,7 @@ Don't use them on the engine's own classes: `__getattr__` slows down every attri
 
 import inspect
 import sys
+import warnings
 from collections.abc import Callable, Collection, Mapping
 from functools import wraps
 from importlib import import_module
@@ -40,16 +41,24 @@ MAIN_MEMBERS = (
 """What an error lists for a cluster, which has too many members to list them all."""
 
 
-def public_module(name: str, lazy: Mapping[str, str] | None = None) -> None:
+def public_module(
+    name: str, lazy: Mapping[str, str] | None = None, deprecated: Mapping[str, str] | None = None
+) -> None:
     """Make `dir` list only a module's `__all__`, and suggest those names.
 
     Args:
         name: The module's `__name__`.
         lazy: The names to import on first use, so that programs start faster, with their modules.
+        deprecated: The old names that still work with a warning, each with its new name.
     """
     module = sys.modules[name]
 
     def find(attribute: str) -> object:
+        if deprecated and attribute in deprecated:
+            new_name = deprecated[attribute]
+            message = f"{name}.{attribute} is deprecated; use {name}.{new_name}"
+            warnings.warn(message, DeprecationWarning, stacklevel=2)
+            return getattr(module, new_name)
         if lazy and attribute in lazy:
             return getattr(import_module(lazy[attribute]), attribute)
         try:

@@ -54,13 +54,18 @@ from raftcore.vocabulary.public import public_module
 from raftcore.vocabulary.scenario import Scenario
 
 if TYPE_CHECKING:
+    from raftcore.cluster.client_api import Client
+    from raftcore.cluster.client_operation import ClientOperation
     from raftcore.cluster.cluster import Cluster
+    from raftcore.cluster.program_client import ProgramClient
+    from raftcore.cluster.server_log import LogEntry, ServerLog
+    from raftcore.cluster.servers import ClusterState, Servers, ServerState
     from raftcore.consensus.rule_table import Rules
     from raftcore.recipes import RECIPES
     from raftcore.recording import Recording
     from raftcore.staging import by_hand
     from raftcore.statemachine.store import Store
-    from raftcore.trace.diff import diff
+    from raftcore.trace.diff import Difference, diff
     from raftcore.user_code.rulebook import Rulebook
 
 __all__ = [
@@ -69,17 +74,23 @@ __all__ = [
     "RECIPES",
     "AppendEntries",
     "AppendEntriesReply",
+    "Client",
     "ClientNotFound",
+    "ClientOperation",
     "Cluster",
+    "ClusterState",
     "CommandError",
     "CommandFailedError",
     "ConditionNotReached",
     "Config",
     "ConfigError",
     "ControlError",
+    "Difference",
     "Entry",
     "FileError",
     "IncompleteStepError",
+    "LogEntry",
+    "ProgramClient",
     "RaftLabError",
     "ReadMode",
     "Recording",
@@ -91,7 +102,10 @@ __all__ = [
     "Rulebook",
     "Rules",
     "Scenario",
+    "ServerLog",
     "ServerNotFound",
+    "ServerState",
+    "Servers",
     "Store",
     "UnknownOutcomeError",
     "UnknownRulesError",
@@ -104,6 +118,15 @@ public_module(
     __name__,
     lazy={
         "Cluster": "raftcore.cluster.cluster",
+        "Client": "raftcore.cluster.client_api",
+        "ClientOperation": "raftcore.cluster.client_operation",
+        "ClusterState": "raftcore.cluster.servers",
+        "Difference": "raftcore.trace.diff",
+        "LogEntry": "raftcore.cluster.server_log",
+        "ProgramClient": "raftcore.cluster.program_client",
+        "ServerLog": "raftcore.cluster.server_log",
+        "ServerState": "raftcore.cluster.servers",
+        "Servers": "raftcore.cluster.servers",
         "Rules": "raftcore.consensus.rule_table",
         "Rulebook": "raftcore.user_code.rulebook",
         "Recording": "raftcore.recording",

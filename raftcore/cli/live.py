@@ -21,7 +21,7 @@ from raftcore._support.console import unattended
 from raftcore._support.reprs import shortened
 from raftcore.cli.subcommands import Subcommands
 from raftcore.cluster.client_calls import value_or_default
-from raftcore.live.client import Client, execute
+from raftcore.live.client import LiveClient, execute
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
 from raftcore.live.wire import Status
@@ -328,7 +328,7 @@ def _execute(wanted: argparse.Namespace) -> int:
 
 
 async def _ask(wanted: argparse.Namespace, command: Command) -> int:
-    async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
+    async with LiveClient(wanted.data, limit_ms=wanted.limit * 1_000) as client:
         try:
             answer = await execute(client, command)
         except OSError as error:  # of its recording
@@ -402,7 +402,7 @@ def _watch(wanted: argparse.Namespace) -> int:
 
 async def _print_values(wanted: argparse.Namespace) -> int:
     absent = object()
-    async with Client(wanted.data, limit_ms=wanted.limit * 1_000) as client:
+    async with LiveClient(wanted.data, limit_ms=wanted.limit * 1_000) as client:
         try:
             async with asyncio.timeout(wanted.limit) as limit:
                 async for value in client.watch(wanted.key, _print_error, default=absent):
@@ -453,7 +453,7 @@ def _change_membership(wanted: argparse.Namespace) -> int:
 async def _members(wanted: argparse.Namespace) -> str:
     """Change the membership. Returns why its outcome is unknown, or ""."""
     # the client's own limit is later, so that the exit code does not depend on which comes first
-    async with Client(wanted.data, limit_ms=(wanted.limit + 1) * 1_000) as client:
+    async with LiveClient(wanted.data, limit_ms=(wanted.limit + 1) * 1_000) as client:
         try:
             await asyncio.wait_for(
                 client.change_membership(wanted.voters, wanted.learners, force=wanted.force),
@@ -488,7 +488,7 @@ def _status(wanted: argparse.Namespace) -> int:
 
 
 async def _ask_status(data: Path) -> dict[ServerId, Status | None]:
-    async with Client(data) as client:
+    async with LiveClient(data) as client:
         return await client.status()
 
 

@@ -75,7 +75,7 @@ from raftcore.vocabulary.errors import (
     FileError,
     RuleError,
 )
-from raftcore.vocabulary.events import Event, check_kinds
+from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
@@ -644,15 +644,12 @@ class Cluster(ActionMethods, RunHandle):
         self,
         condition: Callable[["Cluster"], object] | Callable[[], object],
         limit_ms: float = 60_000,
-        after: AbstractSet[type[Event]] = frozenset(),
     ) -> None:
-        """Run the cluster until a condition is true.
+        """Run the cluster until a condition is true. It is tested after each event.
 
         Args:
             condition: A function that takes the cluster, or no arguments.
             limit_ms: How long to wait, in simulated milliseconds.
-            after: The event types after which to test the condition. The default is all events.
-                It is also tested between the last event and the limit.
 
         Raises:
             ConditionNotReached: The condition is still false after `limit_ms`.
@@ -661,7 +658,7 @@ class Cluster(ActionMethods, RunHandle):
             >>> cluster = Cluster(size=3)
             >>> cluster.run_until(lambda cluster: cluster.servers["S1"].commit_index == 1)
         """
-        self._run_until(condition, limit_ms, after, runs_to_limit=True)
+        self._run_until(condition, limit_ms, after=frozenset(), runs_to_limit=True)
 
     def _run_until(
         self,
@@ -690,9 +687,7 @@ class Cluster(ActionMethods, RunHandle):
             return result
 
         with simulation.own_clock():
-            simulation.run_until(
-                is_reached_in_this_run, name, limit_ms, check_kinds(after), runs_to_limit
-            )
+            simulation.run_until(is_reached_in_this_run, name, limit_ms, after, runs_to_limit)
 
     def run_until_finished(self, *clients: ClientId, limit_ms: float = 60_000) -> None:
         """Run the cluster until the client programs of its workload have ended.
@@ -1125,6 +1120,7 @@ def run_until_view(
     """Call `Cluster.run_until` with a condition on the cluster's view.
 
     If the wait fails, the clock stays at the last step before the limit. Hunts continue from there.
+    If `after` has event types, the condition is tested only after those, and before the limit.
     """
 
     def is_reached() -> object:

@@ -13,12 +13,14 @@ if os.name != "posix":
 
 
 if TYPE_CHECKING:
-    from raftcore.live.client import Client
+    from raftcore.live.client import LiveClient
     from raftcore.live.live_cluster import LiveCluster
 
-__all__ = ["Client", "LiveCluster"]
+__all__ = ["LiveClient", "LiveCluster"]
 
 # a server needs neither
 public_module(
-    __name__, lazy={"Client": "raftcore.live.client", "LiveCluster": "raftcore.live.live_cluster"}
+    __name__,
+    lazy={"LiveClient": "raftcore.live.client", "LiveCluster": "raftcore.live.live_cluster"},
+    deprecated={"Client": "LiveClient"},
 )

@@ -7,7 +7,7 @@ import asyncio
 from pathlib import Path
 from threading import Thread
 
-from raftcore.live.client import Client, execute
+from raftcore.live.client import LiveClient, execute
 from raftcore.live.wire import ServerAction
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import ClientId
@@ -24,7 +24,7 @@ class BackgroundClients:
 
     def __init__(self, data: Path) -> None:
         self._data = data
-        self._clients: dict[ClientId, Client] = {}
+        self._clients: dict[ClientId, LiveClient] = {}
         self._running: set[asyncio.Task[None]] = set()
         self._loop = asyncio.new_event_loop()
         self._thread = Thread(target=self._loop.run_forever, name="raft-clients", daemon=True)
@@ -51,7 +51,7 @@ class BackgroundClients:
 
     def _start(self, action: Submit) -> None:
         if action.client not in self._clients:
-            self._clients[action.client] = Client(self._data, name=action.client)
+            self._clients[action.client] = LiveClient(self._data, name=action.client)
         task = self._loop.create_task(self._run(action))
         self._running.add(task)
         task.add_done_callback(self._running.discard)
@@ -60,7 +60,7 @@ class BackgroundClients:
         await execute(self._clients[action.client], action.command, action.through)
 
     async def _act(self, action: ServerAction, force: bool) -> None:
-        async with Client(self._data, limit_ms=LEADER_LIMIT_MS) as client:
+        async with LiveClient(self._data, limit_ms=LEADER_LIMIT_MS) as client:
             await client.act(action, force=force)
 
     async def _close(self) -> None:

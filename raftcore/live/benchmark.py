@@ -8,7 +8,7 @@ from statistics import quantiles
 
 from msgspec import Struct
 
-from raftcore.live.client import Client, execute
+from raftcore.live.client import LiveClient, execute
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.events import Completed
@@ -52,7 +52,7 @@ async def measure(
     """
     loop = asyncio.get_running_loop()
 
-    async def write(client: Client, key: str) -> list[Completed]:
+    async def write(client: LiveClient, key: str) -> list[Completed]:
         answers = [await execute(client, Set(key, "x" * 16))]
         while loop.time() < until_s:
             answers.append(await execute(client, Set(key, "x" * 16)))
@@ -60,7 +60,7 @@ async def measure(
 
     async with AsyncExitStack() as stack:
         writers = {
-            f"bench-{number}": await stack.enter_async_context(Client(data, limit_ms))
+            f"bench-{number}": await stack.enter_async_context(LiveClient(data, limit_ms))
             for number in range(clients)
         }
         # opens connections and sessions
@@ -96,7 +96,7 @@ async def measure(
 
 async def syncs(data: Path) -> dict[ServerId, int]:
     """How often each server that answers has synced its disk."""
-    async with Client(data) as client:
+    async with LiveClient(data) as client:
         return {
             server: status.syncs for server, status in (await client.status()).items() if status
         }

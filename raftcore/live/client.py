@@ -114,14 +114,14 @@ class _Watch(Struct, eq=False):
 
 
 @public_class
-class Client:
+class LiveClient:
     """An asyncio client of a live cluster.
 
     It executes one command at a time; further ones wait. Its methods return and raise the same as
     in a simulated cluster: without an answer in time, they raise `UnknownOutcomeError`.
     A cancelled call sends nothing more, but its command may still be executed. Use it like this::
 
-        async with Client("raft-data") as client:
+        async with LiveClient("raft-data") as client:
             await client.set("colour", "red")
 
     Args:
@@ -630,7 +630,7 @@ class Client:
 
 
 async def execute(
-    client: Client, command: Command | str, through: ServerId | None = None
+    client: LiveClient, command: Command | str, through: ServerId | None = None
 ) -> Completed:
     """Like `client.run`, but return the event that ends the command, whatever its outcome."""
     return await client._execute(command, through)  # noqa: SLF001  private to this module

@@ -179,7 +179,7 @@ class LiveCluster(LiveRun):
 
     @property
     def data(self) -> Path:
-        """The data directory, for `Client(cluster.data)` and `raft-lab live … --data`."""
+        """The data directory, for `LiveClient(cluster.data)` and `raft-lab live … --data`."""
         return self._data.path
 
     def start(self, *servers: ServerId) -> None:

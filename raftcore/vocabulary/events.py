@@ -8,7 +8,6 @@ from typing import TypeAlias
 
 from msgspec import Struct
 
-from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.basic_types import (
     Address,
@@ -22,7 +21,6 @@ from raftcore.vocabulary.basic_types import (
 from raftcore.vocabulary.commands import Changes, Command, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.facts import Facts, known_of_node
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
@@ -30,7 +28,6 @@ from raftcore.vocabulary.messages import Entry, Message
 from raftcore.vocabulary.persistent_state import Snapshot
 from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.step_rules import ProgressRule, SafetyRule
-from raftcore.vocabulary.validation import as_list
 
 
 class Event(Struct, frozen=True, gc=False, tag=True):
@@ -664,16 +661,3 @@ AnyEvent: TypeAlias = (
 def is_behaviour(event: Event) -> bool:
     """Whether an event counts when runs are compared. Printed lines and warnings don't."""
     return not isinstance(event, (Printed, ClientPrinted))
-
-
-def check_kinds(kinds: object) -> frozenset[type[Event]]:
-    """The event types in a collection. Raises ConfigError."""
-    found = as_list(kinds)
-    if found is None or not all(
-        isinstance(kind, type) and issubclass(kind, Event) for kind in found
-    ):
-        raise ConfigError(
-            f"{short_repr(kinds)} is not a set of event types; write them in braces: "
-            "{RoleChanged, Crashed}"
-        )
-    return frozenset(found)

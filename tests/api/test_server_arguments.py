@@ -18,8 +18,6 @@ from helpers.public_modules import PUBLIC
 
 from raftcore import Cluster, Rules, Scenario
 from raftcore.actions import Crash, Partition, SetTimers
-from raftcore.cluster.client_api import Client
-from raftcore.cluster.program_client import ProgramClient
 from raftcore.vocabulary.public import public_members
 
 # Code that runs inside a server has no cluster, and the checks make the violations.
@@ -38,7 +36,7 @@ def public_callables() -> Iterator[Any]:
     """The public functions, methods, constructors and structs."""
     modules = [import_module(name) for name in PUBLIC if name not in NOT_CALLED_WITH_SERVERS]
     exported = [getattr(module, name) for module in modules for name in module.__all__]
-    for value in (*exported, Client, ProgramClient):
+    for value in exported:
         if inspect.isfunction(value) or isinstance(value, msgspec.StructMeta):
             yield value
         if inspect.isclass(value):

@@ -17,11 +17,11 @@ from helpers.needs import needs_pysyncobj
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from raftcore import Cluster
+from raftcore import Cluster, live
 from raftcore.checks.linearizability import Verdict, check, history
 from raftcore.cluster.client_api import Client
 from raftcore.cluster.program_client import ProgramClient
-from raftcore.live import Client as LiveClient
+from raftcore.live import LiveClient
 from raftcore.nodes import PySyncObj
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Cas, Delete
@@ -45,6 +45,11 @@ def members(kind: type, without: set[str]) -> dict[str, object]:
 def test_all_clients_have_the_same_members_and_parameters():
     assert members(ProgramClient, DEPRECATED) == members(Client, set())
     assert members(LiveClient, NEED_CONNECTIONS) == members(Client, set())
+
+
+def test_the_live_client_keeps_its_old_name_with_a_warning():
+    with pytest.warns(DeprecationWarning, match="LiveClient"):
+        assert live.Client is LiveClient
 
 
 @simulated_kinds

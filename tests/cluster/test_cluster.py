@@ -5,6 +5,7 @@ from helpers.answers import answer_to
 
 from raftcore import PRODUCTION, Cluster, Config, Role
 from raftcore.cluster.cluster import run_until_view
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
@@ -75,14 +76,14 @@ def test_run_until_stops_at_the_event_that_makes_it_true() -> None:
     assert cluster.trace[-1].at_ms == cluster.now_ms
 
 
-def test_run_until_checks_only_after_events_of_the_given_types() -> None:
+def test_run_until_view_checks_only_after_events_of_the_given_types() -> None:
     cluster, asked = Cluster(3), []
 
-    def has_leader(cluster: Cluster) -> bool:
+    def has_leader(view: ClusterView) -> bool:
         asked.append(len(cluster.trace))
-        return cluster.leader is not None
+        return view.leader is not None
 
-    cluster.run_until(has_leader, after={RoleChanged, LeaderRecognized})
+    run_until_view(cluster, has_leader, after={RoleChanged, LeaderRecognized})
     often = Cluster(3)
     often.run_until(lambda cluster: cluster.leader is not None)
     assert cluster.trace.to_bytes() == often.trace.to_bytes()

@@ -31,28 +31,29 @@ PUBLIC = (
     "widgets.course",
 )
 RETURNED = (
-    "raftcore.cluster.client_api.Client",
-    "raftcore.cluster.client_operation.ClientOperation",
-    "raftcore.cluster.program_client.ProgramClient",
-    "raftcore.cluster.server_log.LogEntry",
-    "raftcore.cluster.server_log.ServerLog",
-    "raftcore.cluster.servers.ServerState",
-    "raftcore.cluster.servers.Servers",
+    "raftcore.Client",
+    "raftcore.ClientOperation",
+    "raftcore.ClusterState",
+    "raftcore.Difference",
+    "raftcore.LogEntry",
+    "raftcore.ProgramClient",
+    "raftcore.ServerLog",
+    "raftcore.ServerState",
+    "raftcore.Servers",
 )
-"""Classes that users don't import, but get from a cluster."""
+"""Classes that users get and may name in a type hint, but never construct."""
 
 
 def resolve(path: str) -> Any:
     """The object with this path. Raises AttributeError if there is none."""
-    modules = [*PUBLIC, *(kind.rpartition(".")[0] for kind in RETURNED)]
-    module = max((name for name in modules if path.startswith(f"{name}.")), key=len)
+    module = max((name for name in PUBLIC if path.startswith(f"{name}.")), key=len)
     return attrgetter(path.removeprefix(f"{module}."))(import_module(module))
 
 
 def public_values() -> dict[str, Any]:
-    """What the public modules export, and the RETURNED classes, by path."""
+    """What the public modules export, by path."""
     exported = [f"{module}.{name}" for module in PUBLIC for name in import_module(module).__all__]
-    return {path: resolve(path) for path in sorted([*exported, *RETURNED])}
+    return {path: resolve(path) for path in sorted(exported)}
 
 
 def public_definitions() -> dict[str, Any]:

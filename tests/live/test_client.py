@@ -14,7 +14,7 @@ from helpers.waiting import run_async, wait_until
 
 from raftcore import UnknownOutcomeError
 from raftcore.checks.linearizability import Verdict, check
-from raftcore.live import Client, LiveCluster, client
+from raftcore.live import LiveClient, LiveCluster, client
 from raftcore.live.client import execute
 from raftcore.live.cluster_file import DataDirectory, create_cluster
 from raftcore.live.wire import Parcel, Refused, encode_frame
@@ -27,7 +27,7 @@ from raftcore.vocabulary.messages import ClientReply
 from raftcore.vocabulary.reasons import Reason
 
 
-def reporters(client: Client) -> dict[str, ServerId]:
+def reporters(client: LiveClient) -> dict[str, ServerId]:
     """The server that reports the changes of each watched key."""
     return {watch.key: watch.reporter for watch in client._watches}
 
@@ -35,7 +35,7 @@ def reporters(client: Client) -> dict[str, ServerId]:
 @pytest.mark.slow
 def test_a_watch_continues_with_another_server(cluster: LiveCluster):
     async def watch() -> None:
-        async with Client(cluster.data) as watcher, Client(cluster.data) as writer:
+        async with LiveClient(cluster.data) as watcher, LiveClient(cluster.data) as writer:
             await writer.set("watched", 1)
             values = watcher.watch("watched")
             assert await anext(values) == 1
@@ -62,7 +62,7 @@ def test_a_key_can_be_watched_again_at_once(cluster: LiveCluster):
     """Python ends the first watch later."""
 
     async def watch() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await client.set("again", 1)
             async for _ in client.watch("again"):
                 break
@@ -84,7 +84,7 @@ def test_a_notebook_can_interrupt_a_watch(cluster: LiveCluster):
         # the second one comes too late, and raises
         with handler(signal.SIGALRM, lambda *_: next(interrupts)()):
             signal.setitimer(signal.ITIMER_REAL, 0.5, 10)
-            async with Client(cluster.data) as client:
+            async with LiveClient(cluster.data) as client:
                 async for _ in client.watch("idle"):
                     pass
 
@@ -97,7 +97,7 @@ def test_a_notebook_can_interrupt_a_watch(cluster: LiveCluster):
 
 def test_what_no_client_can_ask_is_refused(cluster: LiveCluster):
     async def ask() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             for key in (5, "\ud800"):
                 with pytest.raises(CommandError):
                     await anext(client.watch(key))
@@ -120,7 +120,10 @@ def test_a_watch_that_begins_without_a_leader_reports_the_value(cluster: LiveClu
                 for event in cluster.trace
             )
 
-        async with Client(cluster.data) as writer, Client(cluster.data, limit_ms=100) as watcher:
+        async with (
+            LiveClient(cluster.data) as writer,
+            LiveClient(cluster.data, limit_ms=100) as watcher,
+        ):
             index = (await execute(writer, "SET early 1")).index
             await asyncio.to_thread(
                 wait_until,
@@ -142,7 +145,7 @@ def test_a_closed_client_writes_to_no_other_file(tmp_path: Path):
     data = create_cluster(tmp_path / "data", 1, traced=True)
 
     async def give_up() -> None:
-        client = Client(data.path)
+        client = LiveClient(data.path)
         waiting = asyncio.create_task(client.set("x", 1))
         await asyncio.sleep(0)
         client.close()
@@ -166,7 +169,7 @@ def test_a_client_that_can_not_be_recorded_ends(tmp_path: Path, monkeypatch: pyt
     (data.path / "clients.trace").symlink_to("/dev/full")
 
     async def write() -> None:
-        client = Client(data.path)
+        client = LiveClient(data.path)
         for _ in range(2):
             with pytest.raises(OSError, match=r"the disk is full: .*clients\.trace"):
                 await client.set("x", 1)
@@ -176,7 +179,7 @@ def test_a_client_that_can_not_be_recorded_ends(tmp_path: Path, monkeypatch: pyt
 
 def test_clients_of_one_name_get_their_own_answers(cluster: LiveCluster, tmp_path: Path):
     async def write(key: str) -> None:
-        async with Client(cluster.data, name="C1") as client:
+        async with LiveClient(cluster.data, name="C1") as client:
             for value in "1234567":
                 await client.set(key, value)
                 assert await client.get(key) == value
@@ -193,7 +196,7 @@ def test_clients_of_one_name_get_their_own_answers(cluster: LiveCluster, tmp_pat
 def test_clients_have_names_that_recordings_accept(cluster: LiveCluster):
     async def connect() -> None:
         with pytest.raises(ConfigError, match=r"'C-x'.*C1, C2"):
-            Client(cluster.data, name="C-x")
+            LiveClient(cluster.data, name="C-x")
 
     run_async(connect())
 
@@ -202,7 +205,7 @@ def test_a_client_numbers_no_command_as_an_earlier_one_of_its_name(cluster: Live
     """Recordings know 9,990 names, and tell commands apart by client and number."""
 
     async def write() -> tuple[str, int]:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             return client.id, (await execute(client, "SET x 1")).sequence_num
 
     name, number = asyncio.run(write())
@@ -216,7 +219,7 @@ def test_a_client_numbers_no_command_as_an_earlier_one_of_its_name(cluster: Live
 @pytest.mark.slow
 def test_a_watch_reports_what_changed_by_a_snapshot():
     async def watch(cluster: LiveCluster) -> None:
-        async with Client(cluster.data) as watcher, Client(cluster.data) as writer:
+        async with LiveClient(cluster.data) as watcher, LiveClient(cluster.data) as writer:
             await writer.set("x", 1)
             values = watcher.watch("x")
             assert await anext(values) == 1
@@ -245,7 +248,7 @@ def test_status_can_be_asked_for_several_times_at_once(
     monkeypatch.setattr(client, "STATUS_LIMIT_S", 1_000)
 
     async def ask() -> None:
-        async with Client(cluster.data) as asking:
+        async with LiveClient(cluster.data) as asking:
             answers = await asyncio.gather(*(asking.status() for _ in range(3)))
         assert all(map(dict.values, answers))
 
@@ -258,14 +261,14 @@ def test_a_client_whose_disk_becomes_full_says_so(
 ):
     """Also where the events that fit no more are not written by the command itself."""
 
-    async def write_on(client: Client) -> None:
+    async def write_on(client: LiveClient) -> None:
         while True:
             await client.set("x", 1)
 
     for free in (200, 400, 600, 800, 1_000):
 
         async def write(free: int = free) -> None:
-            client = Client(cluster.data)
+            client = LiveClient(cluster.data)
             await client.get("x")
             soft, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
             resource.setrlimit(
@@ -288,7 +291,7 @@ def test_a_client_whose_disk_becomes_full_says_so(
 def test_a_watch_says_that_it_missed_values_and_goes_on(fault: str):
     async def watch() -> None:
         gaps: list[str] = []
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             values = client.watch("x", gaps.append)
             assert await anext(values) is None
             getattr(cluster, fault)(reporters(client)["x"])
@@ -309,7 +312,7 @@ def test_a_watch_that_reaches_no_majority_says_so():
 
     async def watch() -> None:
         told = asyncio.Event()
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             values = client.watch("x", lambda _sentence: told.set())
             await anext(values)
             cluster.kill("S2", "S3")
@@ -326,7 +329,7 @@ def test_cancelled_calls_are_not_sent_later(cluster: LiveCluster):
     """The first waits for its connection, and the others for the first."""
 
     async def cancel() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await client.set("cancelled", "")
             for link in client._links.values():
                 link.close()
@@ -365,7 +368,7 @@ def test_a_server_that_refuses_or_talks_nonsense_fails_no_command(
     async def append() -> None:
         listener = await asyncio.start_unix_server(refuse, cluster.data / "S1.sock")
         async with listener:
-            async with Client(cluster.data) as client:
+            async with LiveClient(cluster.data) as client:
                 await client.append("x", "a")
                 assert await client.get("x") == "a"
             await asyncio.sleep(0.1)  # until the last connection is accepted

@@ -15,7 +15,7 @@ import pytest
 from helpers.waiting import run_async, wait_until
 from msgspec.structs import replace
 
-from raftcore.live import Client, LiveCluster
+from raftcore.live import LiveClient, LiveCluster
 from raftcore.live.cluster_file import DEFAULTS
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Set
@@ -35,7 +35,7 @@ async def write_during_kills(
     the end.
     """
     random, written = Random(1), dict[str, str]()
-    async with Client(cluster.data, limit_ms=60_000) as client:  # the machine may be busy
+    async with LiveClient(cluster.data, limit_ms=60_000) as client:  # the machine may be busy
         for key in (f"round {number}" for number in range(rounds)):
             written[key] = ""
             kill = asyncio.create_task(kill_all(cluster, random.uniform(0, 0.1)))
@@ -72,7 +72,7 @@ def test_a_missing_sync_is_exposed(monkeypatch: pytest.MonkeyPatch):
     """Otherwise the test above would prove nothing about power failures."""
 
     async def write() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             assert await client.set("x", 1)
 
     monkeypatch.setenv("LIVE_BUG", "1")

@@ -11,7 +11,7 @@ from helpers.histories import read_edn
 from helpers.waiting import run_async
 
 from raftcore.checks.linearizability import Verdict, check
-from raftcore.live import Client, LiveCluster
+from raftcore.live import LiveClient, LiveCluster
 from raftcore.live.client import execute
 
 SECONDS = float(os.environ.get("LIVE_SECONDS", "2"))
@@ -22,7 +22,7 @@ KEYS = 20
 async def use(cluster: LiveCluster, random: Random, until_s: float) -> tuple[str, int]:
     """Execute random commands, and return the name of the client and their number."""
     answers = []
-    async with Client(cluster.data) as client:
+    async with LiveClient(cluster.data) as client:
         while time.monotonic() < until_s:
             key, value = f"k{random.randrange(KEYS)}", str(random.randrange(5))
             commands = (

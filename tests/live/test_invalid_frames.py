@@ -16,7 +16,7 @@ from random import Random
 import pytest
 from helpers.waiting import run_async, wait_until
 
-from raftcore.live import Client, LiveCluster
+from raftcore.live import LiveClient, LiveCluster
 from raftcore.live.cluster_file import open_cluster
 from raftcore.live.incoming import MAX_CONNECTIONS, MAX_NAMES
 from raftcore.live.link_faults import HEALTHY
@@ -146,7 +146,7 @@ def test_changed_requests_do_no_harm(cluster: LiveCluster):
     status(cluster)
 
     async def write() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             assert await client.set("x", 1)
 
     run_async(write())
@@ -250,7 +250,7 @@ def test_short_requests_of_clients_that_do_not_read_take_little_memory(
     """Each is about a value of a megabyte."""
 
     async def write(key: str, value: str) -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             assert await client.set(key, value)
 
     with LiveCluster(size=1, trace=False) as cluster, ExitStack() as opened:

@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import pytest
 from msgspec.structs import replace
 
-from raftcore.live import Client, LiveCluster
+from raftcore.live import LiveClient, LiveCluster
 from raftcore.live.cluster_file import DEFAULTS
 from raftcore.live.large_requests import MAX_WAITING_BYTES, LargeRequests, ReadingTurns
 from raftcore.live.wire import Parcel
@@ -59,7 +59,7 @@ def test_one_connection_is_read_again_in_each_turn_of_the_event_loop() -> None:
 
 async def write_at_once(data: Path, clients: int, each: int) -> None:
     async def write() -> None:
-        async with Client(data) as client:
+        async with LiveClient(data) as client:
             for _ in range(each):
                 assert await client.set("x", VALUE)
 

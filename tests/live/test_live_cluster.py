@@ -18,7 +18,7 @@ from helpers.interrupt_at_line import interrupt
 from helpers.paths import ROOT
 from helpers.waiting import run_async, wait_until
 
-from raftcore.live import Client, LiveCluster, live_cluster, trace_writer
+from raftcore.live import LiveClient, LiveCluster, live_cluster, trace_writer
 from raftcore.live.benchmark import syncs
 from raftcore.live.client import execute
 from raftcore.live.cluster_file import open_cluster
@@ -32,7 +32,7 @@ from raftcore.vocabulary.messages import AppendEntries, ClientRequest
 from raftcore.vocabulary.reasons import Reason
 
 
-async def leader_of(client: Client) -> ServerId:
+async def leader_of(client: LiveClient) -> ServerId:
     while True:
         servers = [
             status
@@ -45,7 +45,7 @@ async def leader_of(client: Client) -> ServerId:
 
 
 async def set_x(cluster: LiveCluster) -> None:
-    async with Client(cluster.data) as client:
+    async with LiveClient(cluster.data) as client:
         assert await client.set("x", 1)
 
 
@@ -71,7 +71,7 @@ def test_commands_that_arrive_together_share_a_sync():
 @pytest.mark.slow
 def test_a_client_continues_with_the_next_leader(cluster: LiveCluster):
     async def kill_the_leader() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             assert await client.set("x", 1)
             first = await leader_of(client)
             cluster.crash(first)
@@ -89,7 +89,7 @@ def test_a_client_continues_with_the_next_leader(cluster: LiveCluster):
 def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
     """A stopped leader transfers its leadership first."""
 
-    async def write(client: Client, until: asyncio.Event) -> int:
+    async def write(client: LiveClient, until: asyncio.Event) -> int:
         written = 0
         while not until.is_set():
             await client.append("rolling", ".")
@@ -98,7 +98,7 @@ def test_a_rolling_restart_loses_no_command(cluster: LiveCluster):
         return written
 
     async def restart_each() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await client.delete("rolling")
             ended = asyncio.Event()
             writing = asyncio.create_task(write(client, ended))
@@ -120,7 +120,7 @@ def test_a_repeated_command_is_applied_once(cluster: LiveCluster):
     """
 
     async def repeat() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await client.delete("once")
             leader = await leader_of(client)
             others = [server for server in cluster.server_ids if server != leader]
@@ -140,7 +140,7 @@ def test_a_repeated_command_is_applied_once(cluster: LiveCluster):
 
 def test_an_isolated_leader_is_replaced(cluster: LiveCluster):
     async def isolate() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             assert await client.set("x", 1)
             first = await leader_of(client)
             cluster.isolate(first)

@@ -10,7 +10,7 @@ from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.waiting import run_async
 from msgspec.structs import replace
 
-from raftcore.live import Client, LiveCluster, cluster_file
+from raftcore.live import LiveClient, LiveCluster, cluster_file
 from raftcore.live.cluster_file import create_cluster, start_clock
 from raftcore.live.live_run import LiveRun
 from raftcore.live.real_clock import RealClock
@@ -192,7 +192,7 @@ def test_without_its_beginning_a_run_is_not_recorded(tmp_path: Path):
     """
 
     async def append(expected: str) -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             assert await client.append("x", "1") == expected
 
     with LiveCluster(size=1, data=tmp_path / "data") as cluster:

@@ -8,12 +8,12 @@ from helpers.waiting import run_async
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from raftcore.live import Client, LiveCluster
+from raftcore.live import LiveClient, LiveCluster
 
 
 def test_every_reader_gets_what_every_writer_wrote(cluster: LiveCluster):
     async def write_and_read(value: object) -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await client.set("set", value)
             await client.run(f"SET typed {json.dumps([value])}")
             await client.delete("cas")
@@ -32,7 +32,7 @@ def test_every_reader_gets_what_every_writer_wrote(cluster: LiveCluster):
 
 
 async def run_live(cluster: LiveCluster, program: Program) -> None:
-    async with Client(cluster.data) as client:
+    async with LiveClient(cluster.data) as client:
         await program(client)
 
 

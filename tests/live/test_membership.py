@@ -9,7 +9,7 @@ from helpers.waiting import run_async, wait_until
 from raftcore.cli import live
 from raftcore.cli.main import main
 from raftcore.consensus.extensions.membership import CHANGE_IN_PROGRESS
-from raftcore.live import Client, LiveCluster
+from raftcore.live import LiveClient, LiveCluster
 from raftcore.live.client import execute
 from raftcore.live.wire import Status
 from raftcore.vocabulary.actions import TakeSnapshot, TransferLeadership
@@ -25,7 +25,7 @@ def test_a_server_joins_leads_and_leaves(
     capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
     async def write(value: int) -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             assert await client.set("x", value)
 
     with LiveCluster(size=4, voters=3) as cluster:
@@ -74,7 +74,7 @@ def test_of_two_changes_at_once_none_is_said_to_be_given_up():
     told: list[object] = []
 
     async def change(*both: list[str]) -> None:
-        async with Client(cluster.data) as one, Client(cluster.data) as other:
+        async with LiveClient(cluster.data) as one, LiveClient(cluster.data) as other:
             await one.set("x", "1")
             leader = max(
                 (
@@ -108,7 +108,7 @@ def test_of_two_changes_at_once_none_is_said_to_be_given_up():
 @pytest.mark.slow
 def test_a_server_that_does_not_run_does_not_become_a_voter():
     async def add() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await asyncio.to_thread(cluster.crash, "S3")
             # a new leader commits its first entry late, and changes nothing before
             cluster.set_link("S1", "S2", delay_ms=(50, 50))
@@ -135,7 +135,7 @@ def test_an_action_reaches_the_leader_that_was_elected_meanwhile(
     cluster: LiveCluster, monkeypatch: pytest.MonkeyPatch
 ):
     async def transfer() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await client.set("x", 1)
             earlier = [
                 status
@@ -157,7 +157,7 @@ def test_a_watch_continues_when_its_server_leaves():
     """Also if that server leads, and answers the request to leave."""
 
     async def watch() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await client.set("x", "start")
             values = client.watch("x")
             assert await anext(values) == "start"
@@ -182,7 +182,7 @@ def test_voters_without_a_reachable_majority_are_refused(
     """Also directly after the fault, when the leader has just heard from the server."""
 
     async def change() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             await client.set("x", 1)
             getattr(cluster, fault)("S3")
             with pytest.raises(ControlError, match=r"S3 can't be reached.*voters S1, S3"):
@@ -214,7 +214,7 @@ def test_a_change_without_a_majority_can_be_forced(capfd: pytest.CaptureFixture[
 @pytest.mark.slow
 def test_an_action_without_an_answer_is_not_said_to_have_failed(cluster: LiveCluster):
     async def ask() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             with pytest.raises(UnknownOutcomeError, match=r"^S1 .*unknown"):
                 await client.act(TakeSnapshot(0.0, "S1"))
 
@@ -228,7 +228,7 @@ def test_an_action_without_an_answer_is_not_said_to_have_failed(cluster: LiveClu
 @pytest.mark.slow
 def test_a_change_whose_leader_is_lost_is_not_said_to_have_failed(monkeypatch: pytest.MonkeyPatch):
     async def change() -> None:
-        async with Client(cluster.data, limit_ms=1_000) as client:
+        async with LiveClient(cluster.data, limit_ms=1_000) as client:
             while not (await execute(client, "SET x 1")).ok:
                 pass
             act = client.act

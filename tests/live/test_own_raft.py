@@ -7,7 +7,7 @@ from solutions.plain_raft import PlainRaft
 
 from raftcore import ConfigError, ControlError, Rulebook, Rules, ServerNotFound
 from raftcore.consensus import election
-from raftcore.live import Client, LiveCluster
+from raftcore.live import LiveClient, LiveCluster
 from raftcore.live.client import execute
 from raftcore.vocabulary.events import Halted, Printed
 
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.slow
 
 def run(cluster: LiveCluster, command: str, limit_ms: float = 20_000):
     async def ask():
-        async with Client(cluster.data, limit_ms=limit_ms) as client:
+        async with LiveClient(cluster.data, limit_ms=limit_ms) as client:
             return await execute(client, command)
 
     return asyncio.run(ask())

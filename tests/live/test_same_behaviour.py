@@ -6,14 +6,14 @@ import pytest
 from helpers.waiting import run_async, wait_until
 from live.replayed_server import ReplayedServer
 
-from raftcore.live import Client, LiveCluster
+from raftcore.live import LiveClient, LiveCluster
 from raftcore.vocabulary.events import Crashed
 
 
 @pytest.mark.slow
 def test_simulated_servers_repeat_a_live_run(tmp_path: Path):
     async def use() -> None:
-        async with Client(cluster.data) as client:
+        async with LiveClient(cluster.data) as client:
             for number in range(30):
                 await client.append("x", str(number))
             leader = cluster.leader

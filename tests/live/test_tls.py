@@ -16,7 +16,7 @@ from helpers.waiting import run_async, wait_until
 from msgspec.structs import replace
 from psutil import Process
 
-from raftcore.live import Client, LiveCluster, addresses
+from raftcore.live import LiveClient, LiveCluster, addresses
 from raftcore.live.addresses import TlsAddress, parse_address
 from raftcore.live.cluster_file import create_cluster
 from raftcore.live.wire import (
@@ -109,7 +109,7 @@ def test_strangers_do_not_stop_a_server(tmp_path: Path, python: tuple[str, ...])
 
 
 async def use(data: Path) -> None:
-    async with Client(data) as client:
+    async with LiveClient(data) as client:
         assert await client.set("x", 1)
         connections = [
             link._transport.get_extra_info("socket")

@@ -307,16 +307,6 @@ REFUSED: dict[str, tuple[Callable[[Cluster], object], type[RaftLabError], str]] 
         ConfigError,
         "'leader' is not a condition; pass a function",
     ),
-    "until after a word": (
-        lambda c: c.run_until(lambda: False, after="Crashed"),
-        ConfigError,
-        "'Crashed' is not a set of event types",
-    ),
-    "until after texts": (
-        lambda c: c.run_until(lambda: False, after={"Crashed"}),
-        ConfigError,
-        "is not a set of event types",
-    ),
     "longer than a clock can count": (
         lambda c: c.run_for(1e308),
         ConfigError,

@@ -18,12 +18,13 @@ from raftcore.statemachine.command_text import parse_commands
 from raftcore.user_code.client_programs import AnyPrograms
 from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import TIMING, check_action
-from raftcore.vocabulary.basic_types import Address, ServerId
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config, takes_settings
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
+from raftcore.vocabulary.server_names import AnyServer, plain_name
 from raftcore.vocabulary.validation import check_server_arguments
 
 # These hold the default settings.
@@ -144,7 +145,7 @@ class ActionMethods(ABC):
 
     # ---- servers
 
-    def crash(self, *servers: ServerId, power_loss: bool = True) -> None:
+    def crash(self, *servers: "AnyServer", power_loss: bool = True) -> None:
         """Crash one or more servers. Each loses its memory and keeps its disk.
 
         Args:
@@ -164,9 +165,11 @@ class ActionMethods(ABC):
             'down'
         """
         check_server_arguments("crash", servers)
-        self._act_on_servers([actions.Crash(0.0, server, power_loss) for server in servers])
+        self._act_on_servers(
+            [actions.Crash(0.0, plain_name(server), power_loss) for server in servers]
+        )
 
-    def restart(self, *servers: ServerId) -> None:
+    def restart(self, *servers: "AnyServer") -> None:
         """Start one or more crashed servers from their disks.
 
         If a disk is unreadable or found to be damaged, its server stays down, and
@@ -179,19 +182,19 @@ class ActionMethods(ABC):
             ControlError: A server is running.
         """
         check_server_arguments("restart", servers)
-        self._act_on_servers([actions.Restart(0.0, server) for server in servers])
+        self._act_on_servers([actions.Restart(0.0, plain_name(server)) for server in servers])
 
-    def pause(self, *servers: ServerId) -> None:
+    def pause(self, *servers: "AnyServer") -> None:
         """Pause one or more servers. Messages to them are queued."""
         check_server_arguments("pause", servers)
-        self._act_on_servers([actions.Pause(0.0, server) for server in servers])
+        self._act_on_servers([actions.Pause(0.0, plain_name(server)) for server in servers])
 
-    def resume(self, *servers: ServerId) -> None:
+    def resume(self, *servers: "AnyServer") -> None:
         """Resume one or more paused servers. They process the queued messages immediately."""
         check_server_arguments("resume", servers)
-        self._act_on_servers([actions.Resume(0.0, server) for server in servers])
+        self._act_on_servers([actions.Resume(0.0, plain_name(server)) for server in servers])
 
-    def time_out(self, server: ServerId) -> None:
+    def time_out(self, server: "AnyServer") -> None:
         """Make a server's election timer expire now, as if its clock had jumped.
 
         This may break a read lease.
@@ -199,7 +202,7 @@ class ActionMethods(ABC):
         Raises:
             ControlError: The server is down, paused or the leader, or its inbox is full.
         """
-        self._act_now(actions.TimeOut(0.0, server))
+        self._act_now(actions.TimeOut(0.0, plain_name(server)))
 
     def set_timers(self, remaining_ms: dict[ServerId, float]) -> None:
         """Set the time left on the election timers of some servers.
@@ -216,30 +219,30 @@ class ActionMethods(ABC):
         """
         self._act_now(actions.SetTimers(0.0, remaining_ms))
 
-    def set_clock_rate(self, server: ServerId, rate: float) -> None:
+    def set_clock_rate(self, server: "AnyServer", rate: float) -> None:
         """Make the server's clock advance `rate` milliseconds for each simulated one.
 
         This does not affect `store.now_ms` in your own commands.
         """
-        self._act_now(actions.SetClockRate(0.0, server, rate))
+        self._act_now(actions.SetClockRate(0.0, plain_name(server), rate))
 
-    def take_snapshot(self, server: ServerId) -> None:
+    def take_snapshot(self, server: "AnyServer") -> None:
         """Make the server take a snapshot of what it has applied, and compact its log (§7)."""
-        self._act_now(actions.TakeSnapshot(0.0, server))
+        self._act_now(actions.TakeSnapshot(0.0, plain_name(server)))
 
-    def transfer_leadership(self, target: ServerId) -> None:
+    def transfer_leadership(self, target: "AnyServer") -> None:
         """Ask the leader to transfer its leadership to `target` (thesis 3.10).
 
         If `target` is the leader, cancel the transfer in progress. A TimeoutNow that was sent
         before can't be taken back: it may still start an election.
         """
-        self._act_now(actions.TransferLeadership(0.0, target))
+        self._act_now(actions.TransferLeadership(0.0, plain_name(target)))
 
     # ---- the network
 
-    def isolate(self, server: ServerId) -> None:
+    def isolate(self, server: "AnyServer") -> None:
         """Cut all links between the server and the other servers, in both directions."""
-        self._act_now(actions.Isolate(0.0, server))
+        self._act_now(actions.Isolate(0.0, plain_name(server)))
 
     def heal(self) -> None:
         """Restore all links: up, with the configured delay and loss, and without other faults."""
@@ -247,8 +250,8 @@ class ActionMethods(ABC):
 
     def set_link(
         self,
-        source: Address,
-        target: Address,
+        source: "AnyServer",
+        target: "AnyServer",
         *,
         up: bool | None = None,
         delay_ms: tuple[float, float] | None = None,
@@ -274,7 +277,7 @@ class ActionMethods(ABC):
             duplication=duplication,
             reordering=reordering,
         )
-        self._act_now(actions.SetLink(0.0, source, target, **changes))
+        self._act_now(actions.SetLink(0.0, plain_name(source), plain_name(target), **changes))
 
     @takes_settings
     def set_config(
@@ -346,7 +349,7 @@ class ActionMethods(ABC):
 
     def set_disk(
         self,
-        server: ServerId,
+        server: "AnyServer",
         *,
         sync_ms: float | None = None,
         sync_fails: bool | None = None,
@@ -369,8 +372,8 @@ class ActionMethods(ABC):
         )
         if not isinstance(capacity_bytes, str) or capacity_bytes != "unchanged":
             changes["capacity_bytes"] = capacity_bytes
-        self._act_now(actions.SetDisk(0.0, server, **changes))
+        self._act_now(actions.SetDisk(0.0, plain_name(server), **changes))
 
-    def flip_bit(self, server: ServerId) -> None:
+    def flip_bit(self, server: "AnyServer") -> None:
         """Flip one bit of the data on the server's disk. The scenario's seed decides which one."""
-        self._act_now(actions.FlipBit(0.0, server))
+        self._act_now(actions.FlipBit(0.0, plain_name(server)))

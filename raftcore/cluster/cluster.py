@@ -60,7 +60,6 @@ from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action, check_action
 from raftcore.vocabulary.basic_types import (
     FOLLOWER,
-    Address,
     ClientId,
     ServerId,
     Term,
@@ -80,6 +79,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable, number_gestures
+from raftcore.vocabulary.server_names import AnyServer, plain_name
 from raftcore.vocabulary.times import is_later, precise_time
 from raftcore.vocabulary.validation import check_time, sorted_names
 
@@ -812,7 +812,7 @@ class Cluster(ActionMethods, RunHandle):
     def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
         self._simulation.act_on_servers(planned)
 
-    def partition(self, *groups: Iterable[Address]) -> None:
+    def partition(self, *groups: "Iterable[AnyServer]") -> None:
         """Split the network, so that messages pass only within each group.
 
         This replaces earlier partitions and cuts. `heal` reconnects everything.
@@ -829,15 +829,15 @@ class Cluster(ActionMethods, RunHandle):
         """
         self._act_now(actions.Partition(0.0, tuple(sorted_names(group) for group in groups)))
 
-    def cut(self, one: Address, other: Address) -> None:
+    def cut(self, one: "AnyServer", other: "AnyServer") -> None:
         """Cut a link in both directions."""
         self._set_both(one, other, up=False)
 
-    def mend(self, one: Address, other: Address) -> None:
+    def mend(self, one: "AnyServer", other: "AnyServer") -> None:
         """Reconnect a link that was cut, in both directions."""
         self._set_both(one, other, up=True)
 
-    def _set_both(self, one: Address, other: Address, up: bool) -> None:
+    def _set_both(self, one: AnyServer, other: AnyServer, up: bool) -> None:
         with self._simulation.one_gesture():
             self.set_link(one, other, up=up)
             self.set_link(other, one, up=up)
@@ -926,20 +926,21 @@ class Cluster(ActionMethods, RunHandle):
             self.change_membership({*current.voters, name}, set(current.learners) - {name})
             return name
 
-    def remove_server(self, server: ServerId) -> None:
+    def remove_server(self, server: "AnyServer") -> None:
         """Ask the leader to remove a server from the membership. The server keeps running.
 
         Raises:
             ControlError: It is not a member, or no leader can start the change now.
         """
+        name = plain_name(server)
         with self._lock:
             current = self._world.configuration
-            self._world.server(server)
-            if server not in current.members:
+            self._world.server(name)
+            if name not in current.members:
                 raise ControlError(
-                    f"{server} is not a member; the members are {', '.join(current.members)}"
+                    f"{name} is not a member; the members are {', '.join(current.members)}"
                 )
-            self.change_membership(set(current.voters) - {server}, set(current.learners) - {server})
+            self.change_membership(set(current.voters) - {name}, set(current.learners) - {name})
 
     # ---- clients
 

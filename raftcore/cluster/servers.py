@@ -6,7 +6,7 @@ servers follow it, even into another run.
 
 from collections.abc import ItemsView, Iterator, Mapping, ValuesView
 from functools import lru_cache
-from typing import Any, Protocol
+from typing import Any, Protocol, TypeAlias
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore._support.small_tables import html_table, text_table
@@ -18,6 +18,12 @@ from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.read_only import ReadOnly, ReadOnlyDict, read_only
 from raftcore.vocabulary.server_names import Named
 from raftcore.vocabulary.values import decode_value
+
+MaybeNone: TypeAlias = Any
+"""Stands for a None that only another Raft returns, so that type checkers don't demand a check.
+
+The name and the convention are typeshed's.
+"""
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
 
@@ -157,13 +163,13 @@ class ServerState(ReadOnly, Named):
         return server.voted_for if server.reports_role else None
 
     @property
-    def log(self) -> ServerLog | None:
+    def log(self) -> "ServerLog | MaybeNone":
         """Its log at this moment, indexed from 1. While it is down, its log at the crash."""
         server = self._server
         return ServerLog(server.log) if server.reports_log else None
 
     @property
-    def last_index(self) -> Index | None:
+    def last_index(self) -> "Index | MaybeNone":
         """The index of its last log entry, including the entries in its snapshot."""
         server = self._server
         return server.log.last_index if server.reports_log else None

@@ -22,7 +22,8 @@ class KeywordsOnly(StructMeta):
     A metaclass, because msgspec does not let a Struct define its own `__init__`.
     """
 
-    def __call__(self, *values: Any, **named: Any) -> Any:
+    # Only without a return type does pyright see the class and the fields behind this call.
+    def __call__(self, *values: Any, **named: Any):  # type: ignore[no-untyped-def]
         known = self.__struct_fields__
         try:
             if values:

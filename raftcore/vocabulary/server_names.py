@@ -1,6 +1,6 @@
 """Lets a server or a client stand for its name. The engine, traces and scenarios get only names."""
 
-from typing import Any
+from typing import Any, TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import force_setattr
@@ -35,6 +35,13 @@ class Named:
     def id(self) -> ServerId:
         """Its name, such as "S1"."""
         return self._id
+
+
+AnyServer: TypeAlias = ServerId | Named | None
+"""A name, or what stands for it. `plain_name` turns it into the name, also for type checkers.
+
+None is listed so that `cluster.crash(cluster.leader)` needs no check. It raises ServerNotFound.
+"""
 
 
 def plain_name(value: Any) -> Any:

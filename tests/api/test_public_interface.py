@@ -10,14 +10,22 @@ from collections import defaultdict
 from collections.abc import Iterator
 from importlib import import_module
 from pathlib import Path
-from typing import Any
+from typing import Any, get_args, get_origin
 
 import pytest
 from helpers.needs import needs_posix
 from helpers.paths import ROOT
-from helpers.public_modules import OURS, PUBLIC, public_definitions, public_values
+from helpers.public_modules import (
+    OURS,
+    PUBLIC,
+    RETURNED,
+    public_definitions,
+    public_values,
+    resolve,
+)
 
 from raftcore._support.lab_files import LABS
+from raftcore.vocabulary.public import public_members
 
 IMPORT = re.compile(r"\bfrom ((?:raftcore|widgets)[\w.]*) import (?:\(([^)]*)\)|([\w, ]+))")
 PLAIN_IMPORT = re.compile(r"^\s*import ((?:raftcore|widgets)[\w.]*)", re.MULTILINE)
@@ -167,3 +175,30 @@ def test_flags_are_keyword_only(package: str):
         if is_positional_flag(parameter)
     }
     assert found <= {"LocalProcesses.shutdown(wait)"}  # the signature of concurrent.futures
+
+
+def returned_classes(annotation: object) -> set[str]:
+    """The names of our classes in an annotation, also inside a union or a container."""
+    if get_origin(annotation):
+        return set().union(*map(returned_classes, get_args(annotation)))
+    if isinstance(annotation, type) and annotation.__module__.startswith(OURS):
+        return {annotation.__name__}
+    if isinstance(annotation, str):
+        return set(re.findall(r"\b[A-Z]\w+", annotation))
+    return set()
+
+
+@needs_posix("raftcore.live")
+def test_the_classes_that_the_core_returns_can_be_imported():
+    owners = (*RETURNED, "raftcore.Cluster", "raftcore.Recording", "raftcore.diff", "widgets.Lab")
+    returned = set()
+    for path, definition in public_definitions().items():
+        owner, _, name = path.rpartition(".")
+        if path in owners or (owner in owners and name in public_members(resolve(owner))):
+            returned |= returned_classes(inspect.get_annotations(definition).get("return"))
+
+    public = {path.rpartition(".")[2] for path in public_values()}
+    lower_level = {"ClusterView", "Trace", "ForkPoint", "Totals", "Run", "StaticPicture"}
+    not_our_classes = {"DataFrame", "Index", "MaybeNone"}
+    assert {"Client", "Difference", "ServerLog"} <= returned
+    assert returned - public - lower_level - not_our_classes == set()

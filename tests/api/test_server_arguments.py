@@ -14,7 +14,7 @@ from typing import Any
 
 import msgspec
 import pytest
-from helpers.public_modules import PUBLIC
+from helpers.public_modules import PUBLIC, RETURNED, resolve
 
 from raftcore import Cluster, Rules, Scenario
 from raftcore.actions import Crash, Partition, SetTimers
@@ -29,18 +29,22 @@ NOT_CALLED_WITH_SERVERS = (
     "raftcore.vocabulary.extension_messages",
     "raftcore.checks.violation",
 )
-NAMES_A_SERVER = re.compile(r"\b(ServerId|Address|AnyRules|AnyNode|AnyCommands)\b")
+NAMES_A_SERVER = re.compile(r"\b(ServerId|Address|AnyServer|AnyRules|AnyNode|AnyCommands)\b")
 
 
 def public_callables() -> Iterator[Any]:
     """The public functions, methods, constructors and structs."""
     modules = [import_module(name) for name in PUBLIC if name not in NOT_CALLED_WITH_SERVERS]
     exported = [getattr(module, name) for module in modules for name in module.__all__]
+    never_constructed = [resolve(path) for path in RETURNED]
     for value in exported:
         if inspect.isfunction(value) or isinstance(value, msgspec.StructMeta):
             yield value
         if inspect.isclass(value):
-            members = (getattr(value, name, None) for name in ("__init__", *public_members(value)))
+            names = public_members(value)
+            if value not in never_constructed:
+                names.append("__init__")
+            members = (getattr(value, name, None) for name in names)
             functions = (getattr(member, "__func__", member) for member in members)
             yield from filter(inspect.isfunction, functions)
 
@@ -77,7 +81,7 @@ def server_parameters() -> Iterator[Any]:
 
 def argument(annotation: str, server: object) -> object:
     """A value of this type that holds the server."""
-    if re.search(r"Mapping|dict|Any[A-Z]", annotation):
+    if re.search(r"Mapping|dict|AnyRules|AnyNode|AnyCommands", annotation):
         return {server: "1"}
     for _ in re.findall(r"tuple|Iterable|Sequence", annotation):
         server = (server,)

@@ -60,7 +60,6 @@ from raftcore.vocabulary import actions
 from raftcore.vocabulary.actions import Action, check_action
 from raftcore.vocabulary.basic_types import (
     FOLLOWER,
-    Address,
     ClientId,
     ServerId,
     Term,
@@ -75,12 +74,13 @@ from raftcore.vocabulary.errors import (
     FileError,
     RuleError,
 )
-from raftcore.vocabulary.events import Event, check_kinds
+from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.initial_logs import count_servers
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable, number_gestures
+from raftcore.vocabulary.server_names import AnyServer, plain_name
 from raftcore.vocabulary.times import is_later, precise_time
 from raftcore.vocabulary.validation import check_time, sorted_names
 
@@ -654,16 +654,12 @@ class Cluster(ActionMethods, RunHandle):
         self,
         condition: Callable[["Cluster"], object] | Callable[[], object],
         limit_ms: float = 60_000,
-        *,
-        after: AbstractSet[type[Event]] = frozenset(),
     ) -> None:
-        """Run the cluster until a condition is true.
+        """Run the cluster until a condition is true. It is tested after each event.
 
         Args:
             condition: A function that takes the cluster, or no arguments.
             limit_ms: How long to wait, in simulated milliseconds.
-            after: The event types after which to test the condition. The default is all events.
-                It is also tested between the last event and the limit.
 
         Raises:
             ConditionNotReached: The condition is still false after `limit_ms`.
@@ -672,7 +668,7 @@ class Cluster(ActionMethods, RunHandle):
             >>> cluster = Cluster(size=3)
             >>> cluster.run_until(lambda cluster: cluster.servers["S1"].commit_index == 1)
         """
-        self._run_until(condition, limit_ms, after, runs_to_limit=True)
+        self._run_until(condition, limit_ms, after=frozenset(), runs_to_limit=True)
 
     def _run_until(
         self,
@@ -701,9 +697,7 @@ class Cluster(ActionMethods, RunHandle):
             return result
 
         with simulation.own_clock():
-            simulation.run_until(
-                is_reached_in_this_run, name, limit_ms, check_kinds(after), runs_to_limit
-            )
+            simulation.run_until(is_reached_in_this_run, name, limit_ms, after, runs_to_limit)
 
     def run_until_finished(self, *clients: ClientId, limit_ms: float = 60_000) -> None:
         """Run the cluster until the client programs of its workload have ended.
@@ -828,7 +822,7 @@ class Cluster(ActionMethods, RunHandle):
     def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
         self._simulation.act_on_servers(planned)
 
-    def partition(self, *groups: Iterable[Address]) -> None:
+    def partition(self, *groups: "Iterable[AnyServer]") -> None:
         """Split the network, so that messages pass only within each group.
 
         This replaces earlier partitions and cuts. `heal` reconnects everything.
@@ -845,15 +839,15 @@ class Cluster(ActionMethods, RunHandle):
         """
         self._act_now(actions.Partition(0.0, tuple(sorted_names(group) for group in groups)))
 
-    def cut(self, one: Address, other: Address) -> None:
+    def cut(self, one: "AnyServer", other: "AnyServer") -> None:
         """Cut a link in both directions."""
         self._set_both(one, other, up=False)
 
-    def mend(self, one: Address, other: Address) -> None:
+    def mend(self, one: "AnyServer", other: "AnyServer") -> None:
         """Reconnect a link that was cut, in both directions."""
         self._set_both(one, other, up=True)
 
-    def _set_both(self, one: Address, other: Address, up: bool) -> None:
+    def _set_both(self, one: AnyServer, other: AnyServer, up: bool) -> None:
         with self._simulation.one_gesture():
             self.set_link(one, other, up=up)
             self.set_link(other, one, up=up)
@@ -942,20 +936,21 @@ class Cluster(ActionMethods, RunHandle):
             self.change_membership({*current.voters, name}, set(current.learners) - {name})
             return name
 
-    def remove_server(self, server: ServerId) -> None:
+    def remove_server(self, server: "AnyServer") -> None:
         """Ask the leader to remove a server from the membership. The server keeps running.
 
         Raises:
             ControlError: It is not a member, or no leader can start the change now.
         """
+        name = plain_name(server)
         with self._lock:
             current = self._world.configuration
-            self._world.server(server)
-            if server not in current.members:
+            self._world.server(name)
+            if name not in current.members:
                 raise ControlError(
-                    f"{server} is not a member; the members are {', '.join(current.members)}"
+                    f"{name} is not a member; the members are {', '.join(current.members)}"
                 )
-            self.change_membership(set(current.voters) - {server}, set(current.learners) - {server})
+            self.change_membership(set(current.voters) - {name}, set(current.learners) - {name})
 
     # ---- clients
 
@@ -1136,6 +1131,7 @@ def run_until_view(
     """Call `Cluster.run_until` with a condition on the cluster's view.
 
     If the wait fails, the clock stays at the last step before the limit. Hunts continue from there.
+    If `after` has event types, the condition is tested only after those, and before the limit.
     """
 
     def is_reached() -> object:

@@ -6,7 +6,7 @@ servers follow it, even into another run.
 
 from collections.abc import ItemsView, Iterator, Mapping, ValuesView
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore._support.small_tables import html_table, text_table
@@ -21,6 +21,11 @@ from raftcore.vocabulary.values import decode_value
 
 if TYPE_CHECKING:
     import pandas as pd
+MaybeNone: TypeAlias = Any
+"""Stands for a None that only another Raft returns, so that type checkers don't demand a check.
+
+The name and the convention are typeshed's.
+"""
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
 
@@ -160,13 +165,13 @@ class ServerState(ReadOnly, Named):
         return server.voted_for if server.reports_role else None
 
     @property
-    def log(self) -> ServerLog | None:
+    def log(self) -> "ServerLog | MaybeNone":
         """Its log at this moment, indexed from 1. While it is down, its log at the crash."""
         server = self._server
         return ServerLog(server.log) if server.reports_log else None
 
     @property
-    def last_index(self) -> Index | None:
+    def last_index(self) -> "Index | MaybeNone":
         """The index of its last log entry, including the entries in its snapshot."""
         server = self._server
         return server.log.last_index if server.reports_log else None

@@ -18,7 +18,7 @@ from raftcore.vocabulary.public import public_members
 
 OTHER_WORDS = {
     "ClientOperation": {"value"},
-    "Client": {"client_limit_ms"},
+    "LiveClient": {"client_limit_ms"},
     "LiveCluster": {"with"},
     "LivePlot": {"followers", "leader", "now_ms", "servers", "view"},
     "NodeState": {"me"},

@@ -269,9 +269,9 @@ def test_no_released_column_is_gone() -> None:
 def options_of(command: str) -> list[str]:
     with redirect_stdout(StringIO()) as help_text, suppress(SystemExit):
         main([command, "--help"])
-    usage = help_text.getvalue().partition("\n\n")[0]
-    assert f"raft-lab {command}" in usage
-    return re.findall(r"--[a-z-]+", usage)
+    # Descriptions may mention the options of other programs, so only the lines of options count.
+    assert f"raft-lab {command}" in help_text.getvalue()
+    return re.findall(r"(?m)^  (--[a-z-]+)", help_text.getvalue())
 
 
 def command_lines() -> Iterator[str]:

@@ -28,6 +28,14 @@ def article(page: Path) -> str:
     return page.read_text(encoding="utf-8").partition("<article")[2].partition("</article>")[0]
 
 
+def test_the_api_shows_no_constructor_that_only_the_lab_calls():
+    html = "".join(article(page) for page in (SITE / "api").glob("*.html"))
+    headings = dict(re.findall(r'(?s)<dt [^>]*id="([\w.]+)">(.*?)</dt>', html))
+    assert "sig-param" in headings["raftcore.Cluster"]
+    for name in ("Client", "Recording", "course.Report", "conformance.ScenarioResult"):
+        assert "sig-param" not in headings[f"raftcore.{name}"]
+
+
 def words(html: str) -> list[str]:
     return re.findall(r"[^\W_]+|%", unescape(re.sub(r"(?s)<script.*?</script>|<[^>]*>", "", html)))
 

@@ -22,6 +22,21 @@ from widgets.views.base import View
 
 OURS = ("raftcore", "widgets")
 
+NEVER_CONSTRUCTED = (
+    "raftcore.Client",
+    "raftcore.ClientOperation",
+    "raftcore.ClusterState",
+    "raftcore.ProgramClient",
+    "raftcore.Recording",
+    "raftcore.ServerLog",
+    "raftcore.ServerState",
+    "raftcore.Servers",
+    "raftcore.Store",
+    "raftcore.conformance.ScenarioResult",
+    "raftcore.course.Report",
+)
+"""Only the lab creates these, so their pages show no constructor."""
+
 
 def by_topic(module: str, classes: list[str]) -> dict[str, list[str]]:
     """Group a module's classes under headings, by the files that define them."""
@@ -83,7 +98,9 @@ def link_documents(_app: Sphinx, *event: object) -> None:
 
 def tidy_signature(_app: Sphinx, *event: object) -> tuple[str, object] | None:
     """Sphinx formats a signature only if it is Python, which `<factory>` is not."""
-    _, _, value, _, text, returned = event
+    _, name, value, _, text, returned = event
+    if name in NEVER_CONSTRUCTED:
+        return "", None
     if not isinstance(text, str):
         return None
     if isinstance(value, type) and issubclass(value, Widget):  # autodoc found traitlets' __new__

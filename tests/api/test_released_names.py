@@ -122,7 +122,7 @@ def parameter_lines() -> Iterator[str]:
 def is_called_by_users(path: str) -> bool:
     value = find(path)
     if not inspect.isclass(value):
-        return inspect.isroutine(value)
+        return callable(value)
     is_given_to_users = path in RETURNED or path in NEVER_CONSTRUCTED or path in RULE_OBJECTS
     return not is_given_to_users and not issubclass(value, Enum | Exception)
 

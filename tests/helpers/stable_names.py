@@ -77,10 +77,11 @@ def _members_of(path: str) -> list[str]:
     if name in STABLE_RULE_PARTS:
         return sorted(STABLE_RULE_PARTS[name])
     value = stable_object(path)
-    if not inspect.isclass(value):
+    if not callable(value):
         return []
+    kind = value if inspect.isclass(value) else type(value)  # `predict` has methods too
     provisional = PROVISIONAL_PARTS.get(name, [])
-    return [member for member in own_members(value) if member not in provisional]
+    return [member for member in own_members(kind) if member not in provisional]
 
 
 def is_stable_parameter(path: str, parameter: str) -> bool:

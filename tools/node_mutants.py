@@ -7,7 +7,7 @@
 
 Only the named scenarios run. A mutant that passes them all must be listed, with the reason, in
 node_survivors.toml. This needs Linux or macOS.
-docs/your_raft/test.md names the known gaps.
+docs/your_raft/reference/test.md names the known gaps.
 """
 
 import argparse

@@ -167,10 +167,10 @@ def test_challenges_page_examples_run():
 
 
 def test_challenges_page_lists_all():
-    page = (ROOT / "docs" / "use" / "challenges.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/use/reference/challenges.md").read_text(encoding="utf-8")
     listed = {
         f"{number} {title}": table.strip().splitlines()[2:]
-        for number, title, table in re.findall(r"### Lab (\d+): (.*)\n([^#]*)", page)
+        for number, title, table in re.findall(r"## Lab (\d+): (.*)\n([^#]*)", page)
     }
     assert listed == {
         lab: [f"| {it.name} | {it.section} | {it.par} | {it.teaches} |" for it in challenges]

@@ -105,7 +105,7 @@ MISTAKES: dict[str, Changes] = {
     "goroutine-for-each-entry": {"rn.applyCh <- message": "go func() { rn.applyCh <- message }()"},
     "role-not-checked-again": {"\tif rn.state != Leader {\n\t\treturn\n\t}\n": ""},
 }
-"""Common mistakes, on which docs/your_raft/mit.md compares its tests with the lab's."""
+"""Common mistakes, on which docs/your_raft/reference/mit.md compares its tests with the lab's."""
 
 
 def changed_article(folder: Path, changes: Changes) -> Path:

@@ -21,7 +21,12 @@ SHOWN = {
     for path in SOURCES
     for text in re.findall(r'"([^"\n]*)"', path.read_text(encoding="utf-8"))
 }
-PAGES = "README.md", "docs/use/python.md", "docs/use/reference/widgets.md"
+PAGES = (
+    "README.md",
+    "docs/use/python.md",
+    "docs/use/reference/cluster.md",
+    "docs/use/reference/widgets.md",
+)
 DOCUMENTS = [*(ROOT / page for page in PAGES), *sorted(LABS.rglob("*.ipynb"))]
 
 

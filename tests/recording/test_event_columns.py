@@ -142,7 +142,7 @@ def test_a_delivered_message_that_differs_from_the_sent_one_is_stored_too() -> N
 
 
 def said_of(hint: Any) -> str:
-    """A type as in docs/use/data.md."""
+    """A type as in docs/use/reference/recordings.md."""
     if get_origin(hint) is tuple and ... not in get_args(hint):
         return f"[{', '.join(map(said_of, get_args(hint)))}]"
     if get_origin(hint) is tuple:
@@ -155,7 +155,7 @@ def said_of(hint: Any) -> str:
 
 
 def rest_section() -> str:
-    """The table of `rest` in docs/use/data.md."""
+    """The table of `rest` in docs/use/reference/recordings.md."""
     rows = []
     for name, kind in EVENT_TYPES.items():
         hints = get_type_hints(kind)
@@ -166,7 +166,7 @@ def rest_section() -> str:
 
 
 def test_the_documentation_describes_rest() -> None:
-    page = (ROOT / "docs/use/data.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/use/reference/recordings.md").read_text(encoding="utf-8")
     assert rest_section() in page, f"data.md should say:\n{rest_section()}"
 
 

@@ -33,7 +33,7 @@ PROJECT = LABS / "project"
 IS_COURSE_CHECK = "COURSE_TOOLS" in os.environ
 DOCUMENTED = re.findall(
     r"\| `(\w+)` \| .* \| (\d+) \| (\d+) \| (\d+) \|",
-    (ROOT / "docs/teach/courses.md").read_text(encoding="utf-8"),
+    (ROOT / "docs/teach/reference/project.md").read_text(encoding="utf-8"),
 )
 PAIRS = [
     ("replication", mistakes.CommitsEarlierTerms, mistakes.NeverGoesBack),

@@ -33,25 +33,26 @@ class AbstractState(NamedTuple):
 
 def abstract_states(view: ClusterView) -> Iterator[AbstractState]:
     """The abstract state of each ordered pair of servers."""
-    return (_relate(one, other) for one, other in permutations(view.servers.values(), 2))
+    return (_relate(server, other) for server, other in permutations(view.servers.values(), 2))
 
 
-def _relate(one: ServerView, other: ServerView) -> AbstractState:
-    shared = min(one.log.last_index, other.log.last_index)
-    is_known = shared >= max(one.log.base_index, other.log.base_index)
+def _relate(server: ServerView, other: ServerView) -> AbstractState:
+    shared_index = min(server.log.last_index, other.log.last_index)
+    both_know_term = shared_index >= max(server.log.base_index, other.log.base_index)
     return AbstractState(
-        roles=(one.role if one.alive else None, other.role if other.alive else None),
-        term=_compare(one.current_term, other.current_term),
-        log_length=_compare(one.log.last_index, other.log.last_index),
-        logs_conflict=is_known and one.log.term_at(shared) != other.log.term_at(shared),
-        other_needs_snapshot=one.log.base_index > other.log.last_index,
-        has_uncommitted=one.commit_index < one.log.last_index,
-        same_configuration=one.configuration == other.configuration,
-        is_joint=one.configuration.is_joint,
+        roles=(server.role if server.alive else None, other.role if other.alive else None),
+        term=_compare(server.current_term, other.current_term),
+        log_length=_compare(server.log.last_index, other.log.last_index),
+        logs_conflict=both_know_term
+        and server.log.term_at(shared_index) != other.log.term_at(shared_index),
+        other_needs_snapshot=server.log.base_index > other.log.last_index,
+        has_uncommitted=server.commit_index < server.log.last_index,
+        same_configuration=server.configuration == other.configuration,
+        is_joint=server.configuration.is_joint,
     )
 
 
-def _compare(one: int, other: int) -> int:
-    if one == other:
+def _compare(first: int, second: int) -> int:
+    if first == second:
         return 0
-    return 1 if one > other else -1
+    return 1 if first > second else -1

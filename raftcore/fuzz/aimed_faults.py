@@ -20,7 +20,7 @@ OnServer = Callable[[ServerId], object]
 
 
 class AimedFaults(SplitBrainNemesis):
-    """Applies only faults of the kinds that the mix has."""
+    """A source of aimed faults. It applies only the kinds of faults that `mix` allows."""
 
     def __init__(
         self, cluster: Cluster, random: Random, mix: FaultMix, requests: Sequence[Command] = ()
@@ -49,10 +49,10 @@ class AimedFaults(SplitBrainNemesis):
         """Request up to four writes, removals, snapshots or reads, weighted as in the mix."""
         mix = self._mix
         requests: list[OnServer] = []
-        requests += [self._write_any] * (3 * mix.commands)
+        requests += [self._write_random_key] * (3 * mix.commands)
         requests += [lambda _: self.remove_random_server()] * mix.membership
         requests += [self.cluster.take_snapshot] * mix.snapshots
-        requests += [lambda _: self._read_any(self.any_leader())] * mix.reads
+        requests += [lambda _: self._read_random_key(self.any_leader())] * mix.reads
         if not requests:
             return
         for _ in range(self.random.choice([0, 1, 2, 4])):
@@ -62,26 +62,29 @@ class AimedFaults(SplitBrainNemesis):
             self.cluster.run_for(self.random.choice([0, 2, 4]) * self.round_ms)
 
     def _elect_without_leader(self) -> ServerId:
-        """Return the new leader. Raises ConditionNotReached."""
+        """Bring about an election, usually without the current leader, and return its winner.
+
+        Raises ConditionNotReached if nobody wins.
+        """
         cluster = self.cluster
         random = self.random
         for server in cluster.view.servers.values():
             if not server.alive and random.random() < 0.8:
                 cluster.restart(server.id)
-        old = cluster.view.latest_leader
+        old_leader = cluster.view.latest_leader
         names = list(cluster.server_ids)
         random.shuffle(names)
-        if old and random.random() < 0.9:
-            names.sort(key=lambda name: name == old.id)  # the old leader comes last
-        if old and self._mix.links and random.random() < 0.3:
+        if old_leader and random.random() < 0.9:
+            names.sort(key=lambda name: name == old_leader.id)  # the old leader comes last
+        if old_leader and self._mix.links and random.random() < 0.3:
             # the old leader hears of the election, but late
             cluster.heal()
-            self.delay_incoming(old.id)
+            self.delay_incoming(old_leader.id)
             cluster.run_for(cluster.config.heartbeat_ms * random.random())
         else:
-            least = majority(len(names))
-            most = max(least, len(names) - 1)
-            side_size = random.choice([least, least, most])
+            smallest_side = majority(len(names))
+            largest_side = max(smallest_side, len(names) - 1)
+            side_size = random.choice([smallest_side, smallest_side, largest_side])
             cluster.partition(names[:side_size])
         if self._mix.timeouts:
             with suppress(ControlError):
@@ -93,10 +96,10 @@ class AimedFaults(SplitBrainNemesis):
         self.cluster.isolate(self.random_server())
         writes = self.random.choice([1, 3, 5]) if self._mix.commands else 0
         for _ in range(writes):
-            self._write_any(self.any_leader())
+            self._write_random_key(self.any_leader())
             self.cluster.run_for(2 * self.round_ms)
         self.cluster.run_for(6 * self.round_ms)
-        self.cluster.partition(self.cluster.server_ids)  # unlike a heal, it keeps other faults
+        self.cluster.partition(self.cluster.server_ids)  # unlike heal(), this keeps other faults
 
     def make_links_unreliable(self, name: ServerId) -> None:
         """Let all links of this server delay messages, and duplicate or reorder them."""
@@ -125,9 +128,9 @@ class AimedFaults(SplitBrainNemesis):
         cluster.run_for(random.choice([self.round_ms, cluster.config.heartbeat_ms]))
         cluster.set_link(source, target, delay_ms=cluster.config.delay_ms)
 
-    def _write_any(self, name: ServerId) -> None:
+    def _write_random_key(self, name: ServerId) -> None:
         self.write(name, self.random.choice("xyz"))
 
-    def _read_any(self, name: ServerId) -> None:
+    def _read_random_key(self, name: ServerId) -> None:
         mode = self.random.choice([ReadMode.READ_INDEX, ReadMode.LEASE])
         self.read(name, self.random.choice("xyz"), mode)

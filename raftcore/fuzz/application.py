@@ -27,11 +27,11 @@ TERMINATION = "Termination"
 """The property that programs which finish without faults also finish after them."""
 
 
-def checked_commands(argument: str, given: object, book: Rulebook) -> tuple[Command, ...]:
+def checked_commands(argument: str, value: object, rulebook: Rulebook) -> tuple[Command, ...]:
     """Parse the argument `setup` or `requests`. Raises ConfigError or CommandError."""
-    application = book.application_names()
-    commands = parse_commands(argument, given, application.commands if application else ())
-    CommandSet(book.commands, book.timeout_s).check_all(commands)
+    application = rulebook.application_names()
+    commands = parse_commands(argument, value, application.commands if application else ())
+    CommandSet(rulebook.commands, rulebook.timeout_s).check_all(commands)
     return commands
 
 
@@ -57,27 +57,28 @@ def has_application(scenario: Scenario) -> bool:
     return bool(scenario.application or scenario.programs)
 
 
-def custom_properties(book: Rulebook) -> list[str]:
+def custom_properties(rulebook: Rulebook) -> list[str]:
     """The names of the properties that only a run with this application has."""
-    names = list(book.invariants)
-    if book.commands:
+    names = list(rulebook.invariants)
+    if rulebook.commands:
         names.append(DeterministicCommands.name)
-    if book.programs:
+    if rulebook.programs:
         names += [CLIENT_PROGRAMS, TERMINATION]
     return names
 
 
 def exercised_custom_properties(cluster: Cluster) -> list[str]:
-    """Those of `custom_properties` that this run has put to the test."""
+    """The names from `custom_properties` that this run has exercised."""
     names = {CLIENT_PROGRAMS} if cluster.scenario.programs else set()
-    called: set[Index] = set()
+    called_indexes: set[Index] = set()
     for event in cluster.trace:
         if type(event) is InvariantChecked:
             names.add(event.name)
         elif type(event) is Called:
-            if event.index in called:
+            # determinism is tested only once a second call can be compared with the first
+            if event.index in called_indexes:
                 names.add(DeterministicCommands.name)
-            called.add(event.index)
+            called_indexes.add(event.index)
     return sorted(names)
 
 
@@ -90,20 +91,22 @@ def run_setup(cluster: Cluster, commands: Sequence[Command]) -> None:
     """Run the commands in order. Raises RuleError if one fails and no violation explains that."""
     if not commands:
         return
-    submitted = [
+    operations = [
         simulation_of(cluster).submit(command, client=SETUP_CLIENT) for command in commands
     ]
     limit_ms = len(commands) * cluster.config.client_limit_ms
     with suppress(ConditionNotReached):
-        run_until_view(cluster, lambda _: submitted[-1].answer is not None, limit_ms, {Completed})
+        run_until_view(cluster, lambda _: operations[-1].answer is not None, limit_ms, {Completed})
     if cluster.violations:
         return
-    for one in submitted:
-        what = f"the setup command {format_command(one.command)}"
-        if one.answer is None or one.answer.ok is None:
-            raise RuleError(f"{what} got no answer, although there were no faults")
-        if not one.answer.ok:
-            raise RuleError(f"{what} must succeed, but it failed with {one.answer.value!r}")
+    for operation in operations:
+        subject = f"the setup command {format_command(operation.command)}"
+        if operation.answer is None or operation.answer.ok is None:
+            raise RuleError(f"{subject} got no answer, although there were no faults")
+        if not operation.answer.ok:
+            raise RuleError(
+                f"{subject} must succeed, but it failed with {operation.answer.value!r}"
+            )
 
 
 def count_steps(cluster: Cluster, until_ms: float) -> int:

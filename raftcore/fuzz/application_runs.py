@@ -18,7 +18,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached
 
 STALLS_MS = (3_000, 12_000, 33_000, 66_000, 130_000, 310_000)
-"""How long clients stall. Each is longer than a common lease."""
+"""The possible lengths of a stall. Each is a little longer than a common length of a lease."""
 
 HOUR_MS = 3_600_000.0
 
@@ -29,14 +29,14 @@ IDLE_MS = 3_000
 """A run stops losing answers when no client has waited for one for this long."""
 
 MAX_ANSWERS = 60
-"""How many answers a run may choose from when it loses some."""
+"""The maximum number of answers for which a run decides whether they are lost."""
 
 LONGEST_CLIENT_LIMIT_MS = 60_000
 """With a longer `Config.client_limit_ms`, it takes too long to wait until a client gives up."""
 
 
 def application_run_type(seed: int, has_programs: bool, faults: FaultMix | None) -> type[RandomRun]:
-    """The kind of run for this seed. With programs, it is one that `faults` allows."""
+    """The kind of run for this seed. Client programs get only the kinds that `faults` allows."""
     if not has_programs:
         return LongRun if seed % 4 == 3 else run_type_of(seed)
     run_types: list[type[RandomRun]] = []
@@ -55,14 +55,14 @@ class ProgramRun(GuidedRun):
     def _draw(
         seed: int, random: Random, rules: Rulebook, excluded: Collection[str], /
     ) -> tuple[int, Config, FaultMix]:
-        size, drawn, mix = GuidedRun._draw(seed, random, rules, excluded)  # noqa: SLF001  its base
+        size, guided_config, mix = GuidedRun._draw(seed, random, rules, excluded)  # noqa: SLF001
         # A correct program relies on the other defaults: reads are linearizable, a retry takes
         # effect once, and a command takes time.
         config = Config(
-            pre_vote=drawn.pre_vote,
-            check_quorum=drawn.check_quorum,
-            leader_guard=drawn.leader_guard,
-            snapshot_every=drawn.snapshot_every,
+            pre_vote=guided_config.pre_vote,
+            check_quorum=guided_config.check_quorum,
+            leader_guard=guided_config.leader_guard,
+            snapshot_every=guided_config.snapshot_every,
         )
         return size, config, mix
 
@@ -126,9 +126,10 @@ class LongRun(RandomRun):
     def _draw(
         _seed: int, random: Random, _rules: Rulebook, _excluded: Collection[str], /
     ) -> tuple[int, Config, FaultMix]:
-        # a multiple of client_retry_ms, so that shrinking can cut a stall without shifting retries
+        # The heartbeat interval is a multiple of client_retry_ms, so that shrinking can shorten a
+        # stall without shifting the retries.
         config = Config(heartbeat_ms=900, election_timeout_ms=(2_000, 4_000))
-        # in the other runs, a stalled client gives up, and does not learn its command's outcome
+        # Usually clients outlast a stall. Otherwise they give up, and don't learn the outcome.
         if random.random() < 0.7:
             config = replace(config, client_limit_ms=HOUR_MS, session_timeout_ms=HOUR_MS)
         return random.choice([1, 3]), config, FaultMix()
@@ -154,8 +155,8 @@ class LongRun(RandomRun):
     def _stall(self) -> None:
         """Let time pass without commands.
 
-        Programs are cut off from the servers. One returns later than the others, which may have
-        taken over its lease by then.
+        Programs are cut off from the servers. One client is reconnected later than the others,
+        which may have taken over its lease by then.
         """
         stall_ms = self.random.choice(STALLS_MS)
         if not self._programs:

@@ -39,7 +39,7 @@ READ_PROBES: tuple[Command, ...] = (
     Get(PROBE_KEY, ReadMode.READ_INDEX),
     Get(PROBE_KEY, ReadMode.LEASE),
 )
-"""These must be answered although nobody writes, which needs the no-op of a new leader (§8)."""
+"""Reads that must be answered even if nobody writes. That needs a new leader's no-op (§8)."""
 
 OTHER_PROBES: tuple[Command, ...] = (
     Set(PROBE_KEY, "yes"),
@@ -80,8 +80,8 @@ def check_while_connected(cluster: Cluster) -> LivenessResult:
         return NOT_APPLICABLE
 
     def reason_to_answer(view: ClusterView) -> str:
-        able = eligible_leaders(view, config)
-        return f"{able[0]} could lead a connected quorum" if able else ""
+        possible_leaders = eligible_leaders(view, config)
+        return f"{possible_leaders[0]} could lead a connected quorum" if possible_leaders else ""
 
     return check_clients_answered(cluster, reason_to_answer)
 
@@ -111,17 +111,17 @@ def _check_probes(
     size = len(cluster.server_ids)
     if not can_answer_in_time(config, size) or not reason_to_answer(cluster.view):
         return NOT_APPLICABLE
-    bound_ms = answer_limit_ms(config, size) + snapshot_ms(cluster.view, config)
+    limit_ms = answer_limit_ms(config, size) + snapshot_ms(cluster.view, config)
     began_ms = cluster.now_ms
-    since_ms = began_ms  # the cluster has had no excuse since then
+    since_ms = began_ms  # since this time, the cluster should have been able to answer
     probes = ProbeClients(cluster, commands)
-    while cluster.now_ms < began_ms + 2 * bound_ms:
+    while cluster.now_ms < began_ms + 2 * limit_ms:
         cluster.run_for(cluster.config.heartbeat_ms)
         probes.collect_answers()
         if probes.all_answered():
             return LivenessResult((ANSWERED,))
         reason = reason_to_answer(cluster.view)
-        is_overdue = cluster.now_ms >= since_ms + bound_ms
+        is_overdue = cluster.now_ms >= since_ms + limit_ms
         if not reason:
             since_ms = cluster.now_ms
         elif is_overdue:
@@ -148,33 +148,35 @@ def check_retry_answered(cluster: Cluster) -> NotConverged | None:
         return None
     client = next(_probe_clients(cluster.view))
     operation = _submit_and_lose_reply(cluster, client, leader)
-    mended = cluster.view
-    bound_ms = answer_limit_ms(config, len(cluster.server_ids)) + snapshot_ms(mended, config)
-    while operation.answer is None and cluster.now_ms < mended.at_ms + bound_ms:
+    repaired_view = cluster.view
+    limit_ms = answer_limit_ms(config, len(cluster.server_ids)) + snapshot_ms(repaired_view, config)
+    while operation.answer is None and cluster.now_ms < repaired_view.at_ms + limit_ms:
         cluster.run_for(config.heartbeat_ms)
     outcome = operation.answer
-    found: NotConverged | None
+    failure: NotConverged | None
     if outcome is None:
-        if works_off_backlog(mended, cluster.view, config):
+        if works_off_backlog(repaired_view, cluster.view, config):
             return None
-        found = NotConverged(
-            "unanswered", f"{client} has had no answer for {bound_ms:,.0f} ms", ANSWERED
+        failure = NotConverged(
+            "unanswered", f"{client} has had no answer for {limit_ms:,.0f} ms", ANSWERED
         )
     elif outcome.ok is None and outcome.latency_ms >= config.client_limit_ms:
-        found = gave_up(cluster.view, mended.at_ms, config, cluster.trace.view_at)
+        failure = gave_up(cluster.view, repaired_view.at_ms, config, cluster.trace.view_at)
     else:
-        found = check_not_refused(cluster.view, outcome, config)
-    if found is None:
+        failure = check_not_refused(cluster.view, outcome, config)
+    if failure is None:
         return None
-    sentence = f"{found.sentence}, although all faults were healed and only one reply was lost"
-    return replace(found, sentence=sentence)
+    sentence = f"{failure.sentence}, although all faults were healed and only one reply was lost"
+    return replace(failure, sentence=sentence)
 
 
 def _submit_and_lose_reply(
     cluster: Cluster, client: ClientId, leader: ServerId
 ) -> SubmittedCommand:
+    """Submit a write, and cut the link to its client until a reply has been dropped."""
+
     def is_lost(_: ClusterView) -> bool:
-        # what a rule prints must not change the run
+        # Skip the output of rules, since printing must not change the run.
         event = next(filter(is_behaviour, reversed(cluster.trace)))
         return type(event) is MessageDropped and event.target == client
 
@@ -189,7 +191,7 @@ def _submit_and_lose_reply(
 
 
 class ProbeClients:
-    """One client for each command, which submits it again whenever its outcome is unknown."""
+    """One client for each command. It submits the command again if the outcome is unknown."""
 
     def __init__(self, cluster: Cluster, commands: tuple[Command, ...]) -> None:
         self._cluster = cluster
@@ -226,13 +228,13 @@ class ProbeClients:
         return isinstance(outcome.command, Cas) and not config.client_sessions and is_after_retry
 
     def first_unanswered(self, since_ms: float, reason: str) -> NotConverged:
-        """The first command without an answer, and the state of the cluster."""
+        """Describe the first unanswered command, and the state of the cluster, as a failure."""
         client, command, _ = self._waiting[0]
         view = self._cluster.view
-        missing = check_convergence(view) if view.leader is None else None
-        state = missing.sentence if missing else f"{view.leader} leads"
+        not_converged = check_convergence(view) if view.leader is None else None
+        state = not_converged.sentence if not_converged else f"{view.leader} leads"
         leader = view.servers[view.leader] if view.leader else None
-        # a node needs no no-op, since all its reads go through the log
+        # A custom node does not need a no-op, since all its reads go through the log.
         if leader and not leader.node and leader.log.end[0] < leader.current_term:
             state += ", and has not appended a no-op in its term (§8)"
         waited_ms = self._cluster.now_ms - since_ms
@@ -240,11 +242,13 @@ class ProbeClients:
             f"{client} has had no answer to {format_command(command)} for {waited_ms:,.0f} ms, "
             f"although {reason}: {state}"
         )
-        return NotConverged(missing.kind if missing else "unanswered", sentence, ANSWERED)
+        return NotConverged(
+            not_converged.kind if not_converged else "unanswered", sentence, ANSWERED
+        )
 
 
 def _probe_clients(view: ClusterView) -> Iterator[ClientId]:
     """Clients that wait for nothing and whose links have no faults."""
-    with_faults = {name for pair in view.links for name in pair}
+    faulty_endpoints = {name for pair in view.links for name in pair}
     names = (f"C{number}" for number in range(FIRST_PROBE_CLIENT, 10_000))
-    return (name for name in idle_clients(view, names) if name not in with_faults)
+    return (name for name in idle_clients(view, names) if name not in faulty_endpoints)

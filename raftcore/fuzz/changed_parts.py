@@ -28,16 +28,16 @@ def _changed_fields(path: str, old: dict[str, Any], new: dict[str, Any]) -> Iter
         before = encode_value(old[key]) if key in old else None
         after = encode_value(new[key]) if key in new else None
         if before != after:
-            quoted = json.dumps(key, ensure_ascii=False)
-            yield from changed_parts(f"{path}[{quoted}]", before, after)
+            quoted_key = json.dumps(key, ensure_ascii=False)
+            yield from changed_parts(f"{path}[{quoted_key}]", before, after)
 
 
 def _changed_items(path: str, old: list[Any], new: list[Any]) -> Iterator[Part]:
     pairs = list(zip(map(encode_value, old), map(encode_value, new), strict=False))
-    changed = [index for index, (before, after) in enumerate(pairs) if before != after]
+    changed_indexes = [index for index, (before, after) in enumerate(pairs) if before != after]
     if len(old) == len(new):
-        for index in changed:
+        for index in changed_indexes:
             yield from changed_parts(f"{path}[{index}]", *pairs[index])
     else:  # the later items may have moved
-        start = min(changed, default=len(pairs))
+        start = min(changed_indexes, default=len(pairs))
         yield f"{path}[{start}:]" if start else path, encode_value(new[start:])

@@ -53,52 +53,58 @@ class CommandCoverage(Struct):
     def of(cls, trace: Trace, verbs: Iterable[str], clients: Collection[str] | None = None) -> Self:
         """The coverage of one run that has these custom commands.
 
-        If `clients` run programs, only they count. Other clients read as part of a fault.
+        If `clients` is given, only their commands count. The others only read, as part of a fault.
         """
-        run = cls(expected=set(verbs), runs=1, total_ms=trace.end_ms, longest_ms=trace.end_ms)
-        for sent in sent_commands(trace):
-            verb = _verb(sent)
-            run.latest_ms = sent.invoked.at_ms
-            if sent.invoked.client == SETUP_CLIENT:
-                run.expected.discard(verb)
-            elif clients is None or sent.invoked.client in clients:
-                run.outcomes[verb, _outcome(sent)] += 1
-        run.most_commands = run.outcomes.total()
-        return run
+        coverage = cls(expected=set(verbs), runs=1, total_ms=trace.end_ms, longest_ms=trace.end_ms)
+        for command in sent_commands(trace):
+            verb = _verb(command)
+            coverage.latest_ms = command.invoked.at_ms
+            if command.invoked.client == SETUP_CLIENT:
+                coverage.expected.discard(verb)
+            elif clients is None or command.invoked.client in clients:
+                coverage.outcomes[verb, _outcome(command)] += 1
+        coverage.most_commands = coverage.outcomes.total()
+        return coverage
 
     def add_unfinished(
         self, trace: Trace, scenario: Scenario, programs: Collection[ProgramState]
     ) -> None:
         """Count the programs that this run has stopped, and their commands that got stuck.
 
-        A command counts if it only failed after the faults, or if it is no longer sent although a
-        client had repeated it. One that each client sends once, at its start, does not count.
+        A command is stuck if it never succeeded after the faults, although a client still sent it
+        or had repeated it before. A command that each client sends only at its start is not stuck.
         """
-        running = {program.client: program.name for program in programs if program.is_unfinished}
-        stops = (place for place, one in enumerate(scenario.actions) if type(one) is StopWorkload)
-        stop = next(stops, None)
-        if not running or stop is None:
+        running_programs = {
+            program.client: program.name for program in programs if program.is_unfinished
+        }
+        stop_positions = (
+            position
+            for position, action in enumerate(scenario.actions)
+            if type(action) is StopWorkload
+        )
+        stop_position = next(stop_positions, None)
+        if not running_programs or stop_position is None:
             return
-        healed_ms = scenario.actions[stop - 1].at_ms
-        earlier: Counter[tuple[str, str]] = Counter()
-        expected: set[str] = set()
-        succeeded: set[str] = set()
-        for sent in sent_commands(trace):
-            client = sent.invoked.client
-            outcome = _outcome(sent)
-            is_after_faults = sent.answer is None or sent.answer.at_ms >= healed_ms
+        healed_ms = scenario.actions[stop_position - 1].at_ms
+        earlier_successes: Counter[tuple[str, str]] = Counter()
+        expected_verbs: set[str] = set()
+        successful_verbs: set[str] = set()
+        for command in sent_commands(trace):
+            client = command.invoked.client
+            outcome = _outcome(command)
+            is_after_faults = command.answer is None or command.answer.at_ms >= healed_ms
             if outcome == SUCCEEDED and is_after_faults:
-                succeeded.add(_verb(sent))
-            elif outcome == SUCCEEDED and client in running:
-                earlier[client, _verb(sent)] += 1
-            elif outcome != UNKNOWN and is_after_faults and client in running:
-                expected.add(_verb(sent))
-        expected.update(verb for (_, verb), count in earlier.items() if count > 1)
-        self.unfinished.update(set(running.values()))
+                successful_verbs.add(_verb(command))
+            elif outcome == SUCCEEDED and client in running_programs:
+                earlier_successes[client, _verb(command)] += 1
+            elif outcome != UNKNOWN and is_after_faults and client in running_programs:
+                expected_verbs.add(_verb(command))
+        expected_verbs.update(verb for (_, verb), count in earlier_successes.items() if count > 1)
+        self.unfinished.update(set(running_programs.values()))
         for program in programs:
             if program.is_unfinished:
                 self.waits.setdefault(program.name, str(program))
-        self.stuck.update(expected - succeeded)
+        self.stuck.update(expected_verbs - successful_verbs)
 
     def add(self, other: Self) -> None:
         self.unfinished += other.unfinished
@@ -129,10 +135,10 @@ class CommandCoverage(Struct):
                 f"in the first, {self.waits[name]}"
             )
         if self.stuck:
-            stuck = ", ".join(
+            stuck_text = ", ".join(
                 f"{verb} in {counted(runs, 'run')}" for verb, runs in sorted(self.stuck.items())
             )
-            lines.append(f"commands that no longer succeeded after the faults ended: {stuck}")
+            lines.append(f"commands that no longer succeeded after the faults ended: {stuck_text}")
         return [*lines, lengths]
 
     def warnings(self) -> list[str]:
@@ -144,30 +150,33 @@ class CommandCoverage(Struct):
                     "`except` in a client program hides a mistake"
                 )
             ]
+        failing_verbs = [verb for verb in self._verbs() if not self.outcomes[verb, SUCCEEDED]]
         return [
             f"the command {verb} never succeeded ({self._counts(verb)}), so the hunt has not "
             "tested its effect. Check the setup and what the clients send"
-            for verb in self._verbs()
-            if not self.outcomes[verb, SUCCEEDED]
+            for verb in failing_verbs
         ]
 
     def _verbs(self) -> list[str]:
         return sorted(self.expected | {verb for verb, _ in self.outcomes})
 
     def _counts(self, verb: str) -> str:
-        counts = {one: self.outcomes[verb, one] for one in (SUCCEEDED, REFUSED, RAISED, UNKNOWN)}
+        counts = {
+            outcome: self.outcomes[verb, outcome]
+            for outcome in (SUCCEEDED, REFUSED, RAISED, UNKNOWN)
+        }
         if not any(counts.values()):
             return "never sent"
         return ", ".join(f"{count:,} {outcome}" for outcome, count in counts.items())
 
 
-def _verb(sent: SentCommand) -> str:
-    return format_command(sent.invoked.command).partition(" ")[0]
+def _verb(command: SentCommand) -> str:
+    return format_command(command.invoked.command).partition(" ")[0]
 
 
-def _outcome(sent: SentCommand) -> str:
-    if sent.result is None:
-        return SUCCEEDED if sent.execution and sent.execution.changes else UNKNOWN
-    if sent.result.ok:
+def _outcome(command: SentCommand) -> str:
+    if command.result is None:
+        return SUCCEEDED if command.execution and command.execution.changes else UNKNOWN
+    if command.result.ok:
         return SUCCEEDED
-    return RAISED if sent.has_raised else REFUSED
+    return RAISED if command.has_raised else REFUSED

@@ -28,7 +28,7 @@ from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.wording import counted
 
-# how much of a long story the end of a cell shows
+# A notebook shows only this many lines from the start and from the end of a long counterexample.
 FIRST_LINES = 8
 LAST_LINES = 22
 
@@ -125,15 +125,15 @@ class Counterexample(Struct, frozen=True):
         # as a second transfer to the same server.
         scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
         code = self._code(scenario, until_ms, _refused_by_raft(scenario, self.rules))
-        imports, _, run = code.partition("\n\n")
+        imports, _, run_code = code.partition("\n\n")
         extra_import, assertion = _ASSERTIONS.get(self.violation.property) or _no_violation(
             scenario
         )
         if self.violation.property == TERMINATION:
-            run += f"{self._wait_for_programs()}\n"
+            run_code += f"{self._wait_for_programs()}\n"
         body = "\n".join(
             INDENT + line
-            for line in (*run.splitlines(), f"{assertion}  # was: {self.violation.property}")
+            for line in (*run_code.splitlines(), f"{assertion}  # was: {self.violation.property}")
         )
         header = f"def test_the_run_with_seed_{self.seed}() -> None:"
         return f"{imports}\n{extra_import}\n\n{header}\n{body}\n"
@@ -147,7 +147,7 @@ class Counterexample(Struct, frozen=True):
             lines[FIRST_LINES:-LAST_LINES] = ["... print() shows all steps"]
         printer.text("\n".join(lines))
 
-    def _listed(self, steps: list[Step]) -> list[str]:
+    def _step_lines(self, steps: list[Step]) -> list[str]:
         """The numbered steps, below the settings and the number of steps."""
         servers = counted(self.scenario.size, "server")
         settings = settings_code(self.scenario) or "the default settings"
@@ -166,54 +166,58 @@ class Counterexample(Struct, frozen=True):
         if name == NONDETERMINISTIC:  # its sentence says that the run can't be repeated
             return []
         if is_endless(self.violation):  # a replay would run into the limit again
-            return self._listed(planned_steps(self.scenario))
+            return self._step_lines(planned_steps(self.scenario))
         try:
             cluster = self.cluster()
         except RaftLabError as error:
             return [f"The replay could not start: {error}"]
         with cluster:
-            story = [*self._listed(steps_of(cluster.trace)), describe_store(cluster.view)]
-            again = [one for one in cluster.violations if one.property == name]
-            repeats = any(self._is_same(one, cluster) for one in again)
+            story = [*self._step_lines(steps_of(cluster.trace)), describe_store(cluster.view)]
+            replayed_violations = [
+                violation for violation in cluster.violations if violation.property == name
+            ]
+            is_repeated = any(
+                self._is_same(violation, cluster) for violation in replayed_violations
+            )
         # a replay makes only the checks that happen during a run
-        checked = {*ALL_PROPERTIES, *custom_properties(self.rules)}
-        checked -= {*FINAL_PROPERTIES, TERMINATION}
-        if name not in checked or repeats:
+        replay_properties = {*ALL_PROPERTIES, *custom_properties(self.rules)}
+        replay_properties -= {*FINAL_PROPERTIES, TERMINATION}
+        if name not in replay_properties or is_repeated:
             return story
-        if again:
-            other = again[0].sentence
-            return [f"This failure does not repeat exactly. In a replay, {other}", *story]
+        if replayed_violations:
+            sentence = replayed_violations[0].sentence
+            return [f"This failure does not repeat exactly. In a replay, {sentence}", *story]
         return [
             "This failure does not repeat: a replay had no such violation.",
             "Look for a global variable, a clock or random numbers in your code.",
         ]
 
-    def _is_same(self, replayed: Violation, cluster: Cluster) -> bool:
-        """Whether a replay's violation is this one, to which a hunt may have added a message."""
-        if replayed.sentence == self.violation.sentence:
+    def _is_same(self, replayed_violation: Violation, cluster: Cluster) -> bool:
+        """Whether a replay's violation equals this one, apart from a message that a hunt added."""
+        if replayed_violation.sentence == self.violation.sentence:
             return True
         if diagnosis := self.rules.node_diagnosis():
-            replayed = diagnosis.with_last_message(cluster.trace, replayed)
-        return replayed.sentence == self.violation.sentence
+            replayed_violation = diagnosis.with_last_message(cluster.trace, replayed_violation)
+        return replayed_violation.sentence == self.violation.sentence
 
 
 def _refused_by_raft(scenario: Scenario, rules: Rulebook) -> Refused:
     """The errors of the actions that are not possible with Raft's own rules, by position."""
     cluster = Cluster.from_scenario(replace(scenario, actions=()), rules.with_correct_raft())
-    refused: dict[int, type[Exception]] = {}
-    for place, action in enumerate(scenario.actions):
+    errors: dict[int, type[Exception]] = {}
+    for position, action in enumerate(scenario.actions):
         try:
             cluster.run_to(action.at_ms)
             cluster.act(action)
         except RuleError:  # a custom command does not return
             break
         except REFUSALS as error:
-            refused[place] = type(error)
-    return refused
+            errors[position] = type(error)
+    return errors
 
 
 def _no_violation(scenario: Scenario) -> tuple[str, str]:
-    """A test's import and assertion for the invariants that correct Raft would keep."""
+    """The import and the assertion for a test that no invariant is violated."""
     if any(
         isinstance(action, SetDisk) and action.loses_writes is True for action in scenario.actions
     ):

@@ -45,7 +45,9 @@ class Exclusions(Struct, frozen=True):
 
 def check_property(name: object, custom: Sequence[str] = ()) -> str:
     """Return the name, or raise ConfigError if no built-in or `custom` property has it."""
-    known = *custom, *ALL_PROPERTIES, *SafetyRule
-    if not isinstance(name, str) or name not in known:
-        raise ConfigError(f"unknown property {short_repr(name)}; choose from {', '.join(known)}")
+    known_names = *custom, *ALL_PROPERTIES, *SafetyRule
+    if not isinstance(name, str) or name not in known_names:
+        raise ConfigError(
+            f"unknown property {short_repr(name)}; choose from {', '.join(known_names)}"
+        )
     return name

@@ -47,9 +47,9 @@ class Failure(Struct, frozen=True):
     @property
     def kind(self) -> str:
         """The violated property, with the line if a node has raised or panicked."""
-        found = self.violation
-        line = found.line if isinstance(found, RuleFailure) else ""
-        return f"{found.property} at {line}" if line else found.property
+        violation = self.violation
+        line = violation.line if isinstance(violation, RuleFailure) else ""
+        return f"{violation.property} at {line}" if line else violation.property
 
     @property
     def signature(self) -> tuple[str, tuple[str, ...]]:
@@ -70,11 +70,11 @@ def has_timed_out(violation: Violation) -> bool:
     return isinstance(violation, RuleFailure) and violation.timed_out
 
 
-def is_endless(found: Violation | RuleError) -> bool:
+def is_endless(problem: Violation | RuleError) -> bool:
     """Whether the run was stopped at a limit of time or of messages."""
-    if isinstance(found, RuleError):
-        return found.timed_out or found.finding == RUNAWAY
-    return has_timed_out(found) or found.property == RUNAWAY
+    if isinstance(problem, RuleError):
+        return problem.timed_out or problem.finding == RUNAWAY
+    return has_timed_out(problem) or problem.property == RUNAWAY
 
 
 def expired_timers(trace: Trace) -> Iterator[TimeOut]:
@@ -98,7 +98,7 @@ def _starts_election(event: Event) -> TypeGuard[PreVoteStarted | RoleChanged]:
 def violation_of_exception(cluster: Cluster, error: Exception) -> Violation:
     """Convert a rule's exception to a violation, named after its type and innermost function."""
     if isinstance(error, RuleError):
-        # a loop is stopped at any of its lines
+        # An endless loop may be stopped at any of its lines, so the line does not identify it.
         has_line = error.servers and not is_endless(error)
         line = error.line if has_line else ""
         return RuleFailure(

@@ -1,6 +1,6 @@
 """Random client operations and link faults on one cluster.
 
-Random runs and nemeses are built from them.
+Random runs and longer sequences of faults are built from these.
 """
 
 from collections.abc import Sequence
@@ -67,7 +67,7 @@ class FaultInjector:
 
     def write(self, leader: ServerId, key: str) -> ClientId:
         """Set a key or send a request through this server, and return the client that does it."""
-        client = self._idle(WRITERS)
+        client = self._idle_client(WRITERS)
         if self.requests:
             command = self.random.choice(self.requests)
         else:
@@ -76,7 +76,7 @@ class FaultInjector:
         return client
 
     def read(self, leader: ServerId, key: str, mode: ReadMode) -> None:
-        self.cluster.submit(Get(key, mode), client=self._idle(READERS), through=leader)
+        self.cluster.submit(Get(key, mode), client=self._idle_client(READERS), through=leader)
 
     def flood_with_reads(self, leader: ServerId, times: int) -> None:
         """Submit `times` reads in one round trip, so that many heartbeat rounds are pending."""
@@ -87,10 +87,10 @@ class FaultInjector:
             )
             self.cluster.run_for(2 * self.round_ms / times)
 
-    def _idle(self, clients: tuple[ClientId, ...]) -> ClientId:
-        """An idle one of these clients, or any of them if all are busy."""
-        idle = list(idle_clients(self.cluster.view, clients))
-        return self.random.choice(idle or clients)
+    def _idle_client(self, clients: tuple[ClientId, ...]) -> ClientId:
+        """Choose an idle client from `clients`, or any of them if all are busy."""
+        candidates = list(idle_clients(self.cluster.view, clients))
+        return self.random.choice(candidates or clients)
 
     # ---- links
 

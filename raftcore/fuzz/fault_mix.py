@@ -126,20 +126,23 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             >>> mix.crashes, mix.partitions
             (1, 0)
         """
-        wanted = as_list(kinds)
-        if wanted is None:
+        kind_names = as_list(kinds)
+        if kind_names is None:
             raise ConfigError(
                 f"faults={short_repr(kinds)} must be kinds of faults; "
                 f"choose from {', '.join(cls.__struct_fields__)}"
             )
-        for kind in wanted:
+        for kind in kind_names:
             if not isinstance(kind, str) or kind not in cls.__struct_fields__:
                 raise ConfigError(
                     f"unknown kind of fault {short_repr(kind)}; choose from "
                     f"{', '.join(cls.__struct_fields__)}"
                 )
         return cls(
-            **{kind: int(kind in wanted or kind == "commands") for kind in cls.__struct_fields__}
+            **{
+                kind: int(kind in kind_names or kind == "commands")
+                for kind in cls.__struct_fields__
+            }
         )
 
     @classmethod
@@ -152,17 +155,17 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             random: Draws the weights of the common kinds.
             rare: Draws the rare kinds, so that they don't change the random numbers of other runs.
         """
-        mix = {
+        weights = {
             kind: random.choice([0, 0, 1, 3])
             for kind in cls.__struct_fields__
             if kind not in (*RARE, *RECOVERIES, "partial_partitions")
         }
-        mix["commands"] = 1
+        weights["commands"] = 1
         has_rare = rare.choice([False, False, False, True])
         for kind in RARE:
             weight = rare.choice([0, 1, 1])
-            mix[kind] = weight if has_rare else 0
+            weights[kind] = weight if has_rare else 0
         recovery = rare.choice(RECOVERIES) if rare.random() < 1 / 16 else None
         for kind in RECOVERIES:
-            mix[kind] = int(kind == recovery)
-        return cls(**mix)
+            weights[kind] = int(kind == recovery)
+        return cls(**weights)

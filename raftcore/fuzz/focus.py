@@ -122,43 +122,47 @@ FOCUSES = {
 
 
 def draw_focused(
-    random: Random, custom: Collection[str], excluded: Collection[str]
+    random: Random, custom_rules: Collection[str], excluded: Collection[str]
 ) -> tuple[int, Config, FaultMix]:
     """Draw the size, Config and faults of a run that focuses on one or two parts of Raft.
 
-    `custom` has the names of the replaced rules, and `excluded` the kinds of faults to leave out.
+    `custom_rules` names the replaced rules, and `excluded` the kinds of faults to leave out.
     """
-    possible = [focus for focus in FOCUSES.values() if focus.faults[0] not in excluded]
-    shares = [sum(rule in custom for rule in focus.rules) / len(focus.rules) for focus in possible]
-    if any(shares) and random.random() < CUSTOM_SHARE:
-        [main] = random.choices(possible, shares)
+    focuses = [focus for focus in FOCUSES.values() if focus.faults[0] not in excluded]
+    custom_shares = [
+        sum(rule in custom_rules for rule in focus.rules) / len(focus.rules) for focus in focuses
+    ]
+    if any(custom_shares) and random.random() < CUSTOM_SHARE:
+        [main_focus] = random.choices(focuses, custom_shares)
     else:
-        main = random.choice(possible)
-    other = random.choice(possible) if random.random() < 0.3 else main
-    mix = _draw_mix(random, main, other, excluded)
-    settings: dict[str, object] = (
-        dict.fromkeys(LEADER_PROTECTIONS, False) if random.random() < 0.4 else {}
-    )
-    settings |= {
-        name: random.choice(values) for name, values in {**other.settings, **main.settings}.items()
-    }
+        main_focus = random.choice(focuses)
+    second_focus = random.choice(focuses) if random.random() < 0.3 else main_focus
+    mix = _draw_mix(random, main_focus, second_focus, excluded)
+    settings: dict[str, object] = {}
+    if random.random() < 0.4:
+        settings |= dict.fromkeys(LEADER_PROTECTIONS, False)
+    possible_settings = {**second_focus.settings, **main_focus.settings}
+    for name, values in possible_settings.items():
+        settings[name] = random.choice(values)
     if mix.partial_partitions or mix.promotions:  # otherwise Raft promises no leader after them
         settings |= dict.fromkeys(LEADER_PROTECTIONS, True)
-    return random.choice(main.sizes), _economical_config(random, settings), mix
+    return random.choice(main_focus.sizes), _economical_config(random, settings), mix
 
 
-def _draw_mix(random: Random, main: Focus, other: Focus, excluded: Collection[str]) -> FaultMix:
+def _draw_mix(
+    random: Random, main_focus: Focus, second_focus: Focus, excluded: Collection[str]
+) -> FaultMix:
     """Draw weights that favour the faults of these focuses, with at most one of ENDINGS."""
     weights: dict[str, int] = {}
     for kind in FaultMix.__struct_fields__:
-        if kind in main.faults or kind in other.faults:
+        if kind in main_focus.faults or kind in second_focus.faults:
             weights[kind] = random.choice([0, 1, 1, 3])
         else:
             weights[kind] = int(random.random() < 0.05)
-    ending = random.choice(main.endings)
+    ending = random.choice(main_focus.endings)
     for kind in ENDINGS:
         weights[kind] = int(kind == ending)
-    weights[main.faults[0]] = random.choice([1, 3, 6])
+    weights[main_focus.faults[0]] = random.choice([1, 3, 6])
     weights["commands"] = random.choice([1, 1, 2])
     for kind in excluded:
         weights[kind] = 0
@@ -178,12 +182,15 @@ def _economical_config(random: Random, settings: Mapping[str, object]) -> Config
         snapshot_chunk_bytes=random.choice([7, 100, 100, 100, *[10_000] * 6]),
     )
     config = replace(config, **settings)
-    # the timing requirements are those of random_config
-    longest_ms = broadcast_ms(config)
-    shortest_ms = longest_ms + random.choice([100, 150])
+    # As in random_config, both the timeouts and their spread must exceed a broadcast (§5.6).
+    broadcast_time_ms = broadcast_ms(config)
+    min_timeout_ms = broadcast_time_ms + random.choice([100, 150])
     return replace(
         config,
-        election_timeout_ms=(shortest_ms, shortest_ms + longest_ms + random.choice([10, 30, 150])),
-        heartbeat_ms=round(shortest_ms / random.choice([3, 3, 3, 8])),
-        client_retry_ms=300 + 10 * longest_ms,
+        election_timeout_ms=(
+            min_timeout_ms,
+            min_timeout_ms + broadcast_time_ms + random.choice([10, 30, 150]),
+        ),
+        heartbeat_ms=round(min_timeout_ms / random.choice([3, 3, 3, 8])),
+        client_retry_ms=300 + 10 * broadcast_time_ms,
     )

@@ -27,7 +27,7 @@ ROUNDS = (4, 8, 16, 32)
 """The possible numbers of random actions. Most bugs need few, and a short run shrinks fast."""
 
 ROUNDS_BEFORE_ENDING = (1, 2, 4, 16)
-"""The same for a run whose mix has one of ENDINGS."""
+"""The possible numbers of random actions in a run whose mix has one of ENDINGS."""
 
 FIRST_UNGUIDED = 24
 """The seed of a hunt's first unguided run. Most mistakes show before it."""
@@ -52,12 +52,9 @@ class UnguidedRun(RandomRun):
     def _draw(
         seed: int, random: Random, rules: Rulebook, excluded: Collection[str], /
     ) -> tuple[int, Config, FaultMix]:
-        size, config, mix = RandomRun._draw(seed, random, rules, excluded)  # noqa: SLF001  its base
-        return (
-            size,
-            replace(config, **{name: random.random() < 0.5 for name in LEADER_PROTECTIONS}),
-            mix,
-        )
+        size, config, mix = RandomRun._draw(seed, random, rules, excluded)  # noqa: SLF001
+        protections = {name: random.random() < 0.5 for name in LEADER_PROTECTIONS}
+        return size, replace(config, **protections), mix
 
 
 class GuidedRun(RandomRun):
@@ -73,8 +70,8 @@ class GuidedRun(RandomRun):
         """Run with random and aimed faults, and end as a RandomRun does."""
         random = self.random
         mix = self._mix
-        aimed = AimedFaults(self.cluster, random, mix, self.requests)
-        self._add_aimed_actions(aimed)
+        aimed_faults = AimedFaults(self.cluster, random, mix, self.requests)
+        self._add_aimed_actions(aimed_faults)
         stays_unreliable = mix.links and random.random() < 0.5
         if random.random() < 0.7:
             self._await_leader()
@@ -82,7 +79,7 @@ class GuidedRun(RandomRun):
         for _ in range(random.choice(ROUNDS_BEFORE_ENDING if has_ending else ROUNDS)):
             links = self.cluster.view.links.values()
             if stays_unreliable and not any(link.duplication or link.reordering for link in links):
-                aimed.make_links_unreliable(self._target_server())
+                aimed_faults.make_links_unreliable(self._target_server())
             self.run_faults(rounds=1)
             # faults add up, and little happens without a leader
             if not self.cluster.view.leaders and random.random() < 0.25:
@@ -93,15 +90,17 @@ class GuidedRun(RandomRun):
                 return
         self._apply_last_faults()
 
-    def _add_aimed_actions(self, aimed: AimedFaults) -> None:
+    def _add_aimed_actions(self, aimed_faults: AimedFaults) -> None:
         """Add the aimed faults to the possible actions, each repeated according to its weight."""
         mix = self._mix
-        overtake = self._on_random_server(aimed.let_messages_be_overtaken)
+        overtake = self._on_random_server(aimed_faults.let_messages_be_overtaken)
         self._actions += [overtake] * (2 * mix.links)
         if mix.partitions:
-            self._actions += [aimed.let_server_fall_behind] * (mix.partitions + 3 * mix.snapshots)
+            self._actions += [aimed_faults.let_server_fall_behind] * (
+                mix.partitions + 3 * mix.snapshots
+            )
             ratio = self.random.choice([0, 0.1, 0.5, 2])
-            self._actions += [aimed.replace_leader] * int(ratio * len(self._actions))
+            self._actions += [aimed_faults.replace_leader] * int(ratio * len(self._actions))
 
     def _await_leader(self) -> None:
         with suppress(ConditionNotReached):
@@ -120,5 +119,5 @@ class RestartingRun(GuidedRun):
         return has_faults and has_rivals and not has_application(self.cluster.scenario)
 
     def restart_quickly(self) -> None:
-        """Restart servers while what they forget still matters. The cluster must have converged."""
+        """Restart servers right after they answer. The cluster must have converged."""
         QuickRestarts(self.cluster, self.random, self.requests).apply(self._mix)

@@ -156,13 +156,13 @@ def hunt(
         >>> hunt(faults="crashes", seeds=2, cores=1, on_progress=silent) is None
         True
     """
-    book = Rulebook.of(rules, node, commands, invariants, workload)
-    custom = custom_properties(book)
-    requests = checked_commands("requests", requests, book)
+    rulebook = Rulebook.of(rules, node, commands, invariants, workload)
+    custom_names = custom_properties(rulebook)
+    requests = checked_commands("requests", requests, rulebook)
     programs = checked_programs(workload, clients)
     if programs and requests:
         raise ConfigError("a hunt takes either requests or a workload; leave one of them out")
-    if custom and not (requests or programs):
+    if custom_names and not (requests or programs):
         raise ConfigError(
             "a hunt with your own commands or invariants needs the requests that clients send, "
             'such as requests=["TRANSFER ada bo 30", "TRANSFER bo ada 500"], or a client '
@@ -172,66 +172,69 @@ def hunt(
     limit_s = _check_seconds(seconds)
     if seeds is None:
         seeds = DEFAULT_RUNS if seconds is None else count()
-    numbers = check_seeds(seeds)
+    seed_numbers = check_seeds(seeds)
     workers = count_cores(cores)
-    exclusions = Exclusions.of(ignore, min_size, custom)
-    _check_choices(wanted, size, exclusions, custom)
-    setup_commands = checked_commands("setup", setup, book)
-    state_before = outside_state(book.programs.values())
-    unchecked = exclusions.ignored
-    checks_termination = wanted in (None, TERMINATION) and TERMINATION not in unchecked
-    endless: set[str] = set()
+    exclusions = Exclusions.of(ignore, min_size, custom_names)
+    _check_choices(wanted, size, exclusions, custom_names)
+    setup_commands = checked_commands("setup", setup, rulebook)
+    state_before = outside_state(rulebook.programs.values())
+    ignored_properties = exclusions.ignored
+    checks_termination = wanted in (None, TERMINATION) and TERMINATION not in ignored_properties
+    endless_names: set[str] = set()
     if programs and checks_termination:
-        endless = endless_programs(book, programs, setup_commands, config)
-        if endless.issuperset(book.programs):
-            unchecked += (TERMINATION,)
+        endless_names = endless_programs(rulebook, programs, setup_commands, config)
+        if endless_names.issuperset(rulebook.programs):
+            ignored_properties += (TERMINATION,)
     work = partial(
         _run,
-        rules=with_long_timeout(book),
+        rules=with_long_timeout(rulebook),
         faults=mix,
         wanted=wanted,
         size=size,
         config=config,
-        ignored=unchecked,
+        ignored=ignored_properties,
         min_size=exclusions.min_size,
         setup=setup_commands,
         requests=requests,
         programs=programs,
     )
     note = single_core_note(work, workers)
-    counts = RunStatistics(book.known, custom)
+    statistics = RunStatistics(rulebook.known, custom_names)
     with (
-        hunt_progress(counts, on_progress) as show,
-        closing(map_seeds(work, numbers, workers)) as runs,
+        hunt_progress(statistics, on_progress) as show,
+        closing(map_seeds(work, seed_numbers, workers)) as runs,
     ):
         try:
             failures = _failures(
-                runs, counts, limit_s, wanted, keep_going, lambda text: show(text + note)
+                runs, statistics, limit_s, wanted, keep_going, lambda text: show(text + note)
             )
             candidates = list(failures) if keep_going else failures
-            found = _shortest(candidates, book, show, exclusions.min_size)
+            shortest = _shortest(candidates, rulebook, show, exclusions.min_size)
         except RuleError as error:
             hide_wrapper_frames(error)
             raise
         except KeyboardInterrupt:
-            show(f"interrupted after {counts.summary(wanted)}")
+            show(f"interrupted after {statistics.summary(wanted)}")
             raise
-        totals = counts.summary(wanted) + note if keep_going or not found else ""
-        outcome = f"seed {found.seed}: {found.violation.headline()}" if found else ""
-        lines = totals, counts.exception, str(exclusions), outcome
+        totals = statistics.summary(wanted) + note if keep_going or not shortest else ""
+        outcome = ""
+        if shortest:
+            outcome = f"seed {shortest.seed}: {shortest.violation.headline()}"
+        lines = totals, statistics.exception, str(exclusions), outcome
         show("\n".join(line for line in lines if line))
-    if found is None and on_progress is None:
-        checked = [name for name in book.invariants if name not in exclusions.ignored]
-        _warn_about_application(counts, [name for name in checked if wanted in (None, name)])
+    if shortest is None and on_progress is None:
+        invariant_names = [name for name in rulebook.invariants if name not in exclusions.ignored]
+        wanted_invariants = [name for name in invariant_names if wanted in (None, name)]
+        _warn_about_application(statistics, wanted_invariants)
         if programs and checks_termination:
-            _warn_about_unfinished(counts, endless | counts.endless)
-    if found:
-        _warn_about_changes(outside_state(book.programs.values()) - state_before)
-    return found
+            _warn_about_unfinished(statistics, endless_names | statistics.endless)
+    if shortest:
+        _warn_about_changes(outside_state(rulebook.programs.values()) - state_before)
+    return shortest
 
 
-def _warn_about_changes(changed: Iterable[tuple[str, str]]) -> None:
-    for name, _ in sorted(changed):
+def _warn_about_changes(changed_variables: Iterable[tuple[str, str]]) -> None:
+    for name, _ in sorted(changed_variables):
         warnings.warn(
             f"the variable {name} has changed during the hunt and is not reset between runs, so "
             "this failure may come from an earlier run. Keep the state of client programs in "
@@ -240,55 +243,55 @@ def _warn_about_changes(changed: Iterable[tuple[str, str]]) -> None:
         )
 
 
-def _warn_about_unfinished(counts: RunStatistics, endless: set[str]) -> None:
-    """Warn of unfinished programs that seem `endless`, or on which most runs had no verdict."""
-    caller = 4  # above this function, hunt, and its decorator
-    unfinished = counts.commands.unfinished.keys()
-    for name in sorted(unfinished & endless):
+def _warn_about_unfinished(statistics: RunStatistics, endless_names: set[str]) -> None:
+    """Warn of unfinished programs that seem endless, or that most runs could not judge."""
+    stacklevel = 4  # above this function, hunt, and its decorator
+    unfinished_names = statistics.commands.unfinished.keys()
+    for name in sorted(unfinished_names & endless_names):
         warnings.warn(
             f"{name} did not finish even without faults, so it may have a deadlock. At the end of "
-            f'one run, {counts.commands.waits[name]}. Pass ignore="{TERMINATION}" if it is meant '
-            "to run for ever or for very long",
-            stacklevel=caller,
+            f'one run, {statistics.commands.waits[name]}. Pass ignore="{TERMINATION}" if it is '
+            "meant to run for ever or for very long",
+            stacklevel=stacklevel,
         )
-    names = sorted(unfinished - endless)
-    judged = counts.properties[TERMINATION]
-    if names and 2 * judged < counts.runs:
+    names = sorted(unfinished_names - endless_names)
+    checked_runs = statistics.properties[TERMINATION]
+    if names and 2 * checked_runs < statistics.runs:
         warnings.warn(
             f"{', '.join(names)} did not always finish, and {TERMINATION} could be checked in only "
-            f"{judged:,} of {counts.runs:,} runs. Pass on_progress=print to see where programs "
-            f'wait, or ignore="{TERMINATION}" if they may rightly wait',
-            stacklevel=caller,
+            f"{checked_runs:,} of {statistics.runs:,} runs. Pass on_progress=print to see where "
+            f'programs wait, or ignore="{TERMINATION}" if they may rightly wait',
+            stacklevel=stacklevel,
         )
 
 
-def _warn_about_application(counts: RunStatistics, invariants: Iterable[str]) -> None:
+def _warn_about_application(statistics: RunStatistics, invariants: Iterable[str]) -> None:
     """Warn of likely mistakes in the user's code, since a test or a log shows no summary."""
-    caller = 4  # above this function, hunt, and its decorator
-    if counts.exception:
-        warnings.warn(counts.exception, stacklevel=caller)
-    for sentence in counts.commands.warnings():
-        warnings.warn(sentence, stacklevel=caller)
+    stacklevel = 4  # above this function, hunt, and its decorator
+    if statistics.exception:
+        warnings.warn(statistics.exception, stacklevel=stacklevel)
+    for sentence in statistics.commands.warnings():
+        warnings.warn(sentence, stacklevel=stacklevel)
     for name in invariants:
-        if not counts.properties[name]:
+        if not statistics.properties[name]:
             warnings.warn(
                 f"the invariant {name} was never checked: it reads a key that is missing, or the "
                 "store never changed. Check the spelling of its keys, and the hunt's setup",
-                stacklevel=caller,
+                stacklevel=stacklevel,
             )
 
 
-def _run(seed: int, **chosen: Any) -> RunResult:
-    if chosen["requests"] or chosen["programs"]:
-        run_type = application_run_type(seed, bool(chosen["programs"]), chosen["faults"])
+def _run(seed: int, **options: Any) -> RunResult:
+    if options["requests"] or options["programs"]:
+        run_type = application_run_type(seed, bool(options["programs"]), options["faults"])
     else:
         run_type = run_type_of(seed)
-    return run_seed(seed, run_type=run_type, **chosen)
+    return run_seed(seed, run_type=run_type, **options)
 
 
 def _failures(
     runs: Iterable[tuple[int, RunResult]],
-    counts: RunStatistics,
+    statistics: RunStatistics,
     limit_s: float,
     wanted: str | None,
     keep_going: bool,
@@ -298,43 +301,43 @@ def _failures(
     watch = Stopwatch()
     max_runs = inf
     for seed, result in runs:
-        counts.add(seed, result)
+        statistics.add(seed, result)
         if result.failure:
             if not keep_going:
-                max_runs = min(max_runs, counts.runs + EXTRA_RUNS)
+                max_runs = min(max_runs, statistics.runs + EXTRA_RUNS)
             elif result.failure.is_timeout:
-                max_runs = counts.runs
+                max_runs = statistics.runs
             yield seed, result.failure
         else:
             show(f"seed {seed}: {_verdict(result, wanted)}")
-        if counts.runs >= max_runs or watch.seconds >= limit_s:
+        if statistics.runs >= max_runs or watch.seconds >= limit_s:
             return
 
 
 def _shortest(
     failures: Iterable[tuple[int, Failure]],
-    book: Rulebook,
+    rulebook: Rulebook,
     show: Callable[[str], object],
     min_size: int,
 ) -> Counterexample | None:
     """Shrink failures until one is SHORT_ENOUGH, and return the shortest."""
-    best: Counterexample | None = None
+    shortest: Counterexample | None = None
     for seed, failure in islice(failures, MAX_SHRUNK):
         show(f"seed {seed}: {failure.violation.headline()}; shrinking the run")
-        found = minimize(seed, failure, book, show, min_size=min_size)
-        if best is None or _length(found) < _length(best):
-            best = found
-        if _length(best) <= SHORT_ENOUGH:
+        counterexample = minimize(seed, failure, rulebook, show, min_size=min_size)
+        if shortest is None or _length(counterexample) < _length(shortest):
+            shortest = counterexample
+        if _length(shortest) <= SHORT_ENOUGH:
             break
-    return best
+    return shortest
 
 
-def _length(found: Counterexample) -> int:
+def _length(counterexample: Counterexample) -> int:
     """The number of actions. The commands of client programs count too."""
-    if found.rules.programs and not is_endless(found.violation):
-        with found.cluster() as cluster:
-            return count_steps(cluster, found.violation.at_ms)
-    return len(found.scenario.actions)
+    if counterexample.rules.programs and not is_endless(counterexample.violation):
+        with counterexample.cluster() as cluster:
+            return count_steps(cluster, counterexample.violation.at_ms)
+    return len(counterexample.scenario.actions)
 
 
 def _verdict(result: RunResult, wanted: str | None) -> str:
@@ -358,44 +361,43 @@ def minimize(
     only one shorter scenario is tried. A nondeterministic rule fails differently in each replay, so
     its scenario stays as it is. The last three arguments are those of `shrink`.
     """
-    actions = len(failure.full_scenario.actions)
+    action_count = len(failure.full_scenario.actions)
     if failure.is_timeout:
-        short = replay_without_actions(failure, rules) or failure
+        shrunk_failure = replay_without_actions(failure, rules) or failure
     elif not _fails_again(failure, rules):
         return _nondeterministic(seed, failure, rules, _nondeterministic_rule(failure, rules))
     else:
         if rules.programs:
-            short = shrink_programs(failure, rules, on_progress, min_size)
+            shrunk_failure = shrink_programs(failure, rules, on_progress, min_size)
         else:
-            short = shrink(failure, rules, on_progress, max_replays, usual, min_size)
+            shrunk_failure = shrink(failure, rules, on_progress, max_replays, usual, min_size)
         # replays may have failed in the same way by chance
-        rule = _nondeterministic_rule(short, rules)
-        if rule or not _fails_again(short, rules):
-            return _nondeterministic(seed, failure, rules, rule)
-    before_probes = (
-        (short.scenario, short.faults_end_ms) if short.violation.property == ANSWERED else None
-    )
+        suspects = _nondeterministic_rule(shrunk_failure, rules)
+        if suspects or not _fails_again(shrunk_failure, rules):
+            return _nondeterministic(seed, failure, rules, suspects)
+    before_probes = None
+    if shrunk_failure.violation.property == ANSWERED:
+        before_probes = shrunk_failure.scenario, shrunk_failure.faults_end_ms
     return Counterexample(
         seed,
-        short.full_scenario.until(short.violation.at_ms),
-        short.violation,
-        actions,
+        shrunk_failure.full_scenario.until(shrunk_failure.violation.at_ms),
+        shrunk_failure.violation,
+        action_count,
         rules,
         before_probes,
-        short.cause,
+        shrunk_failure.cause,
     )
 
 
 def _nondeterministic(
-    seed: int, failure: Failure, rules: Rulebook, rule: Suspects
+    seed: int, failure: Failure, rules: Rulebook, known_suspects: Suspects
 ) -> Counterexample:
     """A counterexample that reports nondeterminism in place of the original violation."""
     violation = failure.violation
-    if violation.property != DeterministicCommands.name:  # that one already names the command
-        suspects = rule or rules.custom_code() | rules.application_code()
-        sentence = nondeterministic_node(rules, _repeat(failure)) or nondeterminism_message(
-            suspects
-        )
+    if violation.property != DeterministicCommands.name:  # this already names the command
+        suspects = known_suspects or rules.custom_code() | rules.application_code()
+        node_sentence = nondeterministic_node(rules, _repeat(failure))
+        sentence = node_sentence or nondeterminism_message(suspects)
         violation = RuleFailure(NONDETERMINISTIC, violation.at_ms, sentence, (), ())
     return Counterexample(
         seed,
@@ -408,11 +410,10 @@ def _nondeterministic(
 
 def _fails_again(failure: Failure, rules: Rulebook) -> bool:
     """Whether a replay fails in the same way. Without custom code it always does."""
-    return (
-        not (rules.names() or rules.application_code())
-        or replay(failure.scenario, rules, failure.violation.property, failure.faults_end_ms)
-        is not None
-    )
+    if not (rules.names() or rules.application_code()):
+        return True
+    property_name = failure.violation.property
+    return replay(failure.scenario, rules, property_name, failure.faults_end_ms) is not None
 
 
 def _nondeterministic_rule(failure: Failure, rules: Rulebook) -> Suspects:
@@ -421,13 +422,14 @@ def _nondeterministic_rule(failure: Failure, rules: Rulebook) -> Suspects:
 
 
 def _repeat(failure: Failure) -> Callable[[Rulebook], None]:
+    """A function that repeats the failed run with the rules that it is given."""
     return partial(repeat_run, failure.full_scenario, failure.violation.at_ms)
 
 
 def _check_choices(
-    wanted: str | None, size: int | None, exclusions: Exclusions, custom: list[str]
+    wanted: str | None, size: int | None, exclusions: Exclusions, custom_names: list[str]
 ) -> None:
-    if wanted is not None and check_property(wanted, custom) in exclusions.ignored:
+    if wanted is not None and check_property(wanted, custom_names) in exclusions.ignored:
         raise ConfigError(f"{wanted} can't be both wanted and ignored")
     if isinstance(size, int) and 0 < size < exclusions.min_size:
         raise ConfigError(f"size={size} must be at least min_size={exclusions.min_size}")

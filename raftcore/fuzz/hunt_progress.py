@@ -30,10 +30,10 @@ TOP = 24
 
 
 class HuntProgress:
-    """What a notebook displays of a hunt."""
+    """A notebook's display of a hunt: the curve of abstract states, and the latest message."""
 
-    def __init__(self, counts: RunStatistics) -> None:
-        self._counts = counts
+    def __init__(self, statistics: RunStatistics) -> None:
+        self._statistics = statistics
         self._watch = Stopwatch()
         self.message = "the first run has not finished yet"
 
@@ -41,17 +41,20 @@ class HuntProgress:
         return self.message
 
     def _repr_html_(self) -> str:
-        runs = self._counts.runs
-        states = len(self._counts.states)
+        runs = self._statistics.runs
+        states = len(self._statistics.states)
         text = f'<div {NO_MATH} style="white-space:pre-wrap">{escape(self.message)}</div>'
         if not states:
             return text
         # the curve is flat until the run before the one that reaches new states
-        points = " ".join(
-            f"{LEFT + WIDTH * run / runs:.1f},{TOP + HEIGHT * (1 - reached / states):.1f}"
-            for (first, reached), (end, _) in pairwise((*self._counts.growth, (runs + 1, states)))
-            for run in (first, end - 1)
-        )
+        points = []
+        growth = (*self._statistics.growth, (runs + 1, states))
+        for (first_run, state_count), (next_run, _) in pairwise(growth):
+            y = TOP + HEIGHT * (1 - state_count / states)
+            for run in (first_run, next_run - 1):
+                x = LEFT + WIDTH * run / runs
+                points.append(f"{x:.1f},{y:.1f}")
+        polyline = " ".join(points)
         right = LEFT + WIDTH
         bottom = TOP + HEIGHT
         effort = f"{counted(runs, 'run')} in {self._watch.seconds:.0f} s"
@@ -61,7 +64,7 @@ class HuntProgress:
             f'style="width:100%;max-width:{right + 4}px" fill="currentColor" font-size="12">'
             f'<path d="M{LEFT} {TOP}V{bottom}H{right}" fill="none" stroke="currentColor" '
             'opacity="0.4"/>'
-            f'<polyline points="{points}" fill="none" stroke="currentColor" stroke-width="2"/>'
+            f'<polyline points="{polyline}" fill="none" stroke="currentColor" stroke-width="2"/>'
             f'<text x="{LEFT - 6}" y="{TOP + 6}" text-anchor="end">{states:,}</text>'
             f'<text x="{LEFT - 6}" y="{bottom}" text-anchor="end">0</text>'
             f'<text x="{LEFT}" y="12">{CAPTION}</text>'
@@ -72,17 +75,21 @@ class HuntProgress:
 
 @contextmanager
 def hunt_progress(
-    counts: RunStatistics, on_progress: Callable[[str], object] | None
+    statistics: RunStatistics, on_progress: Callable[[str], object] | None
 ) -> Iterator[Callable[[str], object]]:
-    """The given callback. By default, the curve in a notebook, and a progress line elsewhere."""
-    # IPython puts these among the built-in names, so raftcore need not import it
+    """Yield the function that shows progress messages.
+
+    That is `on_progress` if it is given. Otherwise it updates the curve in a notebook, and a
+    progress line elsewhere.
+    """
+    # IPython adds get_ipython and display to the built-ins, so raftcore need not import it.
     names: dict[str, Any] = vars(builtins)
     is_notebook = "get_ipython" in names and hasattr(names["get_ipython"](), "kernel")
     if on_progress or not is_notebook:
         with progress_callback(on_progress) as show_line:
             yield show_line
         return
-    progress = HuntProgress(counts)
+    progress = HuntProgress(statistics)
     watch = Stopwatch()
     output = names["display"](progress, display_id=True)
 

@@ -21,14 +21,14 @@ def random_logs(random: Random, size: int) -> tuple[dict[ServerId, str], Term]:
     In each term the leader, if there is one, reaches some followers.
     """
     logs = _empty_logs(size)
-    latest = random.randint(1, MOST_TERMS)
-    for term in range(1, latest + 1):
+    latest_term = random.randint(1, MOST_TERMS)
+    for term in range(1, latest_term + 1):
         leader = random.choice(list(logs))
         if leader not in electable(logs):
             continue
         logs[leader] += [term] * random.randrange(4)
         _replicate(random, logs, leader, min_length=0)
-    return _as_text(logs), latest
+    return _as_text(logs), latest_term
 
 
 def short_logs(random: Random) -> dict[ServerId, str]:
@@ -54,10 +54,10 @@ def _empty_logs(size: int) -> Logs:
 def _replicate(random: Random, logs: Logs, leader: ServerId, min_length: int) -> None:
     """Copy a prefix of the leader's log, of at least `min_length` entries, to some servers."""
     for follower in random.sample(list(logs), random.randint(0, len(logs))):
-        received = logs[leader][: random.randint(min_length, len(logs[leader]))]
+        prefix = logs[leader][: random.randint(min_length, len(logs[leader]))]
         # entries that match stay (Figure 2, AppendEntries, step 3)
-        if logs[follower][: len(received)] != received:
-            logs[follower] = received
+        if logs[follower][: len(prefix)] != prefix:
+            logs[follower] = prefix
 
 
 def _as_text(logs: Logs) -> dict[ServerId, str]:

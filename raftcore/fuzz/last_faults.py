@@ -16,7 +16,7 @@ from raftcore.vocabulary.events import ProgressChanged
 SNAPSHOTS = 5
 """How many snapshots a leader must take to compact the entries that a follower lacks.
 
-It keeps up to half of its log each time.
+One is not enough, because a leader may keep up to half of its log each time.
 """
 
 
@@ -62,7 +62,10 @@ class LastFaults(FaultInjector):
         return leader
 
     def _fall_behind_snapshot(self, leader: ServerId, follower: ServerId) -> None:
-        """Run until the leader begins to send a snapshot. Raises ConditionNotReached."""
+        """Let the follower fall behind, until the leader begins to send it a snapshot.
+
+        Raises ConditionNotReached.
+        """
         cluster = self.cluster
         cluster.crash(follower)
         self._write_and_compact(leader)

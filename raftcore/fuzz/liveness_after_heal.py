@@ -53,10 +53,12 @@ def has_faults(cluster: Cluster) -> bool:
     if any(link != config.healthy_link for link in view.links.values()):
         return True
     healthy_disks = None, DiskState(config.sync_ms)
-    return any(
-        not one.alive or one.paused or one.clock_rate != 1 or one.disk not in healthy_disks
-        for one in view.servers.values()
-    )
+    for server in view.servers.values():
+        if not server.alive or server.paused:
+            return True
+        if server.clock_rate != 1 or server.disk not in healthy_disks:
+            return True
+    return False
 
 
 def heal_all(cluster: Cluster) -> None:
@@ -128,35 +130,37 @@ def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
     _stop_load_and_faults(cluster)
     if not_live := check_after_heal(cluster).not_live:
         return not_live
-    repeated = find_repeated_snapshot(cluster)
-    return NotConverged("repeated snapshot", repeated.sentence) if repeated else None
+    violation = find_repeated_snapshot(cluster)
+    return NotConverged("repeated snapshot", violation.sentence) if violation else None
 
 
 def check_after_heal(cluster: Cluster, ask_clients: bool = True) -> LivenessResult:
     """Heal the cluster and check that it converges, and with `ask_clients` that it answers.
 
-    Not applicable if corrupted logs leave no majority of intact ones; nor while servers still
-    catch up; nor if servers were removed, and neither pre-vote nor the leader guard keeps them
-    from disrupting every leader (thesis 4.2.3); nor if healthy links lose messages or are too
-    slow (§5.6).
+    The check does not apply in these cases:
+
+    - Corrupted logs leave no majority of intact ones.
+    - Servers are still catching up.
+    - Servers were removed, and neither pre-vote nor the leader guard keeps them from disrupting
+      every leader (thesis 4.2.3).
+    - Healthy links lose messages or are too slow (§5.6).
     """
     heal_all(cluster)
     result = _check_stable_convergence(cluster)
     if ask_clients and result.checked and result.not_live is None:
-        answered = check_clients_answered(cluster, lambda _: "all faults were healed")
-        not_live = answered.not_live
-        if answered.checked and not_live is None:
+        client_result = check_clients_answered(cluster, lambda _: "all faults were healed")
+        not_live = client_result.not_live
+        if client_result.checked and not_live is None:
             not_live = check_retry_answered(cluster) or check_requests_carried_out(cluster)
-        result = LivenessResult(result.checked + answered.checked, not_live)
-    has_guarantee = has_reliable_network(cluster.config) and not has_disruptive_server(
-        cluster.view, cluster.config
-    )
+        result = LivenessResult(result.checked + client_result.checked, not_live)
+    may_be_disrupted = has_disruptive_server(cluster.view, cluster.config)
+    has_guarantee = has_reliable_network(cluster.config) and not may_be_disrupted
     return result if has_guarantee else NOT_APPLICABLE  # a check that can't fail was not exercised
 
 
 def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
     """Run until the servers have converged and kept one leader for STABLE_LEADER_TIMEOUTS."""
-    corrupted = {
+    corrupted_servers = {
         action.server for action in cluster.scenario.actions if isinstance(action, FlipBit)
     }
     limit_ms = convergence_limit_ms(cluster.config) + snapshot_ms(cluster.view, cluster.config)
@@ -166,18 +170,20 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
         try:
             run_until_view(
                 cluster,
-                lambda view: not _why_not_converged(view, corrupted),
+                lambda view: not _why_not_converged(view, corrupted_servers),
                 end_ms - cluster.now_ms,
                 CONVERGING,
             )
         except ConditionNotReached:
-            if corrupted and _majority_is_down(cluster.view):
+            if corrupted_servers and _majority_is_down(cluster.view):
                 return NOT_APPLICABLE
             # only recent progress counts, since servers may have got stuck after the heal
-            half_time = cluster.trace.view_at(end_ms - limit_ms / 2)
-            if still_catches_up(half_time, cluster.view, cluster.config):
+            halfway_view = cluster.trace.view_at(end_ms - limit_ms / 2)
+            if still_catches_up(halfway_view, cluster.view, cluster.config):
                 return NOT_APPLICABLE
-            return LivenessResult((CONVERGENCE,), _why_not_converged(cluster.view, corrupted))
+            return LivenessResult(
+                (CONVERGENCE,), _why_not_converged(cluster.view, corrupted_servers)
+            )
         leaderships += 1
         try:
             run_until_view(
@@ -196,11 +202,13 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
     )
 
 
-def _why_not_converged(view: ClusterView, corrupted: Collection[ServerId]) -> NotConverged | None:
+def _why_not_converged(
+    view: ClusterView, corrupted_servers: Collection[ServerId]
+) -> NotConverged | None:
     """Why the servers have not converged. A member may be down only if its log was corrupted."""
     for name in view.configuration.members:
         server = view.servers[name]
-        if not server.alive and name not in corrupted:
+        if not server.alive and name not in corrupted_servers:
             return NotConverged("down", f"{name} does not start: {server.halted}")
     return check_convergence(view)
 

@@ -1,7 +1,8 @@
 """The fault in which a command takes effect, but its client times out.
 
 A client retries, so dropping one answer is not enough. The links from all servers to the client
-stay cut until it gives up. Unlike the id of a message, that keeps its meaning when a run is shrunk.
+stay cut until it gives up. Links are cut rather than single messages dropped, because the ids of
+messages change when a run is shrunk.
 """
 
 from collections import Counter
@@ -29,15 +30,15 @@ class LostAnswers:
         self._chance = chance
         self._losses = Counter[str]()
         """How many commands have lost their answers, by verb."""
-        self._decided: dict[ClientId, int] = {}
+        self._latest_decided: dict[ClientId, int] = {}
         """The number of each client's latest command whose answer was lost or let through."""
-        self._cut_off: list[ClientId] = []
-        """The clients that receive nothing until they give up that command."""
-        self._held_back: ClientId | None = None
+        self._cut_off_clients: list[ClientId] = []
+        """The clients that receive nothing until they give up their current command."""
+        self._held_back_client: ClientId | None = None
 
     def hold_back(self, client: ClientId) -> None:
         """Let one client receive nothing until `finish`, so that it falls behind the others."""
-        self._held_back = client
+        self._held_back_client = client
         self._set_links_to(client, up=False)
 
     def lose_or_deliver_next(self, idle_ms: float) -> bool:
@@ -46,10 +47,10 @@ class LostAnswers:
         Returns False if none was sent within `idle_ms` after the clients that are cut off gave up.
         """
         cluster = self._cluster
-        while not (clients := self._newly_answered(cluster.view)):
-            limit_ms = idle_ms + (cluster.config.client_limit_ms if self._cut_off else 0)
+        while not (clients := self._newly_answered_clients(cluster.view)):
+            limit_ms = idle_ms + (cluster.config.client_limit_ms if self._cut_off_clients else 0)
             try:
-                run_until_view(cluster, self._has_news, limit_ms, {MessageSent, Completed})
+                run_until_view(cluster, self._needs_attention, limit_ms, {MessageSent, Completed})
             except ConditionNotReached:
                 return False
             self._reconnect()
@@ -58,43 +59,47 @@ class LostAnswers:
 
     def finish(self) -> None:
         """Run until the clients that lost an answer have given up, and repair all links."""
-        while self._cut_off:
+        while self._cut_off_clients:
             limit_ms = 2 * self._cluster.config.client_limit_ms
-            run_until_view(self._cluster, self._given_up, limit_ms, {Completed})
+            run_until_view(self._cluster, self._clients_that_gave_up, limit_ms, {Completed})
             self._reconnect()
-        if self._held_back:
-            self._set_links_to(self._held_back, up=True)
+        if self._held_back_client:
+            self._set_links_to(self._held_back_client, up=True)
 
-    def _has_news(self, view: ClusterView) -> bool:
-        return bool(self._newly_answered(view) or self._given_up(view))
+    def _needs_attention(self, view: ClusterView) -> bool:
+        return bool(self._newly_answered_clients(view) or self._clients_that_gave_up(view))
 
     def _reconnect(self) -> None:
-        for client in self._given_up(self._cluster.view):
-            self._cut_off.remove(client)
+        for client in self._clients_that_gave_up(self._cluster.view):
+            self._cut_off_clients.remove(client)
             self._set_links_to(client, up=True)
 
     def _decide(self, client: ClientId) -> None:
         operation = self._cluster.view.pending[client]
-        self._decided[client] = operation.sequence_num
+        self._latest_decided[client] = operation.sequence_num
         verb, _, _ = format_command(operation.command).partition(" ")
         if self._random.random() < self._chance / (1 + self._losses[verb]):
             self._losses[verb] += 1
-            self._cut_off.append(client)
+            self._cut_off_clients.append(client)
             self._set_links_to(client, up=False)
 
-    def _newly_answered(self, view: ClusterView) -> list[ClientId]:
+    def _newly_answered_clients(self, view: ClusterView) -> list[ClientId]:
         """The clients to which the first answer to their current command is on its way."""
         clients = set[ClientId]()
-        for sent in view.messages.values():
-            reply = sent.message
+        for event in view.messages.values():
+            reply = event.message
             if type(reply) is ClientReply and reply.is_answer:
-                is_new = reply.sequence_num != self._decided.get(reply.client_id)
+                is_new = reply.sequence_num != self._latest_decided.get(reply.client_id)
                 if is_new and _waits_for(view, reply.client_id, reply.sequence_num):
                     clients.add(reply.client_id)
-        return sorted(client for client in clients if client != self._held_back)
+        return sorted(client for client in clients if client != self._held_back_client)
 
-    def _given_up(self, view: ClusterView) -> list[ClientId]:
-        return [one for one in self._cut_off if not _waits_for(view, one, self._decided[one])]
+    def _clients_that_gave_up(self, view: ClusterView) -> list[ClientId]:
+        return [
+            client
+            for client in self._cut_off_clients
+            if not _waits_for(view, client, self._latest_decided[client])
+        ]
 
     def _set_links_to(self, client: ClientId, up: bool) -> None:
         for server in self._cluster.server_ids:

@@ -22,7 +22,7 @@ IDLE_HEARTBEATS = 10
 """The number of heartbeat intervals over which messages are counted."""
 
 STORM_FACTOR = 10
-"""A storm has this many times the messages of a heartbeat and a reply for each server."""
+"""A storm has more than this many times the messages that heartbeats and their replies need."""
 
 
 def check_message_storm(cluster: Cluster, custom_rules: Collection[str]) -> None:
@@ -30,15 +30,17 @@ def check_message_storm(cluster: Cluster, custom_rules: Collection[str]) -> None
 
     Raises RuleError, naming `custom_rules`, if it sends far more messages than heartbeats need.
     """
-    before = cluster.totals.messages
-    if not custom_rules or before <= USUAL_MESSAGES:
+    earlier_messages = cluster.totals.messages
+    if not custom_rules or earlier_messages <= USUAL_MESSAGES:
         return
     idle_ms = IDLE_HEARTBEATS * cluster.config.heartbeat_ms
-    begin = len(cluster.trace)
+    start_position = len(cluster.trace)
     cluster.run_for(idle_ms)
-    sent = cluster.totals.messages - before
-    if sent > STORM_FACTOR * IDLE_HEARTBEATS * 2 * len(cluster.server_ids):
-        storm = f"an idle cluster sent {sent:,} messages in {idle_ms:,g} ms"
+    idle_messages = cluster.totals.messages - earlier_messages
+    needed_messages = IDLE_HEARTBEATS * 2 * len(cluster.server_ids)  # heartbeats and their replies
+    if idle_messages > STORM_FACTOR * needed_messages:
+        storm = f"an idle cluster sent {idle_messages:,} messages in {idle_ms:,g} ms"
         if diagnosis := simulation_of(cluster).world.rules.node_diagnosis():
-            storm += f" ({diagnosis.repeated_exchange(cluster.trace[begin:], cluster.server_ids)})"
+            idle_events = cluster.trace[start_position:]
+            storm += f" ({diagnosis.repeated_exchange(idle_events, cluster.server_ids)})"
         raise RuleError(runaway_sentence(custom_rules, storm))

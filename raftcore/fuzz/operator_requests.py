@@ -31,9 +31,9 @@ A message that was delayed before the heal may still depose the leader that work
 
 
 class OperatorRequest(Struct, frozen=True):
-    """What an operator asks for. `what` completes the phrase "a request to"."""
+    """An operator's request. `description` completes the phrase "a request to"."""
 
-    what: str
+    description: str
     make: Callable[[], object]
     is_done: Callable[[ClusterView], bool]
 
@@ -43,20 +43,21 @@ def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
 
     The cluster must have converged and have no faults.
     """
-    custom = {rule.rule for rule in cluster.scenario.rules}
-    for kind, requests, rules in _KINDS:
+    custom_rules = {rule.rule for rule in cluster.scenario.rules}
+    for kind, requests_for, rules in _KINDS:
         leader = cluster.view.leader
-        if leader is None or custom.isdisjoint({SERVER_CLASS, *rules}):
+        if leader is None or custom_rules.isdisjoint({SERVER_CLASS, *rules}):
             continue
-        for request in requests(cluster, cluster.view.servers[leader]):
-            why = _try_request(cluster, request)
-            if why:
+        for request in requests_for(cluster, cluster.view.servers[leader]):
+            problem = _try_request(cluster, request)
+            if problem:
                 return NotConverged(
                     kind,
-                    f"all faults were healed, but {ATTEMPTS} requests to {request.what} {why}",
+                    f"all faults were healed, but {ATTEMPTS} requests to {request.description} "
+                    f"{problem}",
                     ANSWERED,
                 )
-    if custom.isdisjoint({SERVER_CLASS, "advance_transfer", "answer_client_request"}):
+    if custom_rules.isdisjoint({SERVER_CLASS, "advance_transfer", "answer_client_request"}):
         return None
     return _check_failed_transfers(cluster)
 
@@ -92,19 +93,19 @@ def _check_failed_transfers(cluster: Cluster) -> NotConverged | None:
 
 def _try_request(cluster: Cluster, request: OperatorRequest) -> str:
     """Repeat the request until it is done and the cluster converges. Return why not, or ""."""
-    why = ""
+    problem = ""
     for _ in range(ATTEMPTS):
         try:
             request.make()
-            why = "had no effect"
+            problem = "had no effect"
         except ControlError as refusal:
-            why = f"were refused: {refusal}"
+            problem = f"were refused: {refusal}"
         end_ms = cluster.now_ms + convergence_limit_ms(cluster.config)
         while cluster.now_ms < end_ms:
             cluster.run_for(cluster.config.heartbeat_ms)
             if request.is_done(cluster.view) and check_convergence(cluster.view) is None:
                 return ""
-    return "" if request.is_done(cluster.view) else why
+    return "" if request.is_done(cluster.view) else problem
 
 
 def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest]:
@@ -123,35 +124,35 @@ def _snapshots(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest
 def _membership_changes(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest]:
     """One follower becomes a learner and a voter again, in single steps (thesis 4.1).
 
-    Then all do, through joint configurations (§6).
+    Then all followers do the same at once, through joint configurations (§6).
     """
-    original = leader.configuration
+    configuration = leader.configuration
 
     def change_to(voters: list[ServerId]) -> OperatorRequest:
         return OperatorRequest(
             f"change the voters to {', '.join(voters)}",
-            lambda: cluster.change_membership(voters, set(original.members) - set(voters)),
+            lambda: cluster.change_membership(voters, set(configuration.members) - set(voters)),
             lambda view: set(view.configuration.all_voters) == set(voters),
         )
 
     # a server whose log was corrupted can't catch up
-    if not all(cluster.view.servers[name].alive for name in original.voters):
+    if not all(cluster.view.servers[name].alive for name in configuration.voters):
         return
-    followers = [name for name in original.voters if name != leader.id]
+    followers = [name for name in configuration.voters if name != leader.id]
     if followers:
-        yield change_to([name for name in original.voters if name != followers[0]])
-        yield change_to(list(original.voters))
+        yield change_to([name for name in configuration.voters if name != followers[0]])
+        yield change_to(list(configuration.voters))
     if len(followers) > 1:
-        yield change_to([name for name in original.voters if name not in followers])
-        yield change_to(list(original.voters))
+        yield change_to([name for name in configuration.voters if name not in followers])
+        yield change_to(list(configuration.voters))
 
 
 def _transfers(cluster: Cluster, leader: ServerView) -> Iterator[OperatorRequest]:
     """The leader hands over to another running voter, if there is one (thesis 3.10)."""
     followers = [name for name in leader.configuration.voters if name != leader.id]
-    running = [name for name in followers if cluster.view.servers[name].alive]
-    if running:
-        target = running[0]
+    running_followers = [name for name in followers if cluster.view.servers[name].alive]
+    if running_followers:
+        target = running_followers[0]
         yield OperatorRequest(
             f"transfer leadership to {target}",
             lambda: cluster.transfer_leadership(target),
@@ -168,4 +169,4 @@ _KINDS = (
     ),
     ("no transfer", _transfers, ("advance_transfer", "answer_timeout_now", "hears_leader")),
 )
-"""The kind of failure, the requests, and the rules that carry them out."""
+"""For each kind of request: its failure's name, a function that yields requests, and its rules."""

@@ -14,10 +14,13 @@ from raftcore._support.source_lines import is_user_code
 
 
 def outside_state(programs: Iterable[object]) -> set[tuple[str, str]]:
-    """The name and text of each outside number or collection that programs or helpers use."""
+    """The name and repr of each outside number or collection that the programs use.
+
+    That includes the variables of the functions that they call.
+    """
     state = set()
     functions = list(programs)
-    for function in functions:
+    for function in functions:  # the list grows as helper functions are found
         for name, value in _outside_variables(function).items():
             if isinstance(value, int | float | list | dict | set | deque):
                 state.add((name, repr(value)))
@@ -31,6 +34,6 @@ def _outside_variables(function: object) -> dict[str, object]:
         return _outside_variables(function.func) | function.keywords
     if inspect.isfunction(function) and is_user_code(function.__code__.co_filename):
         with suppress(ValueError):  # an enclosing function has not yet assigned a variable
-            used = inspect.getclosurevars(function)
-            return {**used.globals, **used.nonlocals}
+            variables = inspect.getclosurevars(function)
+            return {**variables.globals, **variables.nonlocals}
     return {}

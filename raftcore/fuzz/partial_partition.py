@@ -36,9 +36,9 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
     quorum = _random_quorum(view, random)
     if not quorum:
         return
-    kept = {*_kept_links(quorum, view, random), *_links_of_learners(view, random)}
+    kept_links = {*_kept_links(quorum, view, random), *_links_of_learners(view, random)}
     for source, target in permutations(cluster.server_ids, 2):
-        if (source, target) not in kept:
+        if (source, target) not in kept_links:
             cluster.set_link(source, target, up=False)
     for name, server in view.servers.items():
         if server.alive and name not in (*quorum, view.leader) and random.random() < 0.1:
@@ -49,7 +49,7 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
 def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
     """A server that could lead, followed by the others of its quorum, usually without the leader.
 
-    [] if no server could lead.
+    The list is empty if no server could lead.
     """
     names = [name for name, server in view.servers.items() if server.alive]
     random.shuffle(names)
@@ -73,7 +73,11 @@ def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
 def _kept_links(
     quorum: list[ServerId], view: ClusterView, random: Random
 ) -> Iterator[tuple[ServerId, ServerId]]:
-    """Links to keep: `quorum[0]` with its quorum, usually from the leader, and random ones."""
+    """Yield the links that stay up.
+
+    These are the links between `quorum[0]` and the rest of its quorum, usually the link from the
+    leader to `quorum[0]`, and a random share of all others.
+    """
     hub = quorum[0]
     share = random.choice([0.0, 0.0, 0.2, 0.5])
     for name in quorum[1:]:

@@ -1,6 +1,7 @@
-"""Restarts servers right after they have answered a leader or a candidate, and lets a rival ask.
+"""Restarts servers right after they answer a leader or a candidate, and lets a rival campaign.
 
-After a random crash, a server usually stays down until what it has forgotten no longer matters.
+This shows whether a server forgets a promise when it restarts. After a random crash, it usually
+stays down until that no longer matters.
 """
 
 from contextlib import suppress
@@ -60,11 +61,11 @@ class QuickRestarts(SplitBrainNemesis):
         """Cut off the rival and a majority from the leader, and restart all but the rival."""
         cluster = self.cluster
         voters = cluster.view.servers[leader].configuration.voters
-        others = [name for name in self._other_voters(leader) if name != rival]
-        self.random.shuffle(others)
-        restarted = others[: majority(len(voters)) - 1]
-        cluster.partition([rival, *restarted])
-        for name in restarted:
+        other_voters = [name for name in self._other_voters(leader) if name != rival]
+        self.random.shuffle(other_voters)
+        servers_to_restart = other_voters[: majority(len(voters)) - 1]
+        cluster.partition([rival, *servers_to_restart])
+        for name in servers_to_restart:
             cluster.crash(name)
             cluster.restart(name)
 

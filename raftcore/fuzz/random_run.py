@@ -51,9 +51,9 @@ class RandomRun(FaultInjector):
     """One random run, determined by the seed and the arguments.
 
     If `faults`, `size` or `config` is None, the seed draws it. With a Config that has no
-    extensions, it draws none of USE_EXTENSIONS. `rules` None is correct Raft. A drawn size is
-    raised to `min_size`. With `requests`, clients write nothing else, and all logs start empty.
-    The same holds for `programs`, which the runs of application_runs.py start.
+    extensions, it draws none of USE_EXTENSIONS. Without `rules`, the servers run correct Raft. A
+    drawn size is raised to `min_size`. With `requests`, clients write nothing else, and all logs
+    start empty. The same holds for `programs`, which the runs of application_runs.py start.
     """
 
     def __init__(
@@ -69,22 +69,25 @@ class RandomRun(FaultInjector):
         programs: StartWorkload | None = None,
     ) -> None:
         random = Random(f"random run {seed}")
-        book = Rulebook.of(rules)
-        excluded = set[str]()
+        rulebook = Rulebook.of(rules)
+        excluded_faults = set[str]()
         if isinstance(config, Config) and not config.has_extensions:
-            excluded.update(USE_EXTENSIONS)
-        if book.nodes:
-            excluded.update(BUILT_IN_ONLY)
-        drawn_size, drawn_config, drawn_mix = self._draw(seed, random, book, excluded)
+            excluded_faults.update(USE_EXTENSIONS)
+        if rulebook.nodes:
+            excluded_faults.update(BUILT_IN_ONLY)
+        drawn_size, drawn_config, drawn_mix = self._draw(seed, random, rulebook, excluded_faults)
         # a node or a command for "S5" needs at least five servers
-        named_numbers = [int(name[1:]) for name in (*book.nodes, *book.commands) if name]
+        named_numbers = [int(name[1:]) for name in (*rulebook.nodes, *rulebook.commands) if name]
         drawn_size = max([drawn_size, min_size, *named_numbers])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
         # some faults need new entries, but only the programs may change the store
         commands = [Get("x", ReadMode.LOG)] if programs else requests
-        has_logs = mix.initial_logs and book.takes_initial_state and not commands
-        logs, term = random_logs(Random(f"random run {seed} logs"), size) if has_logs else ({}, 0)
+        has_logs = mix.initial_logs and rulebook.takes_initial_state and not commands
+        logs: dict[ServerId, str] = {}
+        term = 0
+        if has_logs:
+            logs, term = random_logs(Random(f"random run {seed} logs"), size)
         super().__init__(
             Cluster(size, seed, config or drawn_config, rules, checks=checks, logs=logs, term=term),
             random,
@@ -92,7 +95,7 @@ class RandomRun(FaultInjector):
         )
         self._programs = programs
         self._actions = self._weighted_actions(mix)
-        if requests:  # they are what is tested, whatever the focus of the run
+        if requests:  # the requests are under test, so send them often
             self._actions += [self._submit_command] * len(self._actions)
         self._mix = mix
         self.states: set[AbstractState] = set()
@@ -146,16 +149,16 @@ class RandomRun(FaultInjector):
         mix = self._mix
         scenario = self.cluster.scenario
         random = Random(f"random run {scenario.seed} last faults")
-        last = RecoveryFaults(self.cluster, random, self.requests)
-        if last.end_run(mix):
+        last_faults = RecoveryFaults(self.cluster, random, self.requests)
+        if last_faults.end_run(mix):
             return
-        is_interrupted = last.random.random() < 0.4
+        is_interrupted = last_faults.random.random() < 0.4
         if mix.partial_partitions and guarantees_leader(scenario.config):
             if mix.membership and is_interrupted:
-                last.stall_joint_configuration()
+                last_faults.stall_joint_configuration()
             keep_one_quorum_connected(self.cluster, self.random)
         elif mix.snapshots and mix.crashes and is_interrupted:
-            last.restart_during_snapshot()
+            last_faults.restart_during_snapshot()
 
     # ---- actions
 
@@ -163,19 +166,19 @@ class RandomRun(FaultInjector):
         """All possible actions, each repeated according to its weight."""
         cluster = self.cluster
         nemesis = SplitBrainNemesis(self.cluster, self.random, self.requests)
-        on_one = self._on_random_server
-        crash = on_one(cluster.crash)
-        kill = on_one(partial(cluster.crash, power_loss=False))
-        restart = on_one(cluster.restart)
-        pause = on_one(cluster.pause)
-        resume = on_one(cluster.resume)
-        kinds: dict[str, list[RandomAction]] = {
+        on_server = self._on_random_server
+        crash = on_server(cluster.crash)
+        kill = on_server(partial(cluster.crash, power_loss=False))
+        restart = on_server(cluster.restart)
+        pause = on_server(cluster.pause)
+        resume = on_server(cluster.resume)
+        actions_by_kind: dict[str, list[RandomAction]] = {
             "commands": [self._submit_command] * 8,
             "links": [self._degrade_link] * 3,
             "crashes": [crash, kill, restart, restart, restart],
             "pauses": [pause, resume, resume],
-            "timeouts": [*[on_one(cluster.time_out)] * 3, nemesis.alternate_leaders],
-            "partitions": [self._split, on_one(cluster.isolate), cluster.heal],
+            "timeouts": [*[on_server(cluster.time_out)] * 3, nemesis.alternate_leaders],
+            "partitions": [self._partition_randomly, on_server(cluster.isolate), cluster.heal],
             "membership": [
                 cluster.add_server,
                 nemesis.remove_random_server,
@@ -183,16 +186,16 @@ class RandomRun(FaultInjector):
                 nemesis.change_membership_in_minority,
             ],
             "transfers": [
-                on_one(cluster.transfer_leadership),
+                on_server(cluster.transfer_leadership),
                 self._transfer_over_slow_link,
                 self._transfer_to_unheard_server,
                 nemesis.reelect_former_leader,
             ],
-            "snapshots": [on_one(cluster.take_snapshot)],
+            "snapshots": [on_server(cluster.take_snapshot)],
             "clocks": [partial(self._set_clock, nemesis)],
             "disks": [self._degrade_disk, self._repair_disk],
             "timing": [self._change_timing],
-            "bit_flips": [on_one(cluster.flip_bit)],
+            "bit_flips": [on_server(cluster.flip_bit)],
             "leader_faults": [
                 self._crash_or_disconnect_leader,
                 self._crash_or_disconnect_leader,
@@ -202,19 +205,21 @@ class RandomRun(FaultInjector):
                 *[partial(self._read, nemesis)] * 2,
                 nemesis.elect_second_leader,
                 nemesis.crash_leader_after_write,
-                self._flood,
+                self._flood_leader_with_reads,
             ],
             "messages": [
-                *[self._hold, self._release] * 2,
-                self._drop,
-                self._duplicate,
-                self._delay,
+                *[self._hold_message, self._release_message] * 2,
+                self._drop_message,
+                self._duplicate_message,
+                self._delay_message,
             ],
             "timers": [self._set_timers] * 3,
             "split_brains": [nemesis.hold_competing_elections, nemesis.overlap_membership_changes],
         }
         return [
-            action for kind, actions in kinds.items() for action in actions * getattr(faults, kind)
+            action
+            for kind, actions in actions_by_kind.items()
+            for action in actions * getattr(faults, kind)
         ]
 
     def _target_server(self) -> ServerId:
@@ -227,39 +232,44 @@ class RandomRun(FaultInjector):
     def _on_random_server(self, action: Callable[[ServerId], object]) -> RandomAction:
         return lambda: action(self._target_server())
 
-    def _hold(self) -> None:
-        self._act_on_one(self.cluster.hold_message, self.cluster.view.messages)
+    def _hold_message(self) -> None:
+        self._act_on_random_message(self.cluster.hold_message, self.cluster.view.messages)
 
-    def _release(self) -> None:
-        self._act_on_one(self.cluster.release_message, self.cluster.view.held_ms)
+    def _release_message(self) -> None:
+        self._act_on_random_message(self.cluster.release_message, self.cluster.view.held_ms)
 
-    def _drop(self) -> None:
-        self._act_on_one(self.cluster.drop_message, self.cluster.view.messages)
+    def _drop_message(self) -> None:
+        self._act_on_random_message(self.cluster.drop_message, self.cluster.view.messages)
 
-    def _duplicate(self) -> None:
-        self._act_on_one(self.cluster.duplicate_message, self.cluster.view.messages)
+    def _duplicate_message(self) -> None:
+        self._act_on_random_message(self.cluster.duplicate_message, self.cluster.view.messages)
 
-    def _delay(self) -> None:
+    def _delay_message(self) -> None:
         delay = partial(self.cluster.delay_message, by_ms=self.random.choice([5, 50, 500]))
-        self._act_on_one(delay, self.cluster.view.messages)
+        self._act_on_random_message(delay, self.cluster.view.messages)
 
-    def _act_on_one(self, action: Callable[[int], object], messages: Collection[int]) -> None:
+    def _act_on_random_message(
+        self, action: Callable[[int], object], messages: Collection[int]
+    ) -> None:
         if messages:
             action(self.random.choice(sorted(messages)))
 
     def _set_timers(self) -> None:
         """Let the election timers of some servers run out together, or at different times."""
         longest_ms = self.random.random() * self.cluster.config.election_timeout_ms[1] / 2
-        together = self.random.random() < 0.5
+        expire_together = self.random.random() < 0.5
         servers = [
             server.id
             for server in self.cluster.view.servers.values()
             if server.timer_ms and server.role is not Role.LEADER
         ]
-        chosen = self.random.sample(servers, self.random.randint(0, len(servers)))
-        if chosen:
+        chosen_servers = self.random.sample(servers, self.random.randint(0, len(servers)))
+        if chosen_servers:
             self.cluster.set_timers(
-                {name: longest_ms * (1 if together else self.random.random()) for name in chosen}
+                {
+                    name: longest_ms * (1 if expire_together else self.random.random())
+                    for name in chosen_servers
+                }
             )
 
     def _draw_command(self) -> Command:
@@ -270,7 +280,7 @@ class RandomRun(FaultInjector):
         client = self.random.choice(["C1", "C2", "C3", "C4", "C5"])
         self.cluster.submit(self._draw_command(), client=client, through=through)
 
-    def _split(self) -> None:
+    def _partition_randomly(self) -> None:
         names = list(self.cluster.server_ids)
         self.random.shuffle(names)
         cut = self.random.randrange(len(names) + 1)
@@ -278,12 +288,12 @@ class RandomRun(FaultInjector):
 
     def _set_clock(self, nemesis: SplitBrainNemesis) -> None:
         # a slow and a fast clock together drift less than leases allow for
-        apart = power(1 + self.cluster.config.max_clock_drift, 0.4)
+        fast_rate = power(1 + self.cluster.config.max_clock_drift, 0.4)
         if self.random.random() < 0.15:
-            nemesis.drift_clocks_apart(1 / apart, apart)
+            nemesis.drift_clocks_apart(1 / fast_rate, fast_rate)
         else:
             self.cluster.set_clock_rate(
-                self._target_server(), self.random.choice([1 / apart, 1, apart])
+                self._target_server(), self.random.choice([1 / fast_rate, 1, fast_rate])
             )
 
     def _change_timing(self) -> None:
@@ -300,7 +310,7 @@ class RandomRun(FaultInjector):
             loss=random.choice([0, 0, 0.1]),
         )
 
-    def _flood(self) -> None:
+    def _flood_leader_with_reads(self) -> None:
         self.flood_with_reads(self.any_leader(), self.random.choice([4, 8, 16]))
 
     def _degrade_disk(self) -> None:
@@ -328,11 +338,11 @@ class RandomRun(FaultInjector):
         target = self._target_server()
         if source == target:
             return
-        shortest = random.choice([0, 1, 10, 100])
+        shortest_ms = random.choice([0, 1, 10, 100])
         self.cluster.set_link(
             source, target,
             up=random.random() < 0.8,
-            delay_ms=(shortest, shortest + random.choice([0, 5, 50, 200])),
+            delay_ms=(shortest_ms, shortest_ms + random.choice([0, 5, 50, 200])),
             loss=random.choice([0, 0.1, 0.5]),
             duplication=random.choice([0, 0.2, 0.7]),
             reordering=random.choice([0, 0.2, 0.7]),
@@ -380,7 +390,7 @@ class RandomRun(FaultInjector):
                 LEADERSHIP,
             )
             cluster.run_for(self._short_time_ms())
-            fault = self.random.choice([self._split, self._crash_or_disconnect_leader])
+            fault = self.random.choice([self._partition_randomly, self._crash_or_disconnect_leader])
             fault()
 
     def _transfer_over_slow_link(self) -> None:
@@ -417,10 +427,13 @@ def random_config(random: Random) -> Config:
     # Raft guarantees a leader only if a broadcast with its replies takes less time than an election
     # timeout (§5.6), and less than the spread of the timeouts: otherwise votes are split again and
     # again (§9.3).
-    longest_ms = broadcast_ms(Config(delay_ms=delay_ms, sync_ms=sync_ms))
-    shortest = longest_ms + random.choice([60, 100, 150])
+    broadcast_time_ms = broadcast_ms(Config(delay_ms=delay_ms, sync_ms=sync_ms))
+    min_timeout_ms = broadcast_time_ms + random.choice([60, 100, 150])
     return Config(
-        election_timeout_ms=(shortest, shortest + longest_ms + random.choice([30, 150])),
+        election_timeout_ms=(
+            min_timeout_ms,
+            min_timeout_ms + broadcast_time_ms + random.choice([30, 150]),
+        ),
         heartbeat_ms=random.choice([20, 50]),
         delay_ms=delay_ms,
         sync_ms=sync_ms,
@@ -436,7 +449,7 @@ def random_config(random: Random) -> Config:
         reads=random.choice(list(ReadMode)),
         session_timeout_ms=random.choice([500.0, 60_000.0]),
         # the retries of five clients must not overload the leader
-        client_retry_ms=300 + 10 * longest_ms,
+        client_retry_ms=300 + 10 * broadcast_time_ms,
     )
 
 

@@ -1,4 +1,4 @@
-"""Faults after which one follower depends on its leader, or the cluster on one follower.
+"""Faults that test a recovery, such as a follower's return with an empty disk.
 
 They come at the end of a random run, since a later election would hide a failure to recover.
 """
@@ -51,9 +51,11 @@ class RecoveryFaults(LastFaults):
     def _rejoin_with_empty_disk(self, leader: ServerId, follower: ServerId) -> None:
         """Remove a crashed server, and add a new one under its name (thesis 4.4)."""
         cluster = self.cluster
-        down = [name for name, server in cluster.view.servers.items() if not server.alive]
-        name = down[0] if down else follower
-        if not down:
+        crashed_servers = [
+            name for name, server in cluster.view.servers.items() if not server.alive
+        ]
+        name = crashed_servers[0] if crashed_servers else follower
+        if not crashed_servers:
             cluster.crash(name)
         if name in cluster.view.configuration.members:
             cluster.remove_server(name)
@@ -93,19 +95,19 @@ class RecoveryFaults(LastFaults):
     def _promote_unheard(self, leader: ServerId, follower: ServerId) -> None:
         """Make a learner the third voter without its knowledge, and take the leader away.
 
-        The second voter then needs the vote of a server that believes that it has none (thesis
-        4.1).
+        The second voter then needs the vote of a server that still believes it is a learner
+        (thesis 4.1).
         """
         cluster = self.cluster
-        rest = [name for name in self._followers(leader) if name != follower]
-        if not rest:
+        other_followers = [name for name in self._followers(leader) if name != follower]
+        if not other_followers:
             return
-        second_voter = rest.pop(self.random.randrange(len(rest)))
+        second_voter = other_followers.pop(self.random.randrange(len(other_followers)))
         voters = [leader, second_voter]
-        cluster.change_membership(voters, [follower, *rest])
+        cluster.change_membership(voters, [follower, *other_followers])
         self._converge()
         cluster.set_link(leader, follower, up=False)
-        cluster.change_membership([*voters, follower], rest)
+        cluster.change_membership([*voters, follower], other_followers)
         run_until_view(
             cluster,
             lambda view: follower in view.servers[second_voter].configuration.voters,
@@ -149,9 +151,9 @@ class RecoveryFaults(LastFaults):
         cluster = self.cluster
         heal_all(cluster)
         self._converge()
-        running = {name for name, server in cluster.view.servers.items() if server.alive}
-        if not running <= set(cluster.view.configuration.voters):
-            cluster.change_membership(running)
+        running_servers = {name for name, server in cluster.view.servers.items() if server.alive}
+        if not running_servers <= set(cluster.view.configuration.voters):
+            cluster.change_membership(running_servers)
             self._converge()
         return self.latest_leader()
 

@@ -1,8 +1,9 @@
 """Checks that a follower that has installed a snapshot can continue with entries (§7).
 
-A leader that compacts them in the meantime must send another snapshot. Under load that repeats
-forever, but a run that ends converges anyway. So the first repetition counts. A leader may give up
-on a follower that lacks more entries than could have been sent in place of the snapshot.
+If the leader has compacted those entries in the meantime, it must send another snapshot. Under
+steady load that repeats forever. A test run ends and then converges anyway, so the first repetition
+counts as a violation. It does not count if the follower lacks more entries than could have been
+sent in the time that a snapshot takes.
 """
 
 from msgspec import Struct
@@ -43,7 +44,7 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
     """
     if not cluster.view.largest_snapshot_bytes or cluster.view.has_nodes:
         return None
-    snapshot_index: dict[ServerId, Index] = {}
+    snapshot_indexes: dict[ServerId, Index] = {}
     transfers: dict[ServerId, dict[ServerId, _Transfer]] = {}  # by leader and follower
     states: dict[tuple[ServerId, ServerId], FollowerState] = {}
     for position, event in enumerate(cluster.trace):
@@ -53,37 +54,37 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
             states[pair] = event.state
             if old_state is SNAPSHOT and event.state is SNAPSHOT:
                 continue  # a late reply to entries; the transfer goes on
-            by_follower = transfers.setdefault(event.server, {})
+            leader_transfers = transfers.setdefault(event.server, {})
             # the transfer is forgotten, unless this is step 1 or 3
-            transfer = by_follower.pop(event.follower, None)
+            transfer = leader_transfers.pop(event.follower, None)
             if event.state is SNAPSHOT:
                 if transfer and transfer.is_installed and transfer.compacted_at:
                     return _violation(event, (transfer.compacted_at, position))
-                by_follower[event.follower] = _Transfer(snapshot_index.get(event.server, 0))
+                leader_transfers[event.follower] = _Transfer(snapshot_indexes.get(event.server, 0))
             elif transfer and event.state is REPLICATE and not transfer.is_installed:
-                by_follower[event.follower] = _Transfer(
+                leader_transfers[event.follower] = _Transfer(
                     transfer.index, transfer.compacted_at, is_installed=True
                 )
         elif type(event) is ev.SnapshotTaken:
-            snapshot_index[event.server] = event.last_included_index
+            snapshot_indexes[event.server] = event.last_included_index
             transfers[event.server] = {
                 follower: _Transfer(transfer.index, compacted_at=position)
                 for follower, transfer in transfers.get(event.server, {}).items()
                 if not transfer.is_installed and _keeps_up(transfer, event, cluster.config)
             }
         elif type(event) is ev.SnapshotInstalled:
-            snapshot_index[event.server] = event.last_included_index
+            snapshot_indexes[event.server] = event.last_included_index
         elif type(event) is ev.Restarted:
-            snapshot_index[event.server] = event.snapshot_index
+            snapshot_indexes[event.server] = event.snapshot_index
         elif type(event) is ev.RoleChanged or type(event) is ev.ConfigurationChanged:
             transfers.pop(event.server, None)
     return None
 
 
-def _keeps_up(transfer: _Transfer, taken: ev.SnapshotTaken, config: Config) -> bool:
+def _keeps_up(transfer: _Transfer, snapshot: ev.SnapshotTaken, config: Config) -> bool:
     """Whether the follower lacks at most as many entries as could be sent in a snapshot's time."""
-    chunks = taken.size_bytes // config.snapshot_chunk_bytes + 1
-    return taken.last_included_index - transfer.index <= chunks * most_in_flight(config)
+    chunks = snapshot.size_bytes // config.snapshot_chunk_bytes + 1
+    return snapshot.last_included_index - transfer.index <= chunks * most_in_flight(config)
 
 
 def _violation(event: ev.ProgressChanged, evidence: tuple[int, int]) -> Violation:

@@ -20,8 +20,8 @@ from raftcore.vocabulary.step_rules import SafetyRule, observed_rules_text
 from raftcore.vocabulary.wording import counted
 
 ALL_PROPERTIES = (
-    *(one.name for one in INVARIANTS),
-    *(one.name for one in STATE_INVARIANTS),
+    *(invariant.name for invariant in INVARIANTS),
+    *(invariant.name for invariant in STATE_INVARIANTS),
     *FINAL_PROPERTIES,
 )
 """The names of all properties that a random run is checked for."""
@@ -79,72 +79,82 @@ class RunStatistics:
 
     @property
     def not_checked(self) -> tuple[str, ...]:
-        """The properties that are not checked in these nodes."""
-        applicable = applicable_properties(self.known)
-        of_state = (one.name for one in STATE_INVARIANTS if one not in applicable)
-        names = (*unchecked_invariants(self.known), *of_state)
+        """The properties that can't be checked, because the nodes do not report enough."""
+        applicable_invariants = applicable_properties(self.known)
+        state_invariant_names = (
+            invariant.name
+            for invariant in STATE_INVARIANTS
+            if invariant not in applicable_invariants
+        )
+        names = (*unchecked_invariants(self.known), *state_invariant_names)
         return tuple(name for name in names if name not in self.observed_rules)
 
     def summary(self, wanted: str | None) -> str:
         """The properties that were violated, or else what the runs have exercised and missed.
 
-        `wanted`: the only property that was checked, or None for all.
+        `wanted` is the only property that was checked, or None if all were.
         """
         return "\n".join([self._verdict(wanted), *self.commands.lines()])
 
     def _verdict(self, wanted: str | None) -> str:
         runs = counted(self.runs, "run")
-        unknown = f", {self.undecided:,} undecided" if self.undecided else ""
-        skipped = self.not_checked
+        undecided_text = f", {self.undecided:,} undecided" if self.undecided else ""
+        unchecked_names = self.not_checked
         if self.failed:
-            return "\n".join([f"{runs}{unknown}: {len(self.failed):,} failed", *self._violated()])
+            return "\n".join(
+                [f"{runs}{undecided_text}: {len(self.failed):,} failed", *self._violated()]
+            )
         if wanted in self.observed_rules:
-            return f"{runs}{unknown}: no violation of {wanted}"
+            return f"{runs}{undecided_text}: no violation of {wanted}"
         is_step_rule = wanted in tuple(SafetyRule)
-        if wanted in skipped or (is_step_rule and not checks_all_step_rules(self.known)):
+        if wanted in unchecked_names or (is_step_rule and not checks_all_step_rules(self.known)):
             return (
                 f"{runs}: {wanted} was not checked, because the nodes do not report the data it "
                 "needs"
             )
         if wanted:
             count = self.properties.get(wanted)  # not known for the rules of a node's steps
-            how_often = "" if count is None else f"; exercised in {count:,}"
-            return f"{runs}{unknown}: no violation of {wanted}{how_often}"
-        return "\n".join([f"{runs}{unknown}: no violation", *self._coverage()])
+            count_text = "" if count is None else f"; exercised in {count:,}"
+            return f"{runs}{undecided_text}: no violation of {wanted}{count_text}"
+        return "\n".join([f"{runs}{undecided_text}: no violation", *self._coverage()])
 
     def _coverage(self) -> list[str]:
         """Lines that say what the runs have exercised, and what they have missed."""
         not_checked = self.not_checked
-        checked = [name for name in self.properties if name not in not_checked]
-        exercised = [name for name in checked if self.properties[name] > 0]
+        checked_names = [name for name in self.properties if name not in not_checked]
+        exercised_names = [name for name in checked_names if self.properties[name] > 0]
         # runs don't count the rules that are observed in messages, so 0 says nothing about those
-        countable = [name for name in checked if name not in self.observed_rules]
+        countable_names = [name for name in checked_names if name not in self.observed_rules]
 
-        seen = [name for name, runs in self.situations.items() if runs > 0]
-        unseen = [name for name, runs in self.situations.items() if runs == 0]
-        hidden = possibly_hidden(self.known)
+        seen_situations = [name for name, runs in self.situations.items() if runs > 0]
+        unseen_situations = [name for name, runs in self.situations.items() if runs == 0]
+        hidden_situations = possibly_hidden(self.known)
 
         totals = (
-            f"exercised: {len(exercised)} of {len(self.properties)} properties, "
-            f"in {len(seen)} of {len(self.situations)} situations "
+            f"exercised: {len(exercised_names)} of {len(self.properties)} properties, "
+            f"in {len(seen_situations)} of {len(self.situations)} situations "
             f"and {len(self.states):,} abstract states"
         )
-        missing = {
-            "not exercised": [name for name in countable if name not in exercised],
+        names_by_heading = {
+            "not exercised": [name for name in countable_names if name not in exercised_names],
             "not checked": not_checked,
-            "never occurred": [name for name in unseen if name not in hidden],
-            "unknown, since a node may not show them": [name for name in unseen if name in hidden],
+            "never occurred": [name for name in unseen_situations if name not in hidden_situations],
+            "unknown, since a node may not show them": [
+                name for name in unseen_situations if name in hidden_situations
+            ],
         }
-        lines = [f"{what}: {', '.join(names)}" for what, names in missing.items() if names]
+        lines = [
+            f"{heading}: {', '.join(names)}" for heading, names in names_by_heading.items() if names
+        ]
         if self.observed_rules:
             lines.append(observed_rules_text(self.observed_rules))
         return [totals, *lines]
 
     def _violated(self) -> list[str]:
-        seeds: dict[str, list[int]] = {}
+        seeds_by_property: dict[str, list[int]] = {}
         for seed, failure in self.failed:
-            seeds.setdefault(failure.violation.property, []).append(seed)
+            seeds_by_property.setdefault(failure.violation.property, []).append(seed)
         return [
-            f"{name}: {counted(len(failed), 'run')}, first with seed {failed[0]}"
-            for name, failed in seeds.items()
+            f"{name}: {counted(len(seeds), 'run')}, first with seed {seeds[0]}"
+            for name, seeds in seeds_by_property.items()
         ]

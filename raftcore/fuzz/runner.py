@@ -67,7 +67,7 @@ LINEARIZABILITY = "Linearizability"
 LIVENESS = CONVERGENCE, ANSWERED
 
 ALL_LIVENESS = *LIVENESS, TERMINATION
-"""The properties of liveness of Raft and of client programs."""
+"""The liveness properties of Raft and of client programs."""
 
 FINAL_PROPERTIES = *LIVENESS, LINEARIZABILITY
 """Properties of Raft that are checked once, at the end of a run."""
@@ -91,7 +91,7 @@ REFUSALS = (ControlError, ConfigError, ServerNotFound)
 """The errors of an action that has become impossible because an earlier one was left out."""
 
 REPLAY_SLICE_MS = 100.0
-"""Simulated time after which a replay looks whether the wanted violation has occurred."""
+"""The simulated time between two checks of whether a replay has had the wanted violation."""
 
 
 class RunResult(Struct, frozen=True):
@@ -100,8 +100,8 @@ class RunResult(Struct, frozen=True):
     Attributes:
         failure: The first violation, or None.
         undecided: Whether the linearizability check had no verdict.
-        situations: The names of the situations that occurred, in the order of their catalogue.
-        properties: The names of the properties that were exercised, in the order of theirs.
+        situations: The names of the situations that occurred, in catalogue order.
+        properties: The names of the properties that were exercised, in catalogue order.
         states: The abstract states that a guided run has reached.
         exception: The first exception in a custom command, or None. It is not a violation.
         observed_rules: The rules for which the steps of opaque nodes were checked.
@@ -181,7 +181,7 @@ def _coverage(cluster: Cluster) -> CommandCoverage | None:
     scenario = cluster.scenario
     if not has_application(scenario):
         return None
-    verbs = (one.source.rule for one in scenario.commands)
+    verbs = (command.source.rule for command in scenario.commands)
     programs = programs_in(scenario)
     coverage = CommandCoverage.of(
         cluster.trace, verbs, client_names(programs) if programs else None
@@ -192,8 +192,8 @@ def _coverage(cluster: Cluster) -> CommandCoverage | None:
 
 def with_long_timeout(rules: AnyRules) -> Rulebook:
     """These rules with at least the timeout for worker processes."""
-    book = Rulebook.of(rules)
-    return replace(book, timeout_s=max(book.timeout_s, RULE_CPU_LIMIT_S))
+    rulebook = Rulebook.of(rules)
+    return replace(rulebook, timeout_s=max(rulebook.timeout_s, RULE_CPU_LIMIT_S))
 
 
 def checks_needed_for(wanted: str | None) -> CheckLevel:
@@ -209,9 +209,9 @@ def checks_needed_for(wanted: str | None) -> CheckLevel:
 def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) -> Failure | None:
     """Repeat a scenario, skipping refused actions. Return the failure if `wanted` is violated.
 
-    The faults end at `until_ms`, or with the last action if that is later. Otherwise it would be
-    taken during the final checks, and be missing from the failure's scenario. The cluster is healed
-    and probed only for a property of liveness.
+    The faults end at `until_ms`, or with the last action if that is later. Otherwise that action
+    would be taken during the final checks, and be missing from the failure's scenario. The cluster
+    is healed and probed only for a liveness property.
     """
     return counted_replay(scenario, rules, wanted, until_ms)[0]
 
@@ -231,7 +231,7 @@ def counted_replay(
     `check_termination`.
     """
     until_ms = max([until_ms, *(action.at_ms for action in scenario.actions)])
-    start = replace(scenario, actions=(), rules=())
+    empty_scenario = replace(scenario, actions=(), rules=())
     checks = checks_needed_for(wanted)
 
     def repeat(stop: Callable[[], object]) -> None:
@@ -245,18 +245,18 @@ def counted_replay(
     # The rule may have a mistake that the original run did not reach, and a smaller cluster may
     # lack a server that has rules or a node of its own.
     failure = None
-    events = 0
+    event_count = 0
     with (
         suppress(RuleError, ServerNotFound),
-        Cluster.from_scenario(start, rules, checks=checks) as cluster,
+        Cluster.from_scenario(empty_scenario, rules, checks=checks) as cluster,
     ):
         try:
             failure = run_and_check(
                 cluster, repeat, wanted, check_end=wanted in ALL_LIVENESS, is_patient=is_patient
             ).failure
         finally:
-            events = len(cluster.trace)
-    return failure, events
+            event_count = len(cluster.trace)
+    return failure, event_count
 
 
 def run_past_refusals(cluster: Cluster, scenario: Scenario, until_ms: float) -> None:
@@ -286,61 +286,65 @@ def run_and_check(
     lost_writes = LostWrites(cluster.trace)
 
     def first_violation() -> Violation | None:
-        for violation in cluster.violations:
-            name = violation.property
-            counts = _is_failure(name, wanted, cluster) and name not in ignored
-            if counts and not lost_writes.excuses(violation):
-                return violation
+        for candidate in cluster.violations:
+            name = candidate.property
+            is_relevant = _is_failure(name, wanted, cluster) and name not in ignored
+            if is_relevant and not lost_writes.excuses(candidate):
+                return candidate
         return None
 
     scenario = cluster.scenario
     faults_end_ms = cluster.now_ms
-    final = FinalChecks(cluster, ignored)
+    final_checks = FinalChecks(cluster, ignored)
     try:
         run(first_violation)
         scenario = cluster.scenario
         faults_end_ms = cluster.now_ms
-        found = first_violation()
-        if found is None and check_end:
-            _check_programs(cluster, wanted, final, is_patient)
-            _check_liveness(cluster, wanted, final)
+        violation = first_violation()
+        if violation is None and check_end:
+            _check_programs(cluster, wanted, final_checks, is_patient)
+            _check_liveness(cluster, wanted, final_checks)
         if check_end or wanted == LINEARIZABILITY:
-            found = first_violation() or _check_at_end(cluster, wanted, final)
+            violation = first_violation() or _check_at_end(cluster, wanted, final_checks)
     except Exception as error:
         if isinstance(error, RuleError) and _ends_the_search(error, cluster, wanted):
             raise
-        found = first_violation() or violation_of_exception(cluster, error)
-    if found is None or wanted not in (None, found.property) or lost_writes.excuses(found):
-        return _result(cluster, wanted, final, None)
+        violation = first_violation() or violation_of_exception(cluster, error)
+    if (
+        violation is None
+        or wanted not in (None, violation.property)
+        or lost_writes.excuses(violation)
+    ):
+        return _result(cluster, wanted, final_checks, None)
 
     # a replay repeats a failed liveness check itself, so the scenario must end before that check
-    if found.property not in ALL_LIVENESS:
+    if violation.property not in ALL_LIVENESS:
         scenario = cluster.scenario
         faults_end_ms = cluster.now_ms
-    elif found.property == CONVERGENCE:
-        scenario, faults_end_ms = final.before_heal
-    elif found.property == TERMINATION and final.unfinished:
-        scenario = final.unfinished.scenario
+    elif violation.property == CONVERGENCE:
+        scenario, faults_end_ms = final_checks.before_heal
+    elif violation.property == TERMINATION and final_checks.unfinished:
+        scenario = final_checks.unfinished.scenario
         faults_end_ms = scenario.actions[-1].at_ms
-    if found.property in ALL_LIVENESS:
-        found = replace(found, sentence=found.sentence + lost_writes.remark())
-    kinds = _evidence_kinds(cluster, found, final)
+    if violation.property in ALL_LIVENESS:
+        violation = replace(violation, sentence=violation.sentence + lost_writes.remark())
+    evidence_kinds = _evidence_kinds(cluster, violation, final_checks)
     cause = None
     if diagnosis := simulation_of(cluster).world.rules.node_diagnosis():
-        cause = diagnosis.likely_cause(cluster.trace, found)
-        found = diagnosis.with_last_message(cluster.trace, found)
+        cause = diagnosis.likely_cause(cluster.trace, violation)
+        violation = diagnosis.with_last_message(cluster.trace, violation)
     failure = Failure(
         scenario,
         faults_end_ms,
         cluster.scenario,
-        found,
-        kinds,
+        violation,
+        evidence_kinds,
         tuple(expired_timers(cluster.trace)),
         cause,
         count_setup(cluster.trace),
-        count_steps(cluster, found.at_ms),
+        count_steps(cluster, violation.at_ms),
     )
-    return _result(cluster, wanted, final, failure)
+    return _result(cluster, wanted, final_checks, failure)
 
 
 def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> bool:
@@ -359,11 +363,11 @@ def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> 
     return is_endless(error) or not cluster.violations
 
 
-def _is_failure(found: str, wanted: str | None, cluster: Cluster) -> bool:
+def _is_failure(property_name: str, wanted: str | None, cluster: Cluster) -> bool:
     """Whether a violation of this property is a failure of the run."""
     if wanted:
-        return found == wanted
-    return cluster.config.client_sessions or found not in NEED_SESSIONS
+        return property_name == wanted
+    return cluster.config.client_sessions or property_name not in NEED_SESSIONS
 
 
 class FinalChecks:
@@ -390,24 +394,28 @@ class FinalChecks:
 
 
 def _result(
-    cluster: Cluster, wanted: str | None, final: FinalChecks, failure: Failure | None
+    cluster: Cluster, wanted: str | None, final_checks: FinalChecks, failure: Failure | None
 ) -> RunResult:
-    seen = cluster.situations
-    applicable = applicable_properties(known_in(cluster))
+    seen_situations = cluster.situations
+    applicable_invariants = applicable_properties(known_in(cluster))
     invariants = (
-        name for name in exercised(applicable, seen) if wanted or _is_failure(name, None, cluster)
+        name
+        for name in exercised(applicable_invariants, seen_situations)
+        if wanted or _is_failure(name, None, cluster)
     )
-    checked = (
+    checked_names = (
         *invariants,
-        *(name for name in (*FINAL_PROPERTIES, TERMINATION) if name in final.checked),
+        *(name for name in (*FINAL_PROPERTIES, TERMINATION) if name in final_checks.checked),
     )
     exception = None
     if has_application(cluster.scenario):
-        checked += tuple(exercised_custom_properties(cluster))
+        checked_names += tuple(exercised_custom_properties(cluster))
         exception = first_exception(cluster.trace)
-    properties = tuple(name for name in checked if name not in final.ignored)
-    situations = tuple(situation.name for situation in SITUATIONS if situation.name in seen)
-    undecided = final.undecided and failure is None
+    properties = tuple(name for name in checked_names if name not in final_checks.ignored)
+    situations = tuple(
+        situation.name for situation in SITUATIONS if situation.name in seen_situations
+    )
+    undecided = final_checks.undecided and failure is None
     return RunResult(
         failure,
         undecided,
@@ -415,26 +423,28 @@ def _result(
         properties,
         exception=exception,
         observed_rules=observed_rules_in(cluster),
-        endless=final.endless,
+        endless=final_checks.endless,
     )
 
 
 def _check_programs(
-    cluster: Cluster, wanted: str | None, final: FinalChecks, is_patient: bool
+    cluster: Cluster, wanted: str | None, final_checks: FinalChecks, is_patient: bool
 ) -> None:
-    """Check that the client programs finish, and update `final`."""
-    is_wanted = wanted in (None, TERMINATION) and TERMINATION not in final.ignored
+    """Check that the client programs finish, and update `final_checks`."""
+    is_wanted = wanted in (None, TERMINATION) and TERMINATION not in final_checks.ignored
     if is_wanted and programs_of(cluster):
-        is_exercised, final.unfinished, final.endless = check_termination(cluster, is_patient)
+        is_exercised, final_checks.unfinished, final_checks.endless = check_termination(
+            cluster, is_patient
+        )
         if is_exercised:
-            final.checked.add(TERMINATION)
+            final_checks.checked.add(TERMINATION)
 
 
-def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) -> None:
-    """Check liveness while a quorum stays connected and after a heal, and update `final`.
+def _check_liveness(cluster: Cluster, wanted: str | None, final_checks: FinalChecks) -> None:
+    """Check liveness while a quorum stays connected and after a heal, and update `final_checks`.
 
-    If only convergence is wanted, no client asks, so that the scenario has no commands that do not
-    matter. Nor does one with an application, which may not expect the probes' key.
+    No probe commands are sent if only convergence is wanted, which keeps the scenario short. None
+    are sent to an application either, since it may not expect the probes' key.
     """
     if cluster.view.workload:
         cluster.stop_workload()
@@ -445,38 +455,40 @@ def _check_liveness(cluster: Cluster, wanted: str | None, final: FinalChecks) ->
         checks = [check_while_connected, check_after_heal]
     for check_live in checks:
         cluster.run_for(0)  # as in a replay, the check sees all that happens at this time
-        final.before_heal = cluster.scenario, cluster.now_ms
+        final_checks.before_heal = cluster.scenario, cluster.now_ms
         result = check_live(cluster)
-        final.checked.update(result.checked)
-        if final.unfinished and (result.not_live or not result.checked):
-            final.unfinished = None  # programs can only finish if the servers recover
-            final.checked.discard(TERMINATION)
-        if result.not_live and result.not_live.property in final.ignored:
+        final_checks.checked.update(result.checked)
+        if final_checks.unfinished and (result.not_live or not result.checked):
+            final_checks.unfinished = None  # programs can only finish if the servers recover
+            final_checks.checked.discard(TERMINATION)
+        if result.not_live and result.not_live.property in final_checks.ignored:
             continue
         if result.not_live and wanted in (None, result.not_live.property):
-            final.not_live = result.not_live
+            final_checks.not_live = result.not_live
             return
 
 
-def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> Violation | None:
+def _check_at_end(
+    cluster: Cluster, wanted: str | None, final_checks: FinalChecks
+) -> Violation | None:
     """The violation of liveness or linearizability, if there is one."""
-    not_live = final.not_live
+    not_live = final_checks.not_live
     if not_live:
         sentence = f"{not_live.sentence}{uncommitted_on_majority(cluster.view)}"
         if not_live.property == CONVERGENCE:
             sentence = f"{convergence_limit_ms(cluster.config):,.0f} ms after the heal {sentence}"
         return Violation(not_live.property, cluster.now_ms, sentence, (), ())
-    if final.unfinished:
-        return final.unfinished.violation
-    must_converge = wanted in (None, CONVERGENCE) and CONVERGENCE not in final.ignored
-    if must_converge and (repeated := find_repeated_snapshot(cluster)):
-        return repeated
-    if not _is_failure(LINEARIZABILITY, wanted, cluster) or LINEARIZABILITY in final.ignored:
+    if final_checks.unfinished:
+        return final_checks.unfinished.violation
+    must_converge = wanted in (None, CONVERGENCE) and CONVERGENCE not in final_checks.ignored
+    if must_converge and (snapshot_violation := find_repeated_snapshot(cluster)):
+        return snapshot_violation
+    if not _is_failure(LINEARIZABILITY, wanted, cluster) or LINEARIZABILITY in final_checks.ignored:
         return None
     result = check(history(cluster), MAX_CHECK_STEPS)
-    final.undecided = result.verdict is Verdict.UNKNOWN
-    if not final.undecided and LINEARIZABILITY_PREMISE.name in cluster.situations:
-        final.checked.add(LINEARIZABILITY)
+    final_checks.undecided = result.verdict is Verdict.UNKNOWN
+    if not final_checks.undecided and LINEARIZABILITY_PREMISE.name in cluster.situations:
+        final_checks.checked.add(LINEARIZABILITY)
     if result.cannot_follow is None:
         return None
     position = int(result.cannot_follow.ended)
@@ -485,9 +497,12 @@ def _check_at_end(cluster: Cluster, wanted: str | None, final: FinalChecks) -> V
     )
 
 
-def _raised_by_program(cluster: Cluster, found: Violation) -> tuple[str, ...]:
-    """What tells the failures of client programs apart. Their clients and messages may differ."""
-    event = cluster.trace[found.evidence[-1]]
+def _raised_by_program(cluster: Cluster, violation: Violation) -> tuple[str, ...]:
+    """The exception and the line at which a client program failed.
+
+    These identify the failure, whereas its client and its message may differ between replays.
+    """
+    event = cluster.trace[violation.evidence[-1]]
     assert isinstance(event, ProgramFailed)
     for program in simulation_of(cluster).world.programs:
         if program.client == event.client and program.raised:
@@ -495,12 +510,16 @@ def _raised_by_program(cluster: Cluster, found: Violation) -> tuple[str, ...]:
     return ()  # another workload has replaced it
 
 
-def _evidence_kinds(cluster: Cluster, found: Violation, final: FinalChecks) -> tuple[str, ...]:
-    if final.unfinished and found.property == TERMINATION:
-        return final.unfinished.names
-    if found.property == CLIENT_PROGRAMS:
-        return _raised_by_program(cluster, found)
-    not_live = final.not_live
-    if not_live and found.property == not_live.property:
+def _evidence_kinds(
+    cluster: Cluster, violation: Violation, final_checks: FinalChecks
+) -> tuple[str, ...]:
+    if final_checks.unfinished and violation.property == TERMINATION:
+        return final_checks.unfinished.names
+    if violation.property == CLIENT_PROGRAMS:
+        return _raised_by_program(cluster, violation)
+    not_live = final_checks.not_live
+    if not_live and violation.property == not_live.property:
         return (not_live.kind,)
-    return tuple(sorted({type(cluster.trace[position]).__name__ for position in found.evidence}))
+    return tuple(
+        sorted({type(cluster.trace[position]).__name__ for position in violation.evidence})
+    )

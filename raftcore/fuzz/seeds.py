@@ -12,9 +12,10 @@ from raftcore.workers import LocalProcesses, WorkerLostError, pack, unpack
 Result = TypeVar("Result")
 
 SEEDS_AHEAD = 8
-"""Seeds that wait for each core, so that one slow run rarely leaves the other cores idle."""
+"""The number of seeds queued per core, so that one slow run rarely leaves the other cores idle."""
 
 WAIT_S = 1.0
+"""The time between two calls of `on_wait`."""
 
 
 def map_seeds(
@@ -29,15 +30,15 @@ def map_seeds(
     all workers, whatever they are doing. `on_wait` is called with the seed whose worker is
     awaited, at first and then every WAIT_S.
     """
-    packed = pack(work) if cores > 1 else None
-    if packed is None:
+    pickled_work = pack(work) if cores > 1 else None
+    if pickled_work is None:
         for seed in seeds:
             yield seed, work(seed)
         return
     processes = LocalProcesses(cores)
     try:
         try:
-            yield from _map_in_order(processes, packed, seeds, SEEDS_AHEAD * cores, on_wait)
+            yield from _map_in_order(processes, pickled_work, seeds, SEEDS_AHEAD * cores, on_wait)
         finally:
             processes.shutdown(cancel_futures=True)
     finally:
@@ -53,16 +54,16 @@ def single_core_note(work: object, cores: int) -> str:
 
 def _map_in_order(
     executor: Executor,
-    packed: bytes,
+    pickled_work: bytes,
     seeds: Iterable[int],
-    ahead: int,
+    seeds_ahead: int,
     on_wait: Callable[[int], object],
 ) -> Iterator[tuple[int, Any]]:
     """Like `Executor.map`, but read only a few seeds ahead, since they may be endless."""
-    submitted = ((seed, executor.submit(_call, packed, seed)) for seed in seeds)
-    waiting: deque[tuple[int, Future[Any]]] = deque(islice(submitted, ahead))
-    while waiting:
-        seed, future = waiting.popleft()
+    submissions = ((seed, executor.submit(_call, pickled_work, seed)) for seed in seeds)
+    queue: deque[tuple[int, Future[Any]]] = deque(islice(submissions, seeds_ahead))
+    while queue:
+        seed, future = queue.popleft()
         on_wait(seed)
         while not wait([future], WAIT_S).done:
             on_wait(seed)
@@ -70,9 +71,9 @@ def _map_in_order(
             result = future.result()
         except WorkerLostError as error:
             raise WorkerLostError(f"seed {seed}: {error}") from None
-        waiting.extend(islice(submitted, 1))
+        queue.extend(islice(submissions, 1))
         yield seed, result
 
 
-def _call(packed: bytes, seed: int) -> Any:
-    return unpack(packed)(seed)
+def _call(pickled_work: bytes, seed: int) -> Any:
+    return unpack(pickled_work)(seed)

@@ -31,8 +31,9 @@ class SentCommand(Struct):
 
     Attributes:
         position: The position of `invoked` in the trace.
-        executions: By index. A retry adds one if it is a read, or if there are no sessions.
-        answer: None while the client waits.
+        executions: Its executions, by log index. A retry adds one if the command is a read, or if
+            there are no sessions.
+        answer: The event that completed the command, or None while the client waits.
         lost_answer: Whether the network has dropped an answer while the client waited.
     """
 
@@ -70,25 +71,25 @@ def sent_commands(trace: Trace) -> list[SentCommand]:
         if type(event) is ev.Invoked:
             commands[event.client, event.sequence_num] = SentCommand(position, event)
         elif type(event) is ev.EntriesAppended:
-            for index, appended in enumerate(event.entries, event.first_index):
-                entries[event.server, index] = appended
+            for index, appended_entry in enumerate(event.entries, event.first_index):
+                entries[event.server, index] = appended_entry
         elif type(event) is ev.Restarted:
-            for index, restored in enumerate(event.entries, event.kept_index + 1):
-                entries[event.server, index] = restored
+            for index, restored_entry in enumerate(event.entries, event.kept_index + 1):
+                entries[event.server, index] = restored_entry
         elif type(event) is ev.Called or (type(event) is ev.Applied and not event.repeated):
             entry = entries.get((event.server, event.index))
-            sent = commands.get((entry.client_id, entry.sequence_num)) if entry else None
-            if entry and sent and type(entry.command) is type(sent.invoked.command):
-                sent.executions.setdefault(event.index, _execution(position, event))
+            command = commands.get((entry.client_id, entry.sequence_num)) if entry else None
+            if entry and command and type(entry.command) is type(command.invoked.command):
+                command.executions.setdefault(event.index, _execution(position, event))
         elif type(event) is ev.ReadServed and (event.client, event.sequence_num) in commands:
             read = commands[event.client, event.sequence_num]
             read.executions.setdefault(event.index, Execution(position))
         elif type(event) is ev.Completed and (event.client, event.sequence_num) in commands:
             commands[event.client, event.sequence_num].answer = event
         elif type(event) is ev.MessageDropped and type(reply := event.message) is ClientReply:
-            asked = commands.get((reply.client_id, reply.sequence_num))
-            if asked and asked.answer is None and reply.is_answer:
-                asked.lost_answer = True
+            unanswered_command = commands.get((reply.client_id, reply.sequence_num))
+            if unanswered_command and unanswered_command.answer is None and reply.is_answer:
+                unanswered_command.lost_answer = True
     return list(commands.values())
 
 

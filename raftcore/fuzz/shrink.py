@@ -49,10 +49,10 @@ LONG_TIMEOUTS_MS = (10_000.0, 20_000.0)
 
 
 DELAY_SHARES = (0.5, 0.75, 1.0, 0.25, 0.0)
-"""Constant delays that are tried, between the shortest (0) and the longest (1) of messages."""
+"""The constant delays to try, from 0 for the shortest delay of a message to 1 for the longest."""
 
 LONG_GAP = 0.1
-"""The share of a run that closing a gap must save to be worth a replay."""
+"""A gap between actions is worth closing only if that saves more than this share of the run."""
 
 
 def shrink(
@@ -127,12 +127,14 @@ def fails_in_raft(failure: Failure, rules: AnyRules) -> bool:
     Raft guarantees those properties only for suitable settings and clocks, and a
     simplification must not leave that range.
     """
-    wanted = failure.violation.property
-    book = Rulebook.of(rules)
+    property_name = failure.violation.property
+    rulebook = Rulebook.of(rules)
     return (
-        wanted in FINAL_PROPERTIES
-        and bool(book.names())
-        and replay(failure.scenario, book.with_correct_raft(), wanted, failure.faults_end_ms)
+        property_name in FINAL_PROPERTIES
+        and bool(rulebook.names())
+        and replay(
+            failure.scenario, rulebook.with_correct_raft(), property_name, failure.faults_end_ms
+        )
         is not None
     )
 
@@ -141,11 +143,11 @@ def _shorten(shrinker: "Shrinker", usual: Config) -> None:
     """Remove the actions, idle time, servers, entries and settings that are not needed."""
     shrinker.remove_ranges()
     shrinker.make_delays_constant()
-    before = inf
-    while _length(shrinker.failure) < before:
+    previous_length = inf
+    while _length(shrinker.failure) < previous_length:
         shrinker.close_gaps()
         shrinker.try_each(with_fewer_servers(shrinker.scenario))
-        before = _length(shrinker.failure)
+        previous_length = _length(shrinker.failure)
         shrinker.remove_single_actions()
         shrinker.remove_pairs()
     shrinker.try_each(with_shorter_logs(shrinker.scenario))
@@ -168,7 +170,7 @@ class Shrinker:
         """The best result so far. Its signature never changes."""
         self.must_hold_in_raft = False
         """Whether to refuse candidates that violate a final property with correct rules too."""
-        self._refused: set[bytes] = set()
+        self._refused_candidates: set[bytes] = set()
         """Candidates that were already refused. They are encoded, since dicts can't be hashed."""
         self._timeout_ms = failure.scenario.config.election_timeout_ms[1]
         """The longest election timeout of the original run."""
@@ -215,27 +217,29 @@ class Shrinker:
         until_ms = self._end_ms - earlier_ms
         if not self._is_liveness:
             until_ms += self._extra_ms
-        encoded = msgpack.encode((scenario, until_ms))
-        if encoded in self._refused:
+        candidate_key = msgpack.encode((scenario, until_ms))
+        if candidate_key in self._refused_candidates:
             return False
         self._on_progress(f"shrinking: {self._remaining} left")
-        shorter, events = counted_replay(
+        new_failure, event_count = counted_replay(
             scenario, self._rules, self.failure.violation.property, until_ms, self._max_commands
         )
         self._replays_left -= 1
-        self._events_left -= events
-        if shorter is None or not self._may_replace_failure(shorter):
-            self._refused.add(encoded)
+        self._events_left -= event_count
+        if new_failure is None or not self._may_replace_failure(new_failure):
+            self._refused_candidates.add(candidate_key)
             return False
-        self.failure = shorter
+        self.failure = new_failure
         return True
 
-    def _may_replace_failure(self, other: Failure) -> bool:
-        if other.signature != self.failure.signature:
+    def _may_replace_failure(self, new_failure: Failure) -> bool:
+        if new_failure.signature != self.failure.signature:
             return False
-        if other.setup_count < self.failure.setup_count:  # even correct commands may fail then
+        if (
+            new_failure.setup_count < self.failure.setup_count
+        ):  # even correct commands may fail then
             return False
-        return not (self.must_hold_in_raft and fails_in_raft(other, self._rules))
+        return not (self.must_hold_in_raft and fails_in_raft(new_failure, self._rules))
 
     def make_timeouts_explicit(self) -> None:
         """Turn the election timeouts that occurred into actions, and make the timers very long.
@@ -250,11 +254,11 @@ class Shrinker:
         actions = sorted(
             [*scenario.actions, *self.failure.expired_timers], key=lambda action: action.at_ms
         )
-        explicit = replace(scenario, actions=tuple(actions)).until(self._end_ms)
+        explicit_scenario = replace(scenario, actions=tuple(actions)).until(self._end_ms)
         for shortest_ms in (LONG_TIMEOUTS_MS[0], scenario.config.election_timeout_ms[0]):
             timeouts_ms = shortest_ms, max(shortest_ms, LONG_TIMEOUTS_MS[1])
             config = replace(scenario.config, election_timeout_ms=timeouts_ms)
-            if self.try_scenario(replace(explicit, config=config)):
+            if self.try_scenario(replace(explicit_scenario, config=config)):
                 return
 
     def make_delays_constant(self) -> None:
@@ -270,13 +274,15 @@ class Shrinker:
                 config = replace(self.scenario.config, delay_ms=(delay_ms, delay_ms))
                 self.try_scenario(replace(self.scenario, config=config))
 
-    def _try_without(self, places: Sequence[int]) -> bool:
+    def _try_without(self, positions: Sequence[int]) -> bool:
         """Try to remove the actions at these positions, and return whether that worked."""
         scenario = self.scenario
-        rest = tuple(action for place, action in enumerate(scenario.actions) if place not in places)
-        if rest == scenario.actions:
+        remaining_actions = tuple(
+            action for position, action in enumerate(scenario.actions) if position not in positions
+        )
+        if remaining_actions == scenario.actions:
             return False
-        return self.try_scenario(replace(scenario, actions=rest))
+        return self.try_scenario(replace(scenario, actions=remaining_actions))
 
     def remove_kinds(self) -> None:
         """Remove all actions, or all of one type, beginning with the most frequent."""
@@ -284,7 +290,9 @@ class Shrinker:
         for kind, count in Counter(map(type, self.scenario.actions)).most_common():
             if count > 1:
                 actions = enumerate(self.scenario.actions)
-                self._try_without([place for place, action in actions if type(action) is kind])
+                self._try_without(
+                    [position for position, action in actions if type(action) is kind]
+                )
 
     def remove_ranges(self) -> None:
         """Remove ranges of actions, from half of them down to two, if possible with their time."""
@@ -300,11 +308,11 @@ class Shrinker:
 
     def remove_single_actions(self) -> None:
         """Remove one action at a time, until none can be removed."""
-        before = inf
-        while len(self.scenario.actions) < before:
-            before = len(self.scenario.actions)
-            for place in reversed(range(before)):
-                self._try_without([place])
+        previous_length = inf
+        while len(self.scenario.actions) < previous_length:
+            previous_length = len(self.scenario.actions)
+            for position in reversed(range(previous_length)):
+                self._try_without([position])
 
     def remove_pairs(self) -> None:
         """Remove two actions at a time, such as a crash and its restart.
@@ -312,21 +320,25 @@ class Shrinker:
         Each action is paired with the latest earlier one that names the same servers, and then with
         the one just before it.
         """
-        for later in reversed(range(1, len(self.scenario.actions))):
+        for later_position in reversed(range(1, len(self.scenario.actions))):
             actions = self.scenario.actions
-            if later >= len(actions):  # the scenario has become shorter
+            if later_position >= len(actions):  # the scenario has become shorter
                 continue
-            names = named_in(actions[later])
-            related = [place for place in range(later) if named_in(actions[place]) == names]
-            if related and self._try_without((related[-1], later)):
+            names = named_in(actions[later_position])
+            related_positions = [
+                position
+                for position in range(later_position)
+                if named_in(actions[position]) == names
+            ]
+            if related_positions and self._try_without((related_positions[-1], later_position)):
                 continue
-            self._try_without((later - 1, later))
+            self._try_without((later_position - 1, later_position))
 
     def close_gaps(self) -> None:
         """Shorten long times without actions to a heartbeat interval, or to an election timeout."""
-        for place in reversed(range(len(self.scenario.actions) + 1)):
-            if not self._try_cut(place, place, self.scenario.config.heartbeat_ms):
-                self._try_cut(place, place, self._timeout_ms)
+        for position in reversed(range(len(self.scenario.actions) + 1)):
+            if not self._try_cut(position, position, self.scenario.config.heartbeat_ms):
+                self._try_cut(position, position, self._timeout_ms)
 
     def _try_cut(self, start: int, end: int, kept_ms: float) -> bool:
         """Try to remove `actions[start:end]` and their time, and return whether that worked.
@@ -347,8 +359,8 @@ class Shrinker:
         if cut_ms <= LONG_GAP * self._end_ms:
             return False
 
-        moved = [replace(action, at_ms=action.at_ms - cut_ms) for action in actions[end:]]
-        candidate = replace(self.scenario, actions=(*actions[:start], *moved))
+        moved_actions = [replace(action, at_ms=action.at_ms - cut_ms) for action in actions[end:]]
+        candidate = replace(self.scenario, actions=(*actions[:start], *moved_actions))
         return self.try_scenario(candidate, earlier_ms=cut_ms)
 
     def try_each(self, simplifications: Iterable[Simplification]) -> None:
@@ -363,14 +375,14 @@ class Shrinker:
             [simplify for simplify in simplifications if simplify(scenario) != scenario]
         )
 
-    def _try_halves(self, steps: list[Simplification]) -> None:
-        simpler = self.scenario
-        for simplify in steps:
-            simpler = simplify(simpler)
-        if simpler == self.scenario:
+    def _try_halves(self, simplifications: list[Simplification]) -> None:
+        simpler_scenario = self.scenario
+        for simplify in simplifications:
+            simpler_scenario = simplify(simpler_scenario)
+        if simpler_scenario == self.scenario:
             return
-        is_accepted = self.try_scenario(simpler)
-        if not is_accepted and len(steps) > 1:
-            middle = len(steps) // 2
-            self._try_halves(steps[:middle])
-            self._try_halves(steps[middle:])
+        is_accepted = self.try_scenario(simpler_scenario)
+        if not is_accepted and len(simplifications) > 1:
+            middle = len(simplifications) // 2
+            self._try_halves(simplifications[:middle])
+            self._try_halves(simplifications[middle:])

@@ -30,7 +30,7 @@ from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.wording import counted
 
 ATTEMPTS_PER_STEP = 5
-"""The search ends when this many candidates for each remaining step have saved none."""
+"""The search ends after this many unsuccessful candidates for each step that remains."""
 
 MAX_ATTEMPTS = 600
 
@@ -52,14 +52,14 @@ def shrink_programs(
     shrinker.try_together(with_simpler_actions(shrinker.scenario))
     for grid_ms in ROUND_TIMES_MS:
         shrinker.try_together(with_rounder_times(grid_ms, shrinker.scenario))
-    short = shrinker.failure
-    if short.violation.property != TERMINATION:
-        return short
+    shrunk_failure = shrinker.failure
+    if shrunk_failure.violation.property != TERMINATION:
+        return shrunk_failure
     # the candidates' programs had little time, so they may only have been slow
-    confirmed, _ = counted_replay(
-        short.scenario, rules, TERMINATION, short.faults_end_ms, is_patient=True
+    confirmed_failure, _ = counted_replay(
+        shrunk_failure.scenario, rules, TERMINATION, shrunk_failure.faults_end_ms, is_patient=True
     )
-    return _until_stuck(confirmed or failure, rules)
+    return _until_stuck(confirmed_failure or failure, rules)
 
 
 def _until_stuck(failure: Failure, rules: AnyRules) -> Failure:
@@ -72,7 +72,11 @@ def _until_stuck(failure: Failure, rules: AnyRules) -> Failure:
 
 
 class ProgramShrinker(Shrinker):
-    """Refuses candidates with more steps, which even one with fewer actions may have."""
+    """A Shrinker that refuses candidates with more steps.
+
+    Even a candidate with fewer actions may have more steps, since its programs may send more
+    commands.
+    """
 
     @property
     def _extra_ms(self) -> float:
@@ -86,52 +90,57 @@ class ProgramShrinker(Shrinker):
     def _remaining(self) -> str:
         return counted(self.failure.steps, "command or fault", "commands and faults")
 
-    def _may_replace_failure(self, other: Failure) -> bool:
-        return other.steps <= self.failure.steps and super()._may_replace_failure(other)
+    def _may_replace_failure(self, new_failure: Failure) -> bool:
+        return new_failure.steps <= self.failure.steps and super()._may_replace_failure(new_failure)
 
     def shorten_stalls(self) -> None:
-        """Give each long time without actions the shortest usual length with which it fails."""
-        for place in reversed(range(len(self.scenario.actions))):
+        """Cut each long gap between actions to the shortest length at which the run still fails."""
+        for position in reversed(range(len(self.scenario.actions))):
             for kept_ms in (0, *STALLS_MS):
-                if self._try_cut(place, place, kept_ms):
+                if self._try_cut(position, position, kept_ms):
                     break
 
     def search(self) -> None:
         """Try a few random changes at a time, until they no longer save steps."""
         random = Random("shrink programs")
-        last_gain = 0
+        last_useful_attempt = 0
         for attempt in range(MAX_ATTEMPTS):
             steps = self.failure.steps
-            if not self.scenario.actions or attempt - last_gain > ATTEMPTS_PER_STEP * steps:
+            if (
+                not self.scenario.actions
+                or attempt - last_useful_attempt > ATTEMPTS_PER_STEP * steps
+            ):
                 return
-            moved = _with_other_time(self.scenario, random)
-            earlier_ms = self.scenario.actions[-1].at_ms - moved.actions[-1].at_ms
-            candidate = moved
+            retimed_scenario = _with_other_time(self.scenario, random)
+            earlier_ms = self.scenario.actions[-1].at_ms - retimed_scenario.actions[-1].at_ms
+            candidate = retimed_scenario
             for change in random.sample(_CHANGES, random.randint(0, 2)):
                 candidate = change(candidate, random)
             self.try_scenario(candidate, earlier_ms)
             if self.failure.steps < steps:
-                last_gain = attempt
+                last_useful_attempt = attempt
 
 
 def _without_faults(scenario: Scenario) -> Scenario:
     """Keep only the setup, and the start of the programs that follows it."""
-    for place, action in enumerate(scenario.actions):
+    for position, action in enumerate(scenario.actions):
         if isinstance(action, StartWorkload):
-            return replace(scenario, actions=scenario.actions[: place + 1])
+            return replace(scenario, actions=scenario.actions[: position + 1])
     return scenario
 
 
 def _with_other_time(scenario: Scenario, random: Random) -> Scenario:
     """Change the time before one action, mostly to a shorter one. Later actions move with it."""
     actions = scenario.actions
-    place = random.randrange(len(actions))
-    start_ms = actions[place - 1].at_ms if place else 0.0
-    gap_ms = actions[place].at_ms - start_ms
+    position = random.randrange(len(actions))
+    start_ms = actions[position - 1].at_ms if position else 0.0
+    gap_ms = actions[position].at_ms - start_ms
     nudge_ms = random.uniform(-0.5, 0.5) * scenario.config.client_retry_ms
     cut_ms = min(gap_ms, random.choice([gap_ms * random.random(), nudge_ms]))
-    moved = [replace(one, at_ms=max(start_ms, one.at_ms - cut_ms)) for one in actions[place:]]
-    return replace(scenario, actions=(*actions[:place], *moved))
+    moved_actions = [
+        replace(action, at_ms=max(start_ms, action.at_ms - cut_ms)) for action in actions[position:]
+    ]
+    return replace(scenario, actions=(*actions[:position], *moved_actions))
 
 
 def _with_other_seed(scenario: Scenario, random: Random) -> Scenario:
@@ -153,8 +162,8 @@ def _with_later_start(scenario: Scenario, random: Random) -> Scenario:
     actions = scenario.actions
     start = actions.index(workload)
     end = random.randrange(start, len(actions))
-    later = replace(workload, at_ms=actions[end].at_ms)
-    return replace(scenario, actions=(*actions[:start], later, *actions[end + 1 :]))
+    later_workload = replace(workload, at_ms=actions[end].at_ms)
+    return replace(scenario, actions=(*actions[:start], later_workload, *actions[end + 1 :]))
 
 
 def _without_some_servers(scenario: Scenario, random: Random) -> Scenario:
@@ -163,24 +172,24 @@ def _without_some_servers(scenario: Scenario, random: Random) -> Scenario:
 
 
 def _without_one_client(scenario: Scenario, random: Random) -> Scenario:
-    """Remove the last client, unless its program has no other one. Another gets its faults."""
+    """Remove the last client, unless no other runs its program. Another client gets its faults."""
     workload = programs_in(scenario)
     if workload is None or workload.clients <= len(workload.programs or ()):
         return scenario
-    *kept, last = client_names(workload)
-    renamed = {last: random.choice(kept)}
+    *remaining_clients, removed_client = client_names(workload)
+    new_names = {removed_client: random.choice(remaining_clients)}
 
-    def changed(action: Action) -> Action:
+    def without_client(action: Action) -> Action:
         if isinstance(action, StartWorkload):
-            return replace(action, clients=len(kept))
+            return replace(action, clients=len(remaining_clients))
         if isinstance(action, Partition):
-            groups = ({renamed.get(name, name) for name in group} for group in action.groups)
+            groups = ({new_names.get(name, name) for name in group} for group in action.groups)
             return replace(action, groups=tuple(tuple(sorted(group)) for group in groups))
         if isinstance(action, SetLink):
-            return replace(action, target=renamed.get(action.target, action.target))
+            return replace(action, target=new_names.get(action.target, action.target))
         return action
 
-    return replace(scenario, actions=tuple(map(changed, scenario.actions)))
+    return replace(scenario, actions=tuple(map(without_client, scenario.actions)))
 
 
 _CHANGES = (

@@ -35,8 +35,8 @@ def named_in(action: Action) -> set[object]:
 
 def with_fewer_servers(scenario: Scenario) -> Iterator[Simplification]:
     """Simplifications that remove the least used servers, and then each single one."""
-    named = Counter(name for action in scenario.actions for name in named_in(action))
-    numbers = sorted(range(scenario.size, 0, -1), key=lambda number: named[f"S{number}"])
+    mentions = Counter(name for action in scenario.actions for name in named_in(action))
+    numbers = sorted(range(scenario.size, 0, -1), key=lambda number: mentions[f"S{number}"])
     for count in range(scenario.size - 1, 1, -1):
         yield partial(_without_servers, scenario.size, numbers[:count])
     if scenario.size > 1:
@@ -52,7 +52,7 @@ def _without_servers(size: int, numbers: list[int], scenario: Scenario) -> Scena
     if scenario.size != size:
         return scenario
     for number in sorted(numbers, reverse=True):
-        rename = partial(_renamed, f"S{number}", f"S{scenario.size}")
+        rename = partial(_swap_names, f"S{number}", f"S{scenario.size}")
         actions = tuple(
             replace(action, **{field: rename(value) for field, value in asdict(action).items()})
             for action in scenario.actions
@@ -62,19 +62,19 @@ def _without_servers(size: int, numbers: list[int], scenario: Scenario) -> Scena
     return scenario
 
 
-def _renamed(removed: ServerId, last: ServerId, value: Any) -> Any:
+def _swap_names(removed_server: ServerId, last_server: ServerId, value: Any) -> Any:
     """Swap the two names in a value, and leave the removed server out of collections.
 
-    An action on the removed server then names `last`, which no longer exists, and is refused.
+    An action on the removed server is then refused, since `last_server` no longer exists.
     """
-    rename = partial(_renamed, removed, last)
+    rename = partial(_swap_names, removed_server, last_server)
     if isinstance(value, tuple):
-        return tuple(rename(item) for item in value if item != removed)
+        return tuple(rename(element) for element in value if element != removed_server)
     if isinstance(value, dict):
-        return {rename(key): item for key, item in value.items() if key != removed}
-    if value == removed:
-        return last
-    return removed if value == last else value
+        return {rename(key): element for key, element in value.items() if key != removed_server}
+    if value == removed_server:
+        return last_server
+    return removed_server if value == last_server else value
 
 
 def with_shorter_logs(scenario: Scenario) -> Iterator[Simplification]:
@@ -106,33 +106,37 @@ def _with_setting(name: str, value: object, scenario: Scenario) -> Scenario:
 
 def with_simpler_actions(scenario: Scenario) -> Iterator[Simplification]:
     """Simplifications that each unset one optional field of an action."""
-    for place, action in enumerate(scenario.actions):
+    for position, action in enumerate(scenario.actions):
         for name in OPTIONAL_FIELDS.get(type(action), ()):
-            yield partial(_without_field, place, name)
+            yield partial(_without_field, position, name)
 
 
-def _without_field(place: int, name: str, scenario: Scenario) -> Scenario:
+def _without_field(position: int, name: str, scenario: Scenario) -> Scenario:
     # an earlier simplification may have led to the refusal of an action, and moved the others
     actions = list(scenario.actions)
-    if place >= len(actions) or name not in OPTIONAL_FIELDS.get(type(actions[place]), ()):
+    if position >= len(actions) or name not in OPTIONAL_FIELDS.get(type(actions[position]), ()):
         return scenario
-    actions[place] = replace(actions[place], **{name: UNSET})
+    actions[position] = replace(actions[position], **{name: UNSET})
     return replace(scenario, actions=tuple(actions))
 
 
 def with_rounder_times(grid_ms: float, scenario: Scenario) -> Iterator[Simplification]:
     """Simplifications that each round the time of one action to a multiple of `grid_ms`."""
-    for place in range(len(scenario.actions)):
-        yield partial(_rounded, place, grid_ms)
+    for position in range(len(scenario.actions)):
+        yield partial(_with_rounded_time, position, grid_ms)
 
 
-def _rounded(place: int, grid_ms: float, scenario: Scenario) -> Scenario:
+def _with_rounded_time(position: int, grid_ms: float, scenario: Scenario) -> Scenario:
     """Round the time of one action, and also move those that it would pass."""
     actions = scenario.actions
-    if place >= len(actions):
+    if position >= len(actions):
         return scenario
-    at_ms = round(actions[place].at_ms / grid_ms) * grid_ms
-    before = [replace(action, at_ms=min(action.at_ms, at_ms)) for action in actions[:place]]
-    rounded = replace(actions[place], at_ms=at_ms)
-    after = [replace(action, at_ms=max(action.at_ms, at_ms)) for action in actions[place + 1 :]]
-    return replace(scenario, actions=(*before, rounded, *after))
+    at_ms = round(actions[position].at_ms / grid_ms) * grid_ms
+    earlier_actions = [
+        replace(action, at_ms=min(action.at_ms, at_ms)) for action in actions[:position]
+    ]
+    rounded_action = replace(actions[position], at_ms=at_ms)
+    later_actions = [
+        replace(action, at_ms=max(action.at_ms, at_ms)) for action in actions[position + 1 :]
+    ]
+    return replace(scenario, actions=(*earlier_actions, rounded_action, *later_actions))

@@ -57,13 +57,13 @@ class SplitBrainNemesis(FaultInjector):
             self.random.shuffle(names)
             cut = self.random.randrange(1, len(names))
             sides = names[:cut], names[cut:]
-            able = [
+            candidates_by_side = [
                 [view.servers[name] for name in side if _can_ask_majority(view, name, side)]
                 for side in sides
             ]
-            if all(able):
+            if all(candidates_by_side):
                 self.cluster.partition(*sides)
-                return [self.random.choice(some) for some in able]
+                return [self.random.choice(candidates) for candidates in candidates_by_side]
         return []
 
     def alternate_leaders(self) -> None:
@@ -73,7 +73,7 @@ class SplitBrainNemesis(FaultInjector):
         for turn in range(self.random.choice([3, 4])):
             name = pair[turn % len(pair)]
             reconnect_all(self.cluster)
-            for _ in range(2):  # others may already be in its first new term
+            for _ in range(2):  # one timeout may only reach the term that others are in
                 if self.cluster.view.servers[name].role is not LEADER:
                     self.cluster.time_out(name)
                     self.cluster.run_for(2 * self.round_ms)
@@ -205,7 +205,7 @@ class SplitBrainNemesis(FaultInjector):
             self.cluster.run_for(self.cluster.config.heartbeat_ms + 2 * self.round_ms)
 
     def _leader_and_other(self) -> tuple[ServerId, ServerId]:
-        """The latest leader and any other server; "" and "" if there are none."""
+        """The latest leader and a random other server, or two empty names if either is missing."""
         if not self.cluster.view.leaders:
             return "", ""
         leader = self.latest_leader()
@@ -244,9 +244,10 @@ class SplitBrainNemesis(FaultInjector):
 
 
 def _can_ask_majority(view: ClusterView, name: ServerId, side: list[ServerId]) -> bool:
-    """Whether this server can campaign, and a majority runs on its side. Logs do not count.
+    """Whether this server can campaign, and a majority is running on its side.
 
-    In a joint configuration one of the two majorities is enough, as it may be for wrong rules.
+    Logs are not compared. In a joint configuration, one of the two majorities is enough, since
+    incorrect rules may accept that.
     """
     server = view.servers[name]
     alive = {other for other in side if view.servers[other].alive}

@@ -40,10 +40,10 @@ def steps_of(trace: Trace) -> list[Step]:
     """The commands and the other actions of a run, in order."""
     texts = dict(_action_texts(trace))
     commands = sent_commands(trace)
-    for sent in commands:
-        texts.update(_command_texts(sent))
-    for position, changes in _effects(commands):
-        texts[position] += f"; now {_values(changes)}"
+    for command in commands:
+        texts.update(_command_texts(command))
+    for position, changes in _store_changes(commands):
+        texts[position] += f"; now {_changes_text(changes)}"
     return [Step(trace[position].at_ms, texts[position]) for position in sorted(texts)]
 
 
@@ -54,7 +54,7 @@ def planned_steps(scenario: Scenario) -> list[Step]:
     for action in scenario.actions:
         if isinstance(action, CreateServer) and action.server not in servers:
             servers.append(action.server)
-        steps.append(Step(action.at_ms, _describe(action, servers, cut=())))
+        steps.append(Step(action.at_ms, _describe(action, servers, cut_links=())))
     return steps
 
 
@@ -68,74 +68,74 @@ def numbered(steps: Iterable[Step]) -> list[str]:
 def describe_store(view: ClusterView) -> str:
     """The store of the server that has applied the most entries."""
     server = max(view.servers.values(), key=lambda server: server.last_applied)
-    contents = _values(tuple(sorted(server.encoded_store.items())))
+    contents = _changes_text(tuple(sorted(server.encoded_store.items())))
     return f"The store of {server.id} at the end: {contents or 'empty'}"
 
 
 def _action_texts(trace: Trace) -> Iterator[tuple[int, str]]:
     messages: dict[int, MessageSent] = {}
-    cut: set[tuple[Address, Address]] = set()
+    cut_links: set[tuple[Address, Address]] = set()
     for position, event in enumerate(trace):
         if type(event) is MessageSent:
             messages[event.id] = event
         elif type(event) is LinkChanged and event.link.up:
-            cut.discard((event.source, event.target))
+            cut_links.discard((event.source, event.target))
         elif type(event) is LinkChanged:
-            cut.add((event.source, event.target))
+            cut_links.add((event.source, event.target))
         elif type(event) is Acted and not isinstance(event.action, Submit):
             servers = trace.view_after(position).servers
             if isinstance(event.action, MessageAction):
                 message = _message_text(messages[event.action.message])
                 yield position, event.action.describe(message)
             else:
-                yield position, _describe(event.action, servers, cut)
+                yield position, _describe(event.action, servers, cut_links)
 
 
-def _message_text(sent: MessageSent) -> str:
-    kind = _short(label_of(sent.message))
-    return f"the {kind} from {sent.source} to {sent.target}"
+def _message_text(event: MessageSent) -> str:
+    kind = _shorten(label_of(event.message))
+    return f"the {kind} from {event.source} to {event.target}"
 
 
-def _command_texts(sent: SentCommand) -> Iterator[tuple[int, str]]:
-    request = f"{sent.invoked.client}: {short_command(sent.invoked.command)}"
-    main = sent.execution or Execution(sent.position)
-    yield main.position, f"{request} -> {_outcome(sent)}"
-    for other in sent.executions.values():
-        if other is not main and other.changes:
-            yield other.position, f"{request}, another copy of the same request"
+def _command_texts(command: SentCommand) -> Iterator[tuple[int, str]]:
+    request = f"{command.invoked.client}: {short_command(command.invoked.command)}"
+    main_execution = command.execution or Execution(command.position)
+    yield main_execution.position, f"{request} -> {_outcome(command)}"
+    for execution in command.executions.values():
+        if execution is not main_execution and execution.changes:
+            yield execution.position, f"{request}, another copy of the same request"
 
 
-def _outcome(sent: SentCommand) -> str:
-    result = sent.result
-    unanswered = "the client gave up" if sent.answer else "no answer yet"
-    if sent.answer and sent.lost_answer:
-        unanswered = f"the answer was lost later, and {unanswered}"
+def _outcome(sent_command: SentCommand) -> str:
+    result = sent_command.result
+    no_answer_text = "the client gave up" if sent_command.answer else "no answer yet"
+    if sent_command.answer and sent_command.lost_answer:
+        no_answer_text = f"the answer was lost later, and {no_answer_text}"
     if result is None:
-        return unanswered
-    command = sent.invoked.command
+        return no_answer_text
+    command = sent_command.invoked.command
     if result.ok:
         text = "absent" if isinstance(command, Get) and result.value is None else "ok"
     else:
-        text = "refused" if isinstance(command, Call) and not sent.has_raised else "failed"
+        text = "refused" if isinstance(command, Call) and not sent_command.has_raised else "failed"
     if isinstance(command, Cas) and not result.ok:
-        found = (
-            "the key was absent"
-            if result.value is None
-            else f"the value was {value_text(result.value, LONGEST_VALUE)}"
-        )
-        text += f": {found}"
+        if result.value is None:
+            text += ": the key was absent"
+        else:
+            text += f": the value was {value_text(result.value, LONGEST_VALUE)}"
     elif result.ok and result.value is not None:
         text += f": {value_text(result.value, LONGEST_VALUE)}"
     elif result.value is not None:
-        text += f": {_short(result.value)}"
-    return text if result is sent.answer else f"{text} ({unanswered})"
+        text += f": {_shorten(result.value)}"
+    return text if result is sent_command.answer else f"{text} ({no_answer_text})"
 
 
-def _effects(commands: Iterable[SentCommand]) -> Iterator[tuple[int, Changes]]:
+def _store_changes(commands: Iterable[SentCommand]) -> Iterator[tuple[int, Changes]]:
     """The position of each execution that changed the store, and the parts that it changed."""
-    executions = [one for sent in commands for one in sent.executions.values() if one.changes]
+    executions: list[Execution] = []
+    for command in commands:
+        executions += [execution for execution in command.executions.values() if execution.changes]
     store: dict[str, str | None] = {}
-    for execution in sorted(executions, key=lambda one: one.position):
+    for execution in sorted(executions, key=lambda execution: execution.position):
         parts: list[Part] = []
         for key, value in execution.changes:
             parts += changed_parts(key_text(key), store.get(key), value)
@@ -143,9 +143,9 @@ def _effects(commands: Iterable[SentCommand]) -> Iterator[tuple[int, Changes]]:
         yield execution.position, tuple(parts)
 
 
-def _values(changes: Changes) -> str:
+def _changes_text(changes: Changes) -> str:
     texts = [
-        _short(f"{key} is absent" if value is None else f"{key} = {value_text(value)}")
+        _shorten(f"{key} is absent" if value is None else f"{key} = {value_text(value)}")
         for key, value in changes[:MAX_ITEMS]
     ]
     if len(changes) > MAX_ITEMS:
@@ -153,17 +153,17 @@ def _values(changes: Changes) -> str:
     return ", ".join(texts)
 
 
-def _short(text: str) -> str:
+def _shorten(text: str) -> str:
     return short_repr(text.replace("\n", r"\n"), LONGEST_VALUE, show=str)
 
 
 def _describe(
-    action: Action, servers: Collection[ServerId], cut: Collection[tuple[Address, Address]]
+    action: Action, servers: Collection[ServerId], cut_links: Collection[tuple[Address, Address]]
 ) -> str:
     """The action's sentence, given the servers that exist and the links that are cut before it."""
     match action:
         case Partition():
-            return describe_partition(action, servers, cut)
+            return describe_partition(action, servers, cut_links)
         case Submit():
             return action.describe(short_command(action.command))
         case _:

@@ -36,7 +36,7 @@ MAX_COMMANDS = 1_000
 """Programs count as endless if they need more commands than this, or more than PATIENCE_MS."""
 
 TRIAL_SEEDS = range(3)
-"""Several, since a deadlock may depend on the order of commands."""
+"""The seeds of the runs without faults. A deadlock may depend on the order of commands."""
 
 SLOWDOWN = 10
 """How many times longer than without faults a program may take, in addition to PATIENCE_MS."""
@@ -51,7 +51,7 @@ MAX_EVENTS = 100_000
 """How many events after the faults are searched for the moment at which programs got stuck."""
 
 SLICE_MS = 100.0
-"""Simulated time after which a run looks at its programs again."""
+"""The simulated time between two checks of whether the programs have finished."""
 
 
 class Unfinished(NamedTuple):
@@ -72,8 +72,8 @@ class TerminationResult(NamedTuple):
 
     Attributes:
         is_exercised: Whether any program was expected to finish.
-        unfinished: Those that were expected to finish, but did not.
-        endless: The names of those that don't finish with this seed even without faults.
+        unfinished: The programs that were expected to finish, but did not.
+        endless: The names of the programs that don't finish with this seed even without faults.
     """
 
     is_exercised: bool
@@ -96,8 +96,8 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
         return TerminationResult(True)
     needed_ms = _times_without_faults(cluster)
     result = _check_expected(cluster, needed_ms, is_patient)
-    running = frozenset(program.name for program in programs if program.is_unfinished)
-    return result._replace(endless=running.difference(needed_ms))
+    running_names = frozenset(program.name for program in programs if program.is_unfinished)
+    return result._replace(endless=running_names.difference(needed_ms))
 
 
 def _check_expected(
@@ -114,8 +114,8 @@ def _check_expected(
     usual_ms = max(needed_ms.values())
     _run_while(cluster, lambda: not cluster.leader, convergence_limit_ms(cluster.config))
     waited_ms = cluster.now_ms - healed_ms + 2 * usual_ms + RECOVERY_MS
-    late = _run_programs(cluster, needed_ms, healed_ms + waited_ms)
-    if not late:
+    late_programs = _run_programs(cluster, needed_ms, healed_ms + waited_ms)
+    if not late_programs:
         return TerminationResult(True)
     stuck_ms = _last_progress_ms(cluster, needed_ms, healed_ms)
     programs = programs_of(cluster)
@@ -126,20 +126,24 @@ def _check_expected(
         # a copy without a trace is several times faster
         with Cluster.from_scenario(scenario, rules, checks=False, trace=False) as copy:
             copy.run_to(healed_ms)
-            late = _run_programs(copy, needed_ms, healed_ms + waited_ms)
+            late_programs = _run_programs(copy, needed_ms, healed_ms + waited_ms)
             programs = programs_of(copy)
             if any(program.raised for program in programs):
                 cluster.run_to(max(cluster.now_ms, copy.now_ms))  # so that the hunt reports it
-        if not late:
+        if not late_programs:
             return TerminationResult(True)
-        if max(one.longest_sleep_ms for one in late) > max(usual_ms, LONGEST_BACKOFF_MS):
+        if max(program.longest_sleep_ms for program in late_programs) > max(
+            usual_ms, LONGEST_BACKOFF_MS
+        ):
             return TerminationResult(False)
 
-    names = tuple(sorted({program.name for program in late}))
-    since = "the start" if isinstance(scenario.actions[-1], StartWorkload) else "the faults ended"
+    names = tuple(sorted({program.name for program in late_programs}))
+    since_text = (
+        "the start" if isinstance(scenario.actions[-1], StartWorkload) else "the faults ended"
+    )
     sentence = (
         f"{', '.join(names)} finished within {usual_ms:,.0f} ms in a run without faults, but here "
-        f"not within {waited_ms / 1_000:,.0f} s after {since}: {describe_waits(programs)}"
+        f"not within {waited_ms / 1_000:,.0f} s after {since_text}: {describe_waits(programs)}"
     )
     violation = Violation(TERMINATION, stuck_ms, sentence, (), ())
     cluster.run_for(SLICE_MS)  # later actions must not become part of the counterexample
@@ -160,8 +164,9 @@ def stuck_since_ms(scenario: Scenario, rules: AnyRules) -> float | None:
         max_events = len(cluster.trace) + MAX_EVENTS
         _run_while(cluster, lambda: len(cluster.trace) < max_events, limit_ms)
         progress_ms = _last_progress_ms(cluster, needed_ms, healed_ms)
-        is_quiet_for_longer = cluster.now_ms - progress_ms > progress_ms - healed_ms
-    return progress_ms if is_quiet_for_longer else None
+        # The programs count as stuck if they were idle for longer than they had made progress.
+        is_stuck = cluster.now_ms - progress_ms > progress_ms - healed_ms
+    return progress_ms if is_stuck else None
 
 
 def programs_of(cluster: Cluster) -> list[ProgramState]:
@@ -215,27 +220,33 @@ def _time_programs(
     rules = rules.with_correct_raft()
     # rare heartbeats make the run cheap
     config = replace(config, heartbeat_ms=900, election_timeout_ms=(2_000, 4_000))
-    with Cluster(size=1, seed=seed, config=config, rules=rules, checks=False, trace=False) as calm:
-        simulation = simulation_of(calm)
-        _run_while(calm, lambda: not calm.leader)  # or the setup might time out
-        submitted = [simulation.submit(command, client=SETUP_CLIENT) for command in setup]
-        _run_while(calm, lambda: not all(one.answer for one in submitted))
-        start_ms = calm.now_ms
-        calm.act(replace(start, at_ms=start_ms))
-        calm.run_for(0)
-        programs = programs_of(calm)
+    with Cluster(
+        size=1, seed=seed, config=config, rules=rules, checks=False, trace=False
+    ) as cluster:
+        simulation = simulation_of(cluster)
+        _run_while(cluster, lambda: not cluster.leader)  # or the setup might time out
+        operations = [simulation.submit(command, client=SETUP_CLIENT) for command in setup]
+        _run_while(cluster, lambda: not all(operation.answer for operation in operations))
+        start_ms = cluster.now_ms
+        cluster.act(replace(start, at_ms=start_ms))
+        cluster.run_for(0)
+        programs = programs_of(cluster)
         _run_while(
-            calm,
+            cluster,
             lambda: (
                 any(program.is_unfinished for program in programs)
                 and simulation.world.workload_commands <= MAX_COMMANDS
             ),
         )
-    endless = {one.name for one in programs if one.is_unfinished or one.raised}
+    endless_names = {
+        program.name for program in programs if program.is_unfinished or program.raised
+    }
     needed_ms: dict[str, float] = {}
-    for one in programs:
-        if one.name not in endless and one.ended_ms is not None:
-            needed_ms[one.name] = max(needed_ms.get(one.name, 0.0), one.ended_ms - start_ms)
+    for program in programs:
+        if program.name not in endless_names and program.ended_ms is not None:
+            needed_ms[program.name] = max(
+                needed_ms.get(program.name, 0.0), program.ended_ms - start_ms
+            )
     return needed_ms
 
 
@@ -256,9 +267,11 @@ def _run_programs(cluster: Cluster, names: Collection[str], until_ms: float) -> 
         programs = programs_of(cluster)
         if any(program.raised for program in programs):
             return []
-        late = [one for one in programs if one.is_unfinished and one.name in names]
-        if not late or cluster.now_ms >= until_ms:
-            return late
+        late_programs = [
+            program for program in programs if program.is_unfinished and program.name in names
+        ]
+        if not late_programs or cluster.now_ms >= until_ms:
+            return late_programs
         cluster.run_to(min(cluster.now_ms + SLICE_MS, until_ms))
 
 
@@ -266,12 +279,12 @@ def _last_progress_ms(cluster: Cluster, names: Collection[str], healed_ms: float
     """The time after which these programs change nothing, and their answers only repeat."""
     clients = {program.client for program in programs_of(cluster) if program.name in names}
     start_ms = max(healed_ms, _last_change_ms(cluster.trace, clients))
-    first_ms: dict[object, float] = {}
+    first_answer_ms: dict[object, float] = {}
     for event in cluster.trace:
         if type(event) is Completed and event.client in clients and event.at_ms >= start_ms:
             answer = event.client, format_command(event.command), event.ok, event.value
-            first_ms.setdefault(answer, event.at_ms)
-    return max(first_ms.values(), default=start_ms)
+            first_answer_ms.setdefault(answer, event.at_ms)
+    return max(first_answer_ms.values(), default=start_ms)
 
 
 def _last_change_ms(trace: Trace, clients: Collection[ClientId]) -> float:

@@ -1,5 +1,4 @@
-"""Breadth-first search over all states of a model, so that the first violation is found on a
-shortest path.
+"""Breadth-first search over all states of a model, which finds a shortest path to a violation.
 
 States are merged if no rule or invariant can tell them apart, or if they differ only in the names
 of servers. Deliveries without any effect are skipped, since a packet that is never delivered has
@@ -84,9 +83,9 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
 
     def __str__(self) -> str:
         states = f"{self.states_generated:,} states generated, {self.distinct_states:,} distinct"
-        figures = f"{states}, depth {self.depth}, {self.states_per_s:,.0f} states/s"
+        statistics = f"{states}, depth {self.depth}, {self.states_per_s:,.0f} states/s"
         asymmetry = [f"No symmetry reduction: {self.asymmetry}."] if self.asymmetry else []
-        return "\n".join([self._verdict, *asymmetry, figures])
+        return "\n".join([self._verdict, *asymmetry, statistics])
 
     @property
     def _verdict(self) -> str:
@@ -140,16 +139,16 @@ def explore(
             f"bounds={short_repr(bounds)} must be Bounds, for example Bounds(size=3, terms=2), "
             "or a ModelPath"
         )
-    count = as_int(limit)
-    if count is None or count < 1:
+    max_states = as_int(limit)
+    if max_states is None or max_states < 1:
         raise ConfigError(f"limit={short_repr(limit)} must be a number of states, 1 or more")
     try:
         model_path = bounds if isinstance(bounds, ModelPath) else ModelPath(bounds)
         try:
-            return _run_search(model_path, count, on_progress, asymmetry="")
+            return _run_search(model_path, max_states, on_progress, asymmetry="")
         except SymmetryBroken as difference:
             asymmetry = str(difference)
-        return _run_search(model_path, count, on_progress, asymmetry)
+        return _run_search(model_path, max_states, on_progress, asymmetry)
     except RuleError as error:
         hide_wrapper_frames(error)
         raise
@@ -178,8 +177,8 @@ def _run_search(
 class BreadthFirstSearch:
     """A breadth-first search that keeps only a fingerprint and the predecessor of each state.
 
-    asymmetry: why the symmetry reduction is off. If it is "", the reduction is on, and
-    SymmetryBroken is raised if it is invalid.
+    `asymmetry` says why symmetry reduction is off. If it is "", the reduction is on, and the search
+    raises SymmetryBroken when the reduction turns out to be invalid.
     """
 
     def __init__(self, model_path: ModelPath, limit: int, asymmetry: str) -> None:
@@ -191,9 +190,11 @@ class BreadthFirstSearch:
         self._symmetry = Symmetry(self._model.interner, model_path.server_ids)
         self._limit = limit
         self._watch = Stopwatch()
-        self._seen: set[bytes] = set()
+        self._fingerprints: set[bytes] = set()
         self._parents = array("q")
+        """The number of each state's predecessor. States are numbered in order of discovery."""
         self._choices = array("q")
+        """For each state, the index of the step that led to it from its predecessor."""
         self._frontier: list[tuple[int, ModelState]] = []
         self._states_generated = 1
         self._depth = 0
@@ -208,24 +209,27 @@ class BreadthFirstSearch:
         Yields the depth from time to time, so that the caller can report progress.
         """
         while self._frontier:
-            level: list[tuple[int, ModelState]] = []
-            for place, (number, state) in enumerate(self._frontier, 1):
-                if not self._expand(number, state, level):
+            next_level: list[tuple[int, ModelState]] = []
+            for place, (state_number, state) in enumerate(self._frontier, 1):
+                if not self._expand(state_number, state, next_level):
                     return
                 if place % STATES_PER_REPORT == 0:
                     yield self._depth
-            self._frontier = level
-            self._depth += bool(level)
+            self._frontier = next_level
+            if next_level:
+                self._depth += 1
             yield self._depth
 
-    def _expand(self, number: int, state: ModelState, level: list[tuple[int, ModelState]]) -> bool:
+    def _expand(
+        self, state_number: int, state: ModelState, next_level: list[tuple[int, ModelState]]
+    ) -> bool:
         """Visit all successors of a state. Returns whether to continue."""
         successor = self._model.successor
         for index, choice in enumerate(self._model.enabled(state)):
             step = successor(state, choice)
             self._states_generated += 1
             if step.broken:
-                self._path = (*self._path_to(number), index)
+                self._path = (*self._path_to(state_number), index)
                 self._violation = ModelPath(self._model.bounds, self._path).violation
                 if self._violation is None:
                     raise NondeterministicRule(
@@ -233,16 +237,17 @@ class BreadthFirstSearch:
                     )
                 return False
             if not is_stuttering(state, step):
-                self._visit(number, index, step.state, level)
-        return len(self._seen) < self._limit
+                self._visit(state_number, index, step.state, next_level)
+        return len(self._fingerprints) < self._limit
 
     def _visit(
-        self, parent: int, index: int, state: ModelState, level: list[tuple[int, ModelState]]
+        self, parent: int, index: int, state: ModelState, next_level: list[tuple[int, ModelState]]
     ) -> None:
-        known = len(self._seen)
-        self._seen.add(self._fingerprint(state))
-        if len(self._seen) > known:
-            level.append((known, state))
+        """Add a state to the next level, unless an equivalent one was seen before."""
+        state_number = len(self._fingerprints)
+        self._fingerprints.add(self._fingerprint(state))
+        if len(self._fingerprints) > state_number:
+            next_level.append((state_number, state))
             self._parents.append(parent)
             self._choices.append(index)
 
@@ -254,11 +259,11 @@ class BreadthFirstSearch:
             "l", (*budget, *self._symmetry.representative(servers, messages, ghost_state))
         ).tobytes()
 
-    def _path_to(self, number: int) -> tuple[int, ...]:
+    def _path_to(self, state_number: int) -> tuple[int, ...]:
         path: list[int] = []
-        while number:
-            path.append(self._choices[number])
-            number = self._parents[number]
+        while state_number:
+            path.append(self._choices[state_number])
+            state_number = self._parents[state_number]
         return (*self._start, *reversed(path))
 
     def result(self) -> ExploreResult:
@@ -267,7 +272,7 @@ class BreadthFirstSearch:
             bounds=self._model.bounds,
             start=self._start,
             states_generated=self._states_generated,
-            distinct_states=len(self._seen),
+            distinct_states=len(self._fingerprints),
             depth=self._depth,
             seconds=self._watch.seconds,
             complete=not self._frontier and not self._violation,
@@ -284,10 +289,8 @@ class BreadthFirstSearch:
         A custom rule that was never called was not tested.
         """
         model = self._model
-        happened = {
-            goal.name: any(map(goal.holds, model.ghost_states.values())) for goal in SOMETIMES
-        }
-        return happened | {
+        goals = {goal.name: any(map(goal.holds, model.ghost_states.values())) for goal in SOMETIMES}
+        return goals | {
             f"{rule} is called": rule in model.transitions.called_rules
             for rule in model.bounds.rulebook.everywhere.custom
         }
@@ -295,11 +298,11 @@ class BreadthFirstSearch:
 
 def is_stuttering(state: ModelState, step: Successor) -> bool:
     """Whether a delivery had no effect: the state is unchanged and there is no reply."""
-    after, transition, _ = step
+    next_state, transition, _ = step
     if transition is None or transition.sent:
         return False
     return (
-        after.servers == state.servers
-        and after.ghost_state == state.ghost_state
-        and after.budget == state.budget
+        next_state.servers == state.servers
+        and next_state.ghost_state == state.ghost_state
+        and next_state.budget == state.budget
     )

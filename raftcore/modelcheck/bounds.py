@@ -125,10 +125,7 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
 
 class Budget(NamedTuple):
-    """What may still happen in a state, for each kind that Bounds limits.
-
-    The fields have the same names as there.
-    """
+    """How many more steps of each kind may happen in a state. The fields are named as in Bounds."""
 
     commands: int
     heartbeats: int

@@ -1,8 +1,8 @@
-"""Canonical form of a server's state: immutable data, equal for two states exactly if no rule and
-no invariant can tell them apart.
+"""The canonical form of a server's state, by which the search recognises equal states.
 
-It leaves out time and random numbers, and keeps everything else, including the fields of a server
-subclass. Of the write-ahead log it keeps what a recovery would read, not the overwritten records.
+A canonical form is immutable data. It is equal for two states exactly if no rule and no invariant
+can tell them apart. It leaves out time and random numbers, and keeps everything else, including the
+fields of a server subclass. From the write-ahead log it keeps only what a recovery would read.
 """
 
 from collections import deque
@@ -42,7 +42,7 @@ _TIME_FIELDS = {
 }
 _CONSTANT_FIELDS = {"config", "draw", "quorum_rule"}
 _TRANSFER_FIELDS = {"first_round", "transfer_target"}  # a model has no leadership transfers
-_STATE = tuple(
+_COMPARED_STATE_FIELDS = tuple(
     slot
     for slot in STATE_FIELDS
     if slot not in _EMPTY_BETWEEN_STEPS | _TIME_FIELDS | _TRANSFER_FIELDS | _CONSTANT_FIELDS
@@ -52,7 +52,7 @@ _STATE = tuple(
 Fields that are constant, or empty between two steps, are left out.
 """
 
-_HELD = tuple(
+_COMPARED_READY_FIELDS = tuple(
     field
     for field in Ready.__struct_fields__
     if field not in _EMPTY_BETWEEN_STEPS | _TIME_FIELDS | {"send"}
@@ -67,17 +67,15 @@ _ENVIRONMENT_FIELDS = {
     "_wake_ms",
 }
 _INVISIBLE_FIELDS = {"_machine", "_generation", "_name", "_oldest", "_end", "_synced_bytes"}
-"""The state machine, which no rule and no invariant reads, and the layout of the log
-in its files.
-"""
+"""Fields that no rule or invariant reads: the state machine, and the log's layout on disk."""
 
-_LEFT_OUT = _ENVIRONMENT_FIELDS | _INVISIBLE_FIELDS
+_IGNORED_FIELDS = _ENVIRONMENT_FIELDS | _INVISIBLE_FIELDS
 
 
 def canonicalize(value: Any) -> CanonicalValue:
-    """Convert a value to its canonical form. TypeError for a type that cannot be compared."""
+    """Convert a value to its canonical form. Raises TypeError if its type can't be compared."""
     kind: type = type(value)
-    if kind in _PLAIN:
+    if kind in _PLAIN_TYPES:
         return value  # type: ignore[no-any-return]
     if kind in _CANONICAL_FORMS:
         return _CANONICAL_FORMS[kind](value)
@@ -89,7 +87,9 @@ def canonicalize(value: Any) -> CanonicalValue:
         return _in_order(value)
     if isinstance(value, Server | WriteAheadLog):  # or a subclass, with its own fields
         names = (*declared_fields(kind), *getattr(value, "__dict__", ()))
-        return canonicalize({name: getattr(value, name) for name in names if name not in _LEFT_OUT})
+        return canonicalize(
+            {name: getattr(value, name) for name in names if name not in _IGNORED_FIELDS}
+        )
     raise TypeError(
         f"a server's state holds a {kind.__name__}, which cannot be compared with another: "
         f"{value!r}"
@@ -100,7 +100,7 @@ def _in_order(values: Sequence[Any]) -> CanonicalValue:
     return tuple(map(canonicalize, values))
 
 
-_PLAIN = {int, float, str, bytes, bool, type(None)}
+_PLAIN_TYPES = {int, float, str, bytes, bool, type(None)}
 _CANONICAL_FORMS: Mapping[type, Callable[[Any], CanonicalValue]] = {
     tuple: _in_order,
     list: _in_order,
@@ -120,10 +120,12 @@ _CANONICAL_FORMS: Mapping[type, Callable[[Any], CanonicalValue]] = {
         _in_order(log.entries),
         _in_order(log.configurations),
     ),
-    RaftNode: lambda node: tuple(canonicalize(getattr(node.state, slot)) for slot in _STATE),
+    RaftNode: lambda node: tuple(
+        canonicalize(getattr(node.state, slot)) for slot in _COMPARED_STATE_FIELDS
+    ),
     Ready: lambda ready: (
         _by_target(ready.send),
-        *(canonicalize(getattr(ready, field)) for field in _HELD),
+        *(canonicalize(getattr(ready, field)) for field in _COMPARED_READY_FIELDS),
     ),
     HarnessDisk: lambda disk: tuple(
         map(
@@ -139,7 +141,10 @@ def _by_target(envelopes: Sequence[Envelope]) -> CanonicalValue:
     The order of targets does not matter, since the network delivers in any order.
     """
     return frozenset(
-        (target, tuple(canonicalize(message) for to, message in envelopes if to == target))
+        (
+            target,
+            tuple(canonicalize(message) for recipient, message in envelopes if recipient == target),
+        )
         for target, _ in envelopes
     )
 
@@ -150,16 +155,19 @@ def canonicalize_files(files: DiskFiles) -> CanonicalValue:
     How often the log was rewritten does not matter.
     """
     log = [(generation, files[file_name(generation)]) for generation in generations(list(files))]
-    others = frozenset((name, data) for name, data in files.items() if not generations([name]))
-    return others, _canonicalize_log(tuple(log))
+    other_files = frozenset(
+        (name, content) for name, content in files.items() if not generations([name])
+    )
+    return other_files, _canonicalize_log(tuple(log))
 
 
 def recovered(files: DiskFiles) -> Recovered:
     """What a server would recover from these files."""
-    present = generations(list(files))
-    return newest_complete_file(
-        present or [1], lambda generation: files.get(file_name(generation), b"")
-    )[1].recovered
+    log_generations = generations(list(files)) or [1]
+    _, log_file = newest_complete_file(
+        log_generations, lambda generation: files.get(file_name(generation), b"")
+    )
+    return log_file.recovered
 
 
 @lru_cache(maxsize=10_000)
@@ -168,17 +176,16 @@ def _canonicalize_log(log: tuple[tuple[int, bytes], ...]) -> CanonicalValue:
 
 
 class Interner:
-    """Assigns consecutive numbers to canonical values, so that states can be compared and stored as
-    numbers.
-    """
+    """Numbers canonical values consecutively, so that states can be stored as numbers."""
 
     def __init__(self) -> None:
         self.values: list[CanonicalValue] = []
         self._numbers: dict[CanonicalValue, int] = {}
 
     def id_of(self, value: CanonicalValue) -> int:
-        found = self._numbers.get(value)
-        if found is None:
-            found = self._numbers[value] = len(self.values)
+        number = self._numbers.get(value)
+        if number is None:
+            number = len(self.values)
+            self._numbers[value] = number
             self.values.append(value)
-        return found
+        return number

@@ -1,5 +1,7 @@
-"""The next-state relation of a model: which steps are enabled in a state, and which state and
-violation each leads to.
+"""The next-state relation of a model: the steps that are enabled in a state, and their results.
+
+Server states, packets and ghost states are passed as their numbers in the Interner. A `server`
+argument is a position in `ModelState.servers`.
 """
 
 from collections.abc import Iterable
@@ -38,10 +40,10 @@ class Successor(NamedTuple):
 
 
 class RequiredChecks(NamedTuple):
-    """Which checks a transition requires.
+    """The checks that a transition requires.
 
-    broken: the invariant that it violates in any state, or None. The other fields: which invariants
-    depend on the rest of the state.
+    `broken` is the invariant that the transition violates in any state, or None. Each other field
+    says whether that check is needed; its result depends on the rest of the state.
     """
 
     broken: BrokenInvariant | None
@@ -88,24 +90,24 @@ class Model:
         """
         budget = state.budget
         servers = self.transitions.states
-        terms = self.bounds.terms
+        max_term = self.bounds.terms
         choices: list[Choice] = []
-        unable = []
-        for place, number in enumerate(state.servers):
-            server_state = servers[number]
-            if server_state.replay_key is None:
-                unable.append(server_state.server)
+        unavailable_servers = []
+        for place, state_id in enumerate(state.servers):
+            server_state = servers[state_id]
+            if server_state.replay_key is None:  # the server is down
+                unavailable_servers.append(server_state.server)
                 choices.append((RESTART, place))
                 continue
             if server_state.is_syncing:
-                unable.append(server_state.server)
+                unavailable_servers.append(server_state.server)
                 choices.append((SYNC, place))
             elif server_state.is_leader:
                 if budget.commands:
                     choices.append((REQUEST, place))
                 if budget.heartbeats:
                     choices.append((SEND_HEARTBEATS, place))
-            elif server_state.current_term < terms:
+            elif server_state.current_term < max_term:
                 choices.append((TIME_OUT, place))
             if budget.crashes:
                 choices.append((CRASH, place))
@@ -114,7 +116,7 @@ class Model:
         for place, packet in enumerate(messages):
             if packet in messages[:place]:  # an identical packet is in flight too
                 continue
-            if not unable or packets[packet].target not in unable:
+            if not unavailable_servers or packets[packet].target not in unavailable_servers:
                 choices.append((DELIVER, place))
             if budget.losses:
                 choices.append((DROP, place))
@@ -137,58 +139,44 @@ class Model:
         kind, place = choice
         servers, messages, ghost_state, budget = state
         if kind == DELIVER:
-            number = messages[place]
-            packet = self.transitions.packets[number]
+            packet_id = messages[place]
+            packet = self.transitions.packets[packet_id]
             server = self._places[packet.target]
             messages = messages[:place] + messages[place + 1 :]
             if packet.round:
                 state = ModelState(
                     servers,
                     state.messages,
-                    self._record_delivery(ghost_state, number, servers[server]),
+                    self._record_delivery(ghost_state, packet_id, servers[server]),
                     budget,
                 )
             return self._successor(
                 state,
                 server,
-                self.transitions.transition(servers[server], number),
+                self.transitions.transition(servers[server], packet_id),
                 messages,
                 budget,
             )
         if kind == DROP:
-            return Successor(
-                ModelState(
-                    servers,
-                    messages[:place] + messages[place + 1 :],
-                    ghost_state,
-                    budget._replace(losses=budget.losses - 1),
-                ),
-                None,
-                None,
-            )
+            messages = messages[:place] + messages[place + 1 :]
+            budget = budget._replace(losses=budget.losses - 1)
+            return Successor(ModelState(servers, messages, ghost_state, budget), None, None)
         if kind == DUPLICATE:
-            return Successor(
-                ModelState(
-                    servers,
-                    (*messages, messages[place]),
-                    ghost_state,
-                    budget._replace(duplications=budget.duplications - 1),
-                ),
-                None,
-                None,
-            )
+            messages = (*messages, messages[place])
+            budget = budget._replace(duplications=budget.duplications - 1)
+            return Successor(ModelState(servers, messages, ghost_state, budget), None, None)
         return self._act(state, kind, place)
 
     def _act(self, state: ModelState, kind: str, server: int) -> Successor:
         budget = state.budget
-        server_state = state.servers[server]
+        state_id = state.servers[server]
         transition = self.transitions.transition
         if kind == REQUEST:
             request = self.next_request(state)
             return self._successor(
                 state,
                 server,
-                transition(server_state, request),
+                transition(state_id, request),
                 state.messages,
                 budget._replace(commands=budget.commands - 1),
             )
@@ -200,7 +188,7 @@ class Model:
             state,
             server,
             transition(
-                server_state, DeadlineReached() if kind in (SEND_HEARTBEATS, TIME_OUT) else kind
+                state_id, DeadlineReached() if kind in (SEND_HEARTBEATS, TIME_OUT) else kind
             ),
             state.messages,
             budget,
@@ -215,9 +203,9 @@ class Model:
         budget: Budget,
     ) -> Successor:
         servers = state.servers
-        server_state = transition.after_id
-        if server_state != servers[server]:
-            servers = (*servers[:server], server_state, *servers[server + 1 :])
+        state_id = transition.after_id
+        if state_id != servers[server]:
+            servers = (*servers[:server], state_id, *servers[server + 1 :])
         ghost_state, broken = self._check(state, server, transition, servers)
         return Successor(
             ModelState(servers, messages + transition.sent, ghost_state, budget), transition, broken
@@ -228,9 +216,9 @@ class Model:
     def _check(
         self, state: ModelState, server: int, transition: Transition, servers: tuple[int, ...]
     ) -> tuple[int, BrokenInvariant | None]:
-        required = self._checks_by_transition.get(transition.id) or self._required_checks(
-            transition
-        )
+        required = self._checks_by_transition.get(transition.id)
+        if required is None:
+            required = self._required_checks(transition)
         ghost_state = state.ghost_state
         broken = required.broken
         if broken is None and required.ghost_state:
@@ -244,7 +232,7 @@ class Model:
         if broken is None and required.committed_is_durable:
             broken = model_invariants.check_committed_is_durable(
                 transition,
-                [self.transitions.states[server_state] for server_state in servers],
+                [self.transitions.states[state_id] for state_id in servers],
                 self._voters,
             )
         return ghost_state, broken
@@ -254,15 +242,15 @@ class Model:
         after = transition.after
         commits = after.is_leader and after.commit_index > before.commit_index
         counts_rounds = after.notes is not None and len(after.notes.answered) > 1
-        broken = model_invariants.check_transition(
-            transition
-        ) or server_state_checks.check_own_state(transition)
+        broken = model_invariants.check_transition(transition)
+        if broken is None:
+            broken = server_state_checks.check_own_state(transition)
         required = RequiredChecks(
-            broken,
-            model_invariants.changes_ghost_state(transition),
-            before.log_id != after.log_id,
-            commits,
-            counts_rounds,
+            broken=broken,
+            ghost_state=model_invariants.changes_ghost_state(transition),
+            log_matching=before.log_id != after.log_id,
+            committed_is_durable=commits,
+            answered_rounds=counts_rounds,
         )
         self._checks_by_transition[transition.id] = required
         return required
@@ -270,16 +258,14 @@ class Model:
     def _update_ghost_state(
         self, ghost_state: int, transition: Transition
     ) -> tuple[int, BrokenInvariant | None]:
-        known = self._ghost_updates.get((ghost_state, transition.id))
-        if known is None:
-            new, broken = model_invariants.update_ghost_state(
+        update = self._ghost_updates.get((ghost_state, transition.id))
+        if update is None:
+            new_ghost_state, broken = model_invariants.update_ghost_state(
                 self.ghost_states[ghost_state], transition
             )
-            known = self._ghost_updates[ghost_state, transition.id] = (
-                self._ghost_state_id(new),
-                broken,
-            )
-        return known
+            update = self._ghost_state_id(new_ghost_state), broken
+            self._ghost_updates[ghost_state, transition.id] = update
+        return update
 
     def _ghost_state_id(self, ghost_state: GhostState) -> int:
         number = self.interner.id_of(canonicalize(ghost_state))
@@ -288,8 +274,8 @@ class Model:
 
     def _check_log_matching(self, server: int, servers: tuple[int, ...]) -> BrokenInvariant | None:
         me = self.transitions.states[servers[server]]
-        for number in servers:
-            other = self.transitions.states[number]
+        for state_id in servers:
+            other = self.transitions.states[state_id]
             logs = me.log_id, other.log_id
             if logs not in self._log_matching:
                 self._log_matching[logs] = model_invariants.check_log_matching(me, other)
@@ -298,39 +284,39 @@ class Model:
         return None
 
     def _check_match_indexes(self, server: int, servers: tuple[int, ...]) -> BrokenInvariant | None:
-        """The leaders' match indexes, wherever this server is the leader or the follower."""
+        """Check matchIndex for each leader and follower of which this server is one."""
         states = self.transitions.states
-        checked = self._match_indexes
-        me = servers[server]
+        verdicts = self._match_indexes
+        own_state_id = servers[server]
         for leader in servers:
             if states[leader].is_leader:
-                for follower in servers if leader == me else (me,):
+                for follower in servers if leader == own_state_id else (own_state_id,):
                     pair = leader, follower
-                    if pair not in checked:
-                        checked[pair] = server_state_checks.check_match_index(
+                    if pair not in verdicts:
+                        verdicts[pair] = server_state_checks.check_match_index(
                             states[leader], states[follower]
                         )
-                    if checked[pair]:
-                        return checked[pair]
+                    if verdicts[pair]:
+                        return verdicts[pair]
         return None
 
-    def _record_delivery(self, ghost_state: int, packet: int, server_state: int) -> int:
-        delivery = ghost_state, packet, server_state
+    def _record_delivery(self, ghost_state: int, packet_id: int, state_id: int) -> int:
+        delivery = ghost_state, packet_id, state_id
         if delivery not in self._deliveries:
             self._deliveries[delivery] = self._ghost_state_id(
                 server_state_checks.record_delivery(
                     self.ghost_states[ghost_state],
-                    self.transitions.packets[packet],
-                    self.transitions.states[server_state],
+                    self.transitions.packets[packet_id],
+                    self.transitions.states[state_id],
                 )
             )
         return self._deliveries[delivery]
 
-    def _check_answered_rounds(self, ghost_state: int, server_state: int) -> BrokenInvariant | None:
+    def _check_answered_rounds(self, ghost_state: int, state_id: int) -> BrokenInvariant | None:
         """The rounds that a leader counts as answered must have been delivered."""
-        key = ghost_state, server_state
+        key = ghost_state, state_id
         if key not in self._answered_rounds:
             self._answered_rounds[key] = server_state_checks.check_answered_rounds(
-                self.ghost_states[ghost_state], self.transitions.states[server_state]
+                self.ghost_states[ghost_state], self.transitions.states[state_id]
             )
         return self._answered_rounds[key]

@@ -37,8 +37,9 @@ Vote: TypeAlias = tuple[ServerId, Term, ServerId]
 
 
 class DeliveredRound(NamedTuple):
-    """The latest heartbeat round of a leader that was delivered to a follower while the follower
-    was in no later term.
+    """The latest heartbeat round of a leader that was delivered to a follower.
+
+    A delivery counts only if the follower was not in a later term.
     """
 
     follower: ServerId
@@ -50,9 +51,12 @@ class DeliveredRound(NamedTuple):
 class GhostState(NamedTuple):
     """What invariants remember of the past (a history variable, in TLA+).
 
-    votes: the votes that were sent. leaders: who was elected in which term. committed: the entries
-    that any server committed, from index 1 on, each with the term in which that happened.
-    delivered_rounds: see server_state_checks.py.
+    Attributes:
+        votes: The votes that were sent.
+        leaders: Each term that had a leader, with that leader.
+        committed: The entries that any server has committed, from index 1 on, each with the term in
+            which that happened.
+        delivered_rounds: The latest heartbeat round that each follower got from each leader.
     """
 
     votes: frozenset[Vote] = frozenset()
@@ -79,7 +83,7 @@ def check_transition(transition: Transition) -> BrokenInvariant | None:
 def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
     before = transition.before
     after = transition.after
-    me = (after.server,)
+    servers = (after.server,)
     if after.replay_key is None:  # a crash may undo what was not synced
         return
     if after.current_term < before.current_term:
@@ -89,29 +93,28 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
                 f"{after.server} went back from term {before.current_term} to term "
                 f"{after.current_term} (§5.1)"
             ),
-            me,
+            servers,
         )
-    if before.replay_key is None:
+    if before.replay_key is None:  # the server has just started
         return
     log = before.entries
-    end = len(after.entries)
-    if (
-        before.is_leader
-        and after.is_leader
-        and before.current_term == after.current_term
-        and (changed := _first_missing(log, after.entries))
-    ):
+    log_length = len(after.entries)
+    stays_leader = (
+        before.is_leader and after.is_leader and before.current_term == after.current_term
+    )
+    changed_index = _first_missing(log, after.entries) if stays_leader else 0
+    if changed_index:
         yield BrokenInvariant(
             "Leader Append-Only",
             (
                 f"{after.server} leads term {after.current_term}, and has changed or removed "
-                f"entry {changed} of its log"
+                f"entry {changed_index} of its log"
             ),
-            me,
+            servers,
         )
     truncated_to = min(
         (event.last_index for event in transition.outputs if isinstance(event, LogTruncated)),
-        default=end,
+        default=log_length,
     )
     if truncated_to < before.commit_index:
         yield BrokenInvariant(
@@ -120,25 +123,28 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
                 f"{after.server} had committed up to {before.commit_index}, "
                 f"and truncated its log to {truncated_to}"
             ),
-            me,
+            servers,
         )
     commits = [
         before.commit_index,
         *(event.index for event in transition.outputs if isinstance(event, Committed)),
     ]
-    if commits != sorted(commits) or after.commit_index > end:
-        row = ", then ".join(map(str, commits))
+    if commits != sorted(commits) or after.commit_index > log_length:
+        commits_text = ", then ".join(map(str, commits))
         yield BrokenInvariant(
             "Monotonic Commit",
-            f"{after.server} has committed up to {row}, in a log of length {end}",
-            me,
+            f"{after.server} has committed up to {commits_text}, in a log of length {log_length}",
+            servers,
         )
     log = after.entries
-    drop = next((index for index in range(1, end) if log[index].term < log[index - 1].term), 0)
-    if drop:
-        terms = f"from term {log[drop - 1].term} to term {log[drop].term} at index {drop + 1}"
+    drop_index = next(
+        (index for index in range(1, log_length) if log[index].term < log[index - 1].term), 0
+    )
+    if drop_index:
+        earlier_term = log[drop_index - 1].term
+        terms = f"from term {earlier_term} to term {log[drop_index].term} at index {drop_index + 1}"
         yield BrokenInvariant(
-            "Terms Ordered", f"the log of {after.server} goes back {terms} (§5.3)", me
+            "Terms Ordered", f"the log of {after.server} goes back {terms} (§5.3)", servers
         )
     if log and log[-1].term > after.current_term:
         yield BrokenInvariant(
@@ -147,7 +153,7 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
                 f"{after.server} is in term {after.current_term}, "
                 f"but its log ends in term {log[-1].term} (§5.3)"
             ),
-            me,
+            servers,
         )
 
 
@@ -196,90 +202,90 @@ def vote_given_by(output: Output) -> Vote | None:
 
 def _record_vote(ghost_state: GhostState, vote: Vote) -> tuple[GhostState, BrokenInvariant | None]:
     voter, term, candidate = vote
-    for server, when, first in ghost_state.votes:
-        if (server, when) == (voter, term) and first != candidate:
-            why = f"{voter} voted for {first} and then for {candidate}, both in term {term}"
-            return ghost_state, BrokenInvariant("Vote Once", why, (voter,))
+    for server, vote_term, first_candidate in ghost_state.votes:
+        if (server, vote_term) == (voter, term) and first_candidate != candidate:
+            sentence = (
+                f"{voter} voted for {first_candidate} and then for {candidate}, both in term {term}"
+            )
+            return ghost_state, BrokenInvariant("Vote Once", sentence, (voter,))
     return ghost_state._replace(votes=ghost_state.votes | {vote}), None
 
 
 def _record_leader(
     ghost_state: GhostState, event: RoleChanged, log: tuple[Entry, ...]
 ) -> tuple[GhostState, BrokenInvariant | None]:
-    me = event.server
-    now = event.term
+    new_leader = event.server
+    new_term = event.term
     for term, leader in ghost_state.leaders:
-        if term == now and leader != me:
+        if term == new_term and leader != new_leader:
             return ghost_state, BrokenInvariant(
                 "Election Safety",
-                f"{leader} and {me} were both elected in term {term}",
-                (leader, me),
+                f"{leader} and {new_leader} were both elected in term {term}",
+                (leader, new_leader),
             )
     for index, (entry, term) in enumerate(ghost_state.committed, 1):
-        if term < now and _first_missing((entry,), log[index - 1 : index]):
-            why = (
-                f"entry {index} of term {entry.term} was committed in term {term}, but {me}, "
-                f"elected in term {now}, does not have it"
+        if term < new_term and _first_missing((entry,), log[index - 1 : index]):
+            sentence = (
+                f"entry {index} of term {entry.term} was committed in term {term}, "
+                f"but {new_leader}, elected in term {new_term}, does not have it"
             )
-            return ghost_state, BrokenInvariant("Leader Completeness", why, (me,))
-    return ghost_state._replace(leaders=ghost_state.leaders | {(now, me)}), None
+            return ghost_state, BrokenInvariant("Leader Completeness", sentence, (new_leader,))
+    return ghost_state._replace(leaders=ghost_state.leaders | {(new_term, new_leader)}), None
 
 
 def _record_commit(
     ghost_state: GhostState, event: Committed, me: ModelServerState, term: Term
 ) -> tuple[GhostState, BrokenInvariant | None]:
     log = me.entries[: event.index]
-    known = ghost_state.committed
-    for index, (entry, (first, _)) in enumerate(zip(log, known, strict=False), 1):
-        if not is_same_entry(entry, first):
-            mine = f"an entry of term {entry.term}"
-            earlier = f"one of term {first.term}"
-            if entry.term == first.term:
-                mine, earlier = contrast_entries(entry, first)
-            why = (
-                f"{me.server} commits {mine} at index {index}, where {earlier} was committed before"
+    committed = ghost_state.committed
+    for index, (entry, (committed_entry, _)) in enumerate(zip(log, committed, strict=False), 1):
+        if not is_same_entry(entry, committed_entry):
+            new_text = f"an entry of term {entry.term}"
+            earlier_text = f"one of term {committed_entry.term}"
+            if entry.term == committed_entry.term:
+                new_text, earlier_text = contrast_entries(entry, committed_entry)
+            sentence = (
+                f"{me.server} commits {new_text} at index {index}, "
+                f"where {earlier_text} was committed before"
             )
-            return ghost_state, BrokenInvariant("State Machine Safety", why, (me.server,))
-    if not me.is_leader and event.index > len(known):
-        why = (
+            return ghost_state, BrokenInvariant("State Machine Safety", sentence, (me.server,))
+    if not me.is_leader and event.index > len(committed):
+        sentence = (
             f"{me.server} is not the leader and commits entry {event.index}, "
             "which no leader has committed"
         )
-        return ghost_state, BrokenInvariant("Commit Only Own Term", why, (me.server,))
+        return ghost_state, BrokenInvariant("Commit Only Own Term", sentence, (me.server,))
     if me.is_leader and log[-1].term != term:
-        why = (
+        sentence = (
             f"{me.server} leads term {term} and commits entry {event.index}, which is from term "
             f"{log[-1].term} (§5.4.2)"
         )
-        return ghost_state, BrokenInvariant("Commit Only Own Term", why, (me.server,))
-    return ghost_state._replace(
-        committed=known + tuple((entry, term) for entry in log[len(known) :])
-    ), None
+        return ghost_state, BrokenInvariant("Commit Only Own Term", sentence, (me.server,))
+    newly_committed = tuple((entry, term) for entry in log[len(committed) :])
+    return ghost_state._replace(committed=committed + newly_committed), None
 
 
 def check_log_matching(me: ModelServerState, other: ModelServerState) -> BrokenInvariant | None:
-    """Log Matching (§5.3): if two logs have an entry with the same index and term, they are
-    identical up to there.
-    """
-    mine = me.entries
-    others = other.entries
-    last = next(
+    """Log Matching (§5.3): logs with the same term at an index are identical up to there."""
+    own_log = me.entries
+    other_log = other.entries
+    last_match = next(
         (
-            at
-            for at in range(min(len(mine), len(others)), 0, -1)
-            if mine[at - 1].term == others[at - 1].term
+            index
+            for index in range(min(len(own_log), len(other_log)), 0, -1)
+            if own_log[index - 1].term == other_log[index - 1].term
         ),
         0,
     )
-    index = _first_missing(mine[:last], others)
+    index = _first_missing(own_log[:last_match], other_log)
     if not index:
         return None
-    one, two = contrast_entries(mine[index - 1], others[index - 1])
-    why = (
-        f"the logs of {me.server} and {other.server} have the same term at index {last}, "
-        f"but at index {index} {me.server} has {one}, and {other.server} has {two}"
+    own_text, other_text = contrast_entries(own_log[index - 1], other_log[index - 1])
+    sentence = (
+        f"the logs of {me.server} and {other.server} have the same term at index {last_match}, "
+        f"but at index {index} {me.server} has {own_text}, and {other.server} has {other_text}"
     )
-    return BrokenInvariant("Log Matching", why, (me.server, other.server))
+    return BrokenInvariant("Log Matching", sentence, (me.server, other.server))
 
 
 def check_committed_is_durable(
@@ -290,18 +296,18 @@ def check_committed_is_durable(
     if not me.is_leader or me.commit_index <= transition.before.commit_index:
         return None
     log = me.entries[: me.commit_index]
-    kept = {
+    holders = {
         server_state.server
         for server_state in servers
         if not _first_missing(log, server_state.synced_entries)
     }
-    if is_quorum(voters, kept):
+    if is_quorum(voters, holders):
         return None
-    why = (
+    sentence = (
         f"{me.server} has committed up to {me.commit_index}, but only the disks of "
-        f"{', '.join(sorted(kept))} have those entries"
+        f"{', '.join(sorted(holders))} have those entries"
     )
-    return BrokenInvariant("Committed Is Durable", why, (me.server,))
+    return BrokenInvariant("Committed Is Durable", sentence, (me.server,))
 
 
 class Sometimes(NamedTuple):

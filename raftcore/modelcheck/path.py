@@ -120,22 +120,22 @@ class ModelPath:
         # if a rule raises an error here, the path stays as it is
         step = self._model.successor(self._state, choice)
         self.descriptions = (*self.descriptions, self._describe_choice(choice))
-        before = len(self._path_trace.events)
-        self._path_trace.add_choice(
-            choice, self._model.next_request(self._state) if choice[0] == REQUEST else None
-        )
+        first_position = len(self._path_trace.events)
+        kind, _ = choice
+        request = self._model.next_request(self._state) if kind == REQUEST else None
+        self._path_trace.add_choice(choice, request)
         if step.transition:
             self._path_trace.add_transition(step.transition)
         self._state = step.state
         self.path = (*self.path, place)
         self._trace = None
-        shown = tuple(range(before, len(self._path_trace.events)))
+        evidence = tuple(range(first_position, len(self._path_trace.events)))
         broken = step.broken
-        self.violation = (
-            Violation(broken.property, self.now_ms, broken.sentence, broken.servers, shown)
-            if broken
-            else None
-        )
+        self.violation = None
+        if broken:
+            self.violation = Violation(
+                broken.property, self.now_ms, broken.sentence, broken.servers, evidence
+            )
 
     def back(self) -> None:
         """Undo the latest step.
@@ -150,10 +150,8 @@ class ModelPath:
     def _describe_choice(self, choice: Choice) -> str:
         kind, place = choice
         if kind in (DELIVER, DROP, DUPLICATE):
-            return (
-                f"{kind} "
-                f"{describe_packet(self._model.transitions.packets[self._state.messages[place]])}"
-            )
+            packet = self._model.transitions.packets[self._state.messages[place]]
+            return f"{kind} {describe_packet(packet)}"
         name = self.server_ids[place]
         if kind == REQUEST:
             request = self._model.next_request(self._state)
@@ -193,10 +191,10 @@ class ModelPath:
         """Python code that creates the same path."""
         scenario = self.scenario
         names = RuleNames(trusted=True)
-        bounds = [f"{name}={getattr(self.bounds, name)}" for name in BOUND_NAMES] + [
-            "slow_disks=True"
-        ] * self.bounds.slow_disks
-        made = [
+        bounds = [f"{name}={getattr(self.bounds, name)}" for name in BOUND_NAMES]
+        if self.bounds.slow_disks:
+            bounds.append("slow_disks=True")
+        settings = [
             argument
             for argument in cluster_arguments(scenario, names)
             if not argument.startswith("seed=")
@@ -205,8 +203,8 @@ class ModelPath:
             *import_lines(scenario, [], names),
             "from raftcore.modelcheck import Bounds, ModelPath",
             "",
-            f"model_path = ModelPath(Bounds({', '.join([*bounds, *made])}), {list(self.path)})",
-            *(f"# {words}" for words in self.descriptions),
+            f"model_path = ModelPath(Bounds({', '.join([*bounds, *settings])}), {list(self.path)})",
+            *(f"# {description}" for description in self.descriptions),
         ]
         return "\n".join(lines) + "\n"
 

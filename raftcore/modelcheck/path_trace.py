@@ -1,6 +1,4 @@
-"""Converts a path through a model to the events of a run, so that views, checks and widgets work
-for both.
-"""
+"""Converts a path through a model to the events of a run, for views, checks and widgets."""
 
 from collections.abc import Callable, Mapping
 from itertools import takewhile
@@ -48,37 +46,33 @@ class PathTrace:
         self.now_ms = 0.0
         self._names = bounds.server_ids
         self._session_timeout_ms = bounds.config.session_timeout_ms
-        # the position of the MessageSent event of each packet in flight, in the order of
-        # ModelState.messages
-        self._sent: list[int] = []
-        self._invoked: dict[ClientId, ev.Invoked] = {}
+        self._send_positions: list[int] = []
+        """The position in `events` of each packet in flight, ordered as in ModelState.messages."""
+        self._invocations: dict[ClientId, ev.Invoked] = {}
         self._new_machine = bounds.rulebook.server.machine_type
         self._machines: dict[ServerId, StateMachine] = {}
-        # of stopped servers, as they were before
-        self._logs: dict[ServerId, tuple[Entry, ...]] = {}
+        self._logs_at_stop: dict[ServerId, tuple[Entry, ...]] = {}
+        """The log that each server had when it last stopped."""
         for name in self._names:
             self._start_machine(name)
 
     def add_choice(self, choice: Choice, request: ClientRequest | None) -> None:
         """Add the events of a step, STEP_MS after the previous one.
 
-        `request`: what the client submits, if it is such a step.
+        `request` is the client's request if the step submits one, and otherwise None.
         """
         kind, place = choice
         self.now_ms += STEP_MS
         if kind in (DELIVER, DROP, DUPLICATE):
             self._add_packet_event(kind, place)
         elif request:
-            self._emit(
-                ev.Acted(
-                    self.now_ms,
-                    act.Submit(self.now_ms, request.client_id, request.command, self._names[place]),
-                )
-            )
-            self._invoked[request.client_id] = invoked = ev.Invoked(
+            submit = act.Submit(self.now_ms, request.client_id, request.command, self._names[place])
+            self._emit(ev.Acted(self.now_ms, submit))
+            invocation = ev.Invoked(
                 self.now_ms, request.client_id, request.sequence_num, request.command
             )
-            self._emit(invoked)
+            self._invocations[request.client_id] = invocation
+            self._emit(invocation)
         elif kind in _ACTIONS:
             self._emit(ev.Acted(self.now_ms, _ACTIONS[kind](self.now_ms, self._names[place])))
 
@@ -93,7 +87,7 @@ class PathTrace:
             else:
                 self._emit(replace(output, at_ms=self.now_ms))
         if transition.before.replay_key and not transition.after.replay_key:
-            self._logs[transition.before.server] = transition.before.entries
+            self._logs_at_stop[transition.before.server] = transition.before.entries
 
     def _emit(self, event: Event) -> None:
         self.events.append(event)
@@ -102,11 +96,9 @@ class PathTrace:
         self._machines[name] = self._new_machine(self._session_timeout_ms)
 
     def _restart(self, event: ev.Restarted) -> None:
-        """Add a Restarted event with what the crash preserved of the log, and what the recovery
-        found instead of the rest.
-        """
+        """Add a Restarted event that lists only the entries after the unchanged part of the log."""
         self._start_machine(event.server)
-        pairs = zip(self._logs[event.server], event.entries, strict=False)
+        pairs = zip(self._logs_at_stop[event.server], event.entries, strict=False)
         kept_index = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
         self._emit(
             replace(
@@ -117,30 +109,48 @@ class PathTrace:
     # ---- packets
 
     def _add_packet_event(self, kind: str, place: int) -> None:
-        position = self._sent[place]
-        sent = self.events[position]
-        assert isinstance(sent, ev.MessageSent)
+        position = self._send_positions[place]
+        send_event = self.events[position]
+        assert isinstance(send_event, ev.MessageSent)
         if kind == DUPLICATE:
-            self._send(Packet(sent.source, sent.target, sent.message), copy_of=sent.id)
+            self._send(
+                Packet(send_event.source, send_event.target, send_event.message),
+                copy_of=send_event.id,
+            )
             return
-        del self._sent[place]
-        self.events[position] = replace(sent, deliver_at_ms=self.now_ms)  # it was unknown until now
+        del self._send_positions[place]
+        self.events[position] = replace(
+            send_event, deliver_at_ms=self.now_ms
+        )  # it was unknown until now
         if kind == DELIVER:
             self._emit(
-                ev.MessageDelivered(self.now_ms, sent.id, sent.source, sent.target, sent.message)
+                ev.MessageDelivered(
+                    self.now_ms,
+                    send_event.id,
+                    send_event.source,
+                    send_event.target,
+                    send_event.message,
+                )
             )
         else:
             self._emit(
                 ev.MessageDropped(
-                    self.now_ms, sent.id, sent.source, sent.target, sent.message, Reason.LOST
+                    self.now_ms,
+                    send_event.id,
+                    send_event.source,
+                    send_event.target,
+                    send_event.message,
+                    Reason.LOST,
                 )
             )
 
     def _send(self, packet: Packet, copy_of: int = 0) -> None:
-        self._sent.append(len(self.events))
-        number = len(self.events) + 1
+        self._send_positions.append(len(self.events))
+        message_id = len(self.events) + 1
         self._emit(
-            ev.MessageSent(self.now_ms, number, *packet, self.now_ms + UNKNOWN_DELAY_MS, copy_of)
+            ev.MessageSent(
+                self.now_ms, message_id, *packet, self.now_ms + UNKNOWN_DELAY_MS, copy_of
+            )
         )
 
     # ---- the state machine
@@ -155,16 +165,16 @@ class PathTrace:
             )
         )
         if me.is_leader and entry.client_id and entry.term == me.current_term:
-            invoked = self._invoked[entry.client_id]
-            took_ms = self.now_ms - invoked.at_ms
+            invocation = self._invocations[entry.client_id]
+            latency_ms = self.now_ms - invocation.at_ms
             answer = (
-                invoked.client,
-                invoked.sequence_num,
-                invoked.command,
+                invocation.client,
+                invocation.sequence_num,
+                invocation.command,
                 result.ok,
                 result.value,
                 index,
-                1,
-                took_ms,
+                1,  # a model's client never retries
+                latency_ms,
             )
             self._emit(ev.Completed(self.now_ms, *answer))

@@ -1,6 +1,4 @@
-"""Runs one real server without clock and network, and with a disk whose syncs can be separate
-steps.
-"""
+"""Runs one real server without a clock or a network. Each sync of its disk can be a step."""
 
 from collections.abc import Callable, Iterable, Mapping
 from typing import TypeAlias
@@ -20,17 +18,19 @@ Output: TypeAlias = Event | Packet
 
 
 class HarnessDisk:
-    """A Disk that a crash reduces to what was synced.
+    """A Disk that loses everything in a crash that was not synced.
 
-    synced: what a crash leaves. written: everything that was appended. syncs: for each unfinished
-    sync, what it covers and its callback.
+    Attributes:
+        synced: The files as a crash would leave them.
+        written: The files with everything that was appended.
+        syncs: For each unfinished sync, the files that it covers and its callback.
     """
 
     owner = ""
 
-    def __init__(self, kept: DiskFiles, is_slow: bool) -> None:
-        self.synced = dict(kept)
-        self.written = dict(kept)
+    def __init__(self, files: DiskFiles, is_slow: bool) -> None:
+        self.synced = dict(files)
+        self.written = dict(files)
         self.syncs: list[tuple[dict[str, bytes], Callable[[bool], None]]] = []
         self._sync_is_explicit = is_slow
 
@@ -66,27 +66,30 @@ class HarnessDisk:
 
     def finish_sync(self) -> None:
         """Finish the oldest sync."""
-        covered, done = self.syncs.pop(0)
-        self.synced |= covered
+        covered_files, done = self.syncs.pop(0)
+        self.synced |= covered_files
         done(True)
 
 
 class ServerHarness:
-    """A server that recovers from the given files.
+    """A server that recovers from the given files. Raises CorruptLogError if it refuses them.
 
-    Raises CorruptLogError if it refuses them. outputs: its events and packets, in order.
+    Attributes:
+        outputs: The server's events and packets, in order.
     """
 
     now_ms = 0.0
 
-    def __init__(self, bounds: Bounds, name: ServerId, kept: DiskFiles) -> None:
-        self.disk = HarnessDisk(kept, bounds.slow_disks)
+    def __init__(self, bounds: Bounds, name: ServerId, files: DiskFiles) -> None:
+        self.disk = HarnessDisk(files, bounds.slow_disks)
         self.outputs: list[Output] = []
         self._names = bounds.server_ids
-        book = bounds.rulebook
+        rulebook = bounds.rulebook
         voters = Configuration(voters=bounds.server_ids)
-        around = self.disk, self, self._send, self._emit, self._halted
-        self.server = book.server(name, voters, bounds.config, _draw, book.of_server(name), *around)
+        environment = self.disk, self, self._send, self._emit, self._halted
+        self.server = rulebook.server(
+            name, voters, bounds.config, _draw, rulebook.of_server(name), *environment
+        )
 
     def apply(self, stimulus: str | Stimulus) -> None:
         """Finish a sync, or pass a stimulus to the server."""

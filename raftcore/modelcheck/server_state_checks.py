@@ -16,6 +16,7 @@ from raftcore.vocabulary.messages import AppendEntries
 
 
 def check_own_state(transition: Transition) -> BrokenInvariant | None:
+    """The first state invariant that the server violates by itself in this transition."""
     before = transition.before
     after = transition.after
     if after.notes is None:
@@ -26,16 +27,16 @@ def check_own_state(transition: Transition) -> BrokenInvariant | None:
         flaws = check_step(before.notes, after.notes)
         if flaws:
             return _broken(*flaws[0])
-    wrong = SavedIndexIsDurable.find_violation(after.notes, after.synced_index)
-    if wrong:
-        return _broken(SavedIndexIsDurable, wrong, (after.server,))
+    sentence = SavedIndexIsDurable.find_violation(after.notes, after.synced_index)
+    if sentence:
+        return _broken(SavedIndexIsDurable, sentence, (after.server,))
     for packet in transition.outputs:
         if isinstance(packet, Packet):
-            wrong = TermAndVoteAreDurable.find_violation(
+            sentence = TermAndVoteAreDurable.find_violation(
                 packet.source, packet.target, packet.message, after.synced_term, after.synced_vote
             )
-            if wrong:
-                return _broken(TermAndVoteAreDurable, wrong, (after.server,))
+            if sentence:
+                return _broken(TermAndVoteAreDurable, sentence, (after.server,))
     return None
 
 
@@ -49,17 +50,18 @@ def check_match_index(
     if leader.notes is None or follower.current_term > leader.current_term:
         return None
     match = leader.notes.matches.get(follower.server)
-    wrong = (
-        MatchIndexIsReplicated.find_violation(leader.notes, match, follower, follower.synced_index)
-        if match
-        else ""
+    if not match:
+        return None
+    sentence = MatchIndexIsReplicated.find_violation(
+        leader.notes, match, follower, follower.synced_index
     )
-    return (
-        _broken(MatchIndexIsReplicated, wrong, (leader.server, follower.server)) if wrong else None
-    )
+    if not sentence:
+        return None
+    return _broken(MatchIndexIsReplicated, sentence, (leader.server, follower.server))
 
 
 def record_delivery(ghost_state: GhostState, packet: Packet, me: ModelServerState) -> GhostState:
+    """The ghost state after this packet is delivered, with its heartbeat round if that is new."""
     request = packet.message
     if (
         not isinstance(request, AppendEntries)
@@ -67,13 +69,14 @@ def record_delivery(ghost_state: GhostState, packet: Packet, me: ModelServerStat
         or me.current_term > request.term
     ):
         return ghost_state
-    now = DeliveredRound(me.server, request.leader_id, request.term, request.round)
-    before = next(
-        (delivered for delivered in ghost_state.delivered_rounds if delivered[:2] == now[:2]), None
-    )
-    if before and before >= now:
-        return ghost_state
-    return ghost_state._replace(delivered_rounds=ghost_state.delivered_rounds - {before} | {now})
+    new_round = DeliveredRound(me.server, request.leader_id, request.term, request.round)
+    rounds = ghost_state.delivered_rounds
+    for old_round in ghost_state.delivered_rounds:
+        if old_round.follower == me.server and old_round.leader == request.leader_id:
+            if old_round >= new_round:
+                return ghost_state
+            rounds -= {old_round}
+    return ghost_state._replace(delivered_rounds=rounds | {new_round})
 
 
 def check_answered_rounds(
@@ -82,14 +85,14 @@ def check_answered_rounds(
     """Check that the heartbeat rounds that this leader counts as answered were delivered."""
     if leader.notes is None:
         return None
-    wrong = RoundWasDelivered.find_violation(
+    sentence = RoundWasDelivered.find_violation(
         leader.notes,
         {
-            (delivered.follower, delivered.leader): (delivered.term, delivered.round)
-            for delivered in ghost_state.delivered_rounds
+            (delivery.follower, delivery.leader): (delivery.term, delivery.round)
+            for delivery in ghost_state.delivered_rounds
         },
     )
-    return _broken(RoundWasDelivered, wrong, (leader.server,)) if wrong else None
+    return _broken(RoundWasDelivered, sentence, (leader.server,)) if sentence else None
 
 
 def _broken(

@@ -29,10 +29,13 @@ class Packet(NamedTuple):
 
 
 class ModelState(NamedTuple):
-    """One state of the model, as numbers (Interner).
+    """One state of the model. Its parts are given by their numbers in the Interner.
 
-    messages: the packets in flight, in the order of sending. ghost_state: what the invariants
-    remember of the past.
+    Attributes:
+        servers: The state of each server.
+        messages: The packets in flight, in the order of sending.
+        ghost_state: What the invariants remember of the past.
+        budget: How many more commands, heartbeats and faults may happen.
     """
 
     servers: tuple[int, ...]
@@ -41,6 +44,7 @@ class ModelState(NamedTuple):
     budget: Budget
 
 
+# The kinds of steps. Each value is also the step's wording in a description.
 FIRST_START = "starts for the first time"
 TIME_OUT = "times out"
 SEND_HEARTBEATS = "sends heartbeats"
@@ -53,8 +57,9 @@ DROP = "lose"
 DUPLICATE = "duplicate"
 
 Choice: TypeAlias = tuple[str, int]
-"""A possible step: its kind, and the position of the server, or for deliver, lose and duplicate the
-position of the packet in flight.
+"""A possible step: its kind, and a position.
+
+For DELIVER, DROP and DUPLICATE that is the position of a packet in flight, otherwise of a server.
 """
 
 
@@ -79,17 +84,12 @@ def describe_message(message: Message) -> str:
         case PreVote():
             text = f"next term {message.next_term}"
         case AppendEntries():
-            last = message.prev_log_index + len(message.entries)
-            text = (
-                f"term {message.term}, "
-                f"{f'entries up to {last}' if message.entries else 'heartbeat'} after "
-                f"{message.prev_log_index}"
-            )
+            last_index = message.prev_log_index + len(message.entries)
+            content = f"entries up to {last_index}" if message.entries else "heartbeat"
+            text = f"term {message.term}, {content} after {message.prev_log_index}"
         case AppendEntriesReply():
-            text = (
-                f"term {message.term}, "
-                f"{f'matches up to {message.match_index}' if message.success else 'refused'}"
-            )
+            answer = f"matches up to {message.match_index}" if message.success else "refused"
+            text = f"term {message.term}, {answer}"
         case _:
             text = "…"
     return f"{type(message).__name__}({text})"

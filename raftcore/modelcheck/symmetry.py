@@ -44,10 +44,10 @@ class Permutation(dict[int, int]):
         self._names = names
 
     def __missing__(self, number: int) -> int:
-        new = self[number] = self._interner.id_of(
-            permuted(self._interner.values[number], self._names)
-        )
-        return new
+        renamed_value = permuted(self._interner.values[number], self._names)
+        new_number = self._interner.id_of(renamed_value)
+        self[number] = new_number
+        return new_number
 
 
 def sorted_orders(keys: tuple[int, ...]) -> list[tuple[int, ...]]:
@@ -98,19 +98,20 @@ class Symmetry:
         messages: tuple[int, ...],
         ghost_state: int,
     ) -> tuple[int, ...]:
-        renamed = self._renamings.get(order) or self._renaming(order)
+        rename = self._renamings.get(order) or self._renaming(order)
         return (
-            *map(renamed, map(servers.__getitem__, order)),
-            renamed(ghost_state),
-            *sorted(map(renamed, messages)),
+            *map(rename, map(servers.__getitem__, order)),
+            rename(ghost_state),
+            *sorted(map(rename, messages)),
         )
 
     def _renaming(self, order: tuple[int, ...]) -> Callable[[int], int]:
         names = {
             self._servers[server]: name for server, name in zip(order, self._servers, strict=True)
         }
-        renamed = self._renamings[order] = Permutation(self._interner, names).__getitem__
-        return renamed
+        rename = Permutation(self._interner, names).__getitem__
+        self._renamings[order] = rename
+        return rename
 
 
 class SymmetryBroken(Exception):
@@ -125,47 +126,51 @@ class SymmetricTransitions(TransitionTable):
 
     def __init__(self, bounds: Bounds, interner: Interner) -> None:
         self._transpositions = [
-            Permutation(interner, {one: other, other: one})
-            for one, other in pairwise(bounds.server_ids)
+            Permutation(interner, {name: next_name, next_name: name})
+            for name, next_name in pairwise(bounds.server_ids)
         ]
         self._event_ids: dict[int, int] = {}
         super().__init__(bounds, interner)
 
-    def _compute(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
+    def _compute(self, state_id: int, stimulus: int | str | Stimulus) -> Transition:
         """Compute a transition, and the same one under all other names, and compare them.
 
         Swaps of neighbouring names are enough, since every permutation is a sequence of them, and
         each transition that a swap leads to is swapped in turn. All states and packets that a swap
         leads to are already known: what produced them was computed under all names too.
         """
-        first = super()._compute(server_state, stimulus)
-        computed = [(server_state, stimulus, first)]
-        for state_here, stimulus_here, here in computed:
+        first_transition = super()._compute(state_id, stimulus)
+        worklist = [(state_id, stimulus, first_transition)]
+        for original_state, original_stimulus, original in worklist:
             for swap in self._transpositions:
-                state_there = swap[state_here]
-                stimulus_there = (
-                    swap[stimulus_here] if isinstance(stimulus_here, int) else stimulus_here
-                )
-                there = self._transitions.get((state_there, stimulus_there))
-                if there is None:
-                    there = super()._compute(state_there, stimulus_there)
-                    computed.append((state_there, stimulus_there, there))
-                if not self._are_symmetric(here, there, swap):
+                swapped_state = swap[original_state]
+                swapped_stimulus = original_stimulus
+                if isinstance(original_stimulus, int):  # only a packet contains names
+                    swapped_stimulus = swap[original_stimulus]
+                counterpart = self._transitions.get((swapped_state, swapped_stimulus))
+                if counterpart is None:
+                    counterpart = super()._compute(swapped_state, swapped_stimulus)
+                    worklist.append((swapped_state, swapped_stimulus, counterpart))
+                if not self._are_symmetric(original, counterpart, swap):
                     raise SymmetryBroken(
-                        self._describe_difference(there, stimulus_there, here, stimulus_here)
+                        self._describe_difference(
+                            counterpart, swapped_stimulus, original, original_stimulus
+                        )
                     )
-        return first
+        return first_transition
 
-    def _are_symmetric(self, here: Transition, there: Transition, swap: Permutation) -> bool:
+    def _are_symmetric(
+        self, original: Transition, counterpart: Transition, swap: Permutation
+    ) -> bool:
         """Whether two transitions are equal after the swap.
 
         The order of packets does not matter, since they arrive in any order.
         """
-        if swap[here.after_id] != there.after_id or swap[self._events_id(here)] != self._events_id(
-            there
-        ):
+        if swap[original.after_id] != counterpart.after_id:
             return False
-        return Counter([swap[packet] for packet in here.sent]) == Counter(there.sent)
+        if swap[self._events_id(original)] != self._events_id(counterpart):
+            return False
+        return Counter([swap[packet] for packet in original.sent]) == Counter(counterpart.sent)
 
     def _events_id(self, transition: Transition) -> int:
         """The interned id of the events that invariants observe, other than packets."""
@@ -178,21 +183,22 @@ class SymmetricTransitions(TransitionTable):
                     if isinstance(output, OBSERVED_EVENTS)
                 ]
             )
-            number = self._event_ids[transition.id] = self._interner.id_of(events)
+            number = self._interner.id_of(events)
+            self._event_ids[transition.id] = number
         return number
 
     def _describe_difference(
         self,
-        one: Transition,
-        to_one: int | str | Stimulus,
-        other: Transition,
-        to_other: int | str | Stimulus,
+        first: Transition,
+        first_stimulus: int | str | Stimulus,
+        second: Transition,
+        second_stimulus: int | str | Stimulus,
     ) -> str:
-        first = self._describe_stimulus(to_one)
-        second = self._describe_stimulus(to_other)
+        first_text = self._describe_stimulus(first_stimulus)
+        second_text = self._describe_stimulus(second_stimulus)
         return (
-            f"{one.before.server} does not respond to {first} as {other.before.server} "
-            f"responds to {second}"
+            f"{first.before.server} does not respond to {first_text} as {second.before.server} "
+            f"responds to {second_text}"
         )
 
     def _describe_stimulus(self, stimulus: int | str | Stimulus) -> str:

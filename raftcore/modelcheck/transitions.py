@@ -29,8 +29,7 @@ from raftcore.vocabulary.messages import Entry
 
 
 class ReplayKey(NamedTuple):
-    """How to create a server in the same state again: the files on its disk at its start, and the
-    stimuli since.
+    """What it takes to recreate a server: its files at its start, and the stimuli since.
 
     A server is deterministic, so the key takes the place of the server object.
     """
@@ -40,14 +39,16 @@ class ReplayKey(NamedTuple):
 
 
 class ModelServerState(NamedTuple):
-    """The state of one server, and what the invariants often read from it.
+    """The state of one server, with the values that invariants often read.
 
-    replay_key: None while it is down.
-    synced_files, synced_entries, synced_term, synced_vote: what a crash leaves.
-    log_id: the number of its log (Interner).
-    is_syncing: whether it waits for its disk.
-    notes: a summary for invariants that compare two states or two servers.
-    flaw: a violated invariant about this state alone, or None.
+    Attributes:
+        replay_key: How to recreate the server, or None while it is down.
+        synced_files: The files as a crash would leave them. `synced_entries`, `synced_term` and
+            `synced_vote` are what the server would recover from them.
+        log_id: The number of its log in the Interner.
+        is_syncing: Whether it is waiting for its disk.
+        notes: A summary for invariants that compare two states or two servers.
+        flaw: An invariant that this state violates by itself, or None.
     """
 
     server: ServerId
@@ -75,7 +76,7 @@ class ModelServerState(NamedTuple):
         """The last index up to which the disk has the log as it is."""
         pairs = zip(self.entries, self.synced_entries, strict=False)
         return next(
-            (index for index, (one, other) in enumerate(pairs) if one != other),
+            (index for index, (entry, synced_entry) in enumerate(pairs) if entry != synced_entry),
             min(len(self.entries), len(self.synced_entries)),
         )
 
@@ -96,46 +97,49 @@ class NondeterministicRule(Exception):
 
 
 class TransitionTable:
-    """All known server states and packets, by number (Interner), and all transitions between them.
+    """All known server states and packets, and the transitions between the states.
 
-    first_starts: the first start of each server. called_rules: the custom rules that were called so
-    far.
+    States and packets are given by their numbers in the Interner.
+
+    Attributes:
+        first_starts: The transition with which each server first starts.
+        called_rules: The custom rules that were called so far.
     """
 
     def __init__(self, bounds: Bounds, interner: Interner) -> None:
         self.called_rules: set[str] = set()
-        book = bounds.rulebook
-        self._custom_code = book.custom_code()
+        rulebook = bounds.rulebook
+        self._custom_code = rulebook.custom_code()
         self._bounds = replace(
             bounds,
-            rules=replace(book, everywhere=_tracking_rules(book.everywhere, self.called_rules)),
+            rules=replace(
+                rulebook, everywhere=_tracking_rules(rulebook.everywhere, self.called_rules)
+            ),
         )
         # a bound method would keep the table in memory until the next garbage collection
         respond = TransitionTable._response
-        self._respond = book.with_server_limits(respond)
+        self._respond = rulebook.with_server_limits(respond)
         self._interner = interner
         self._transitions: dict[tuple[int, int | str | Stimulus], Transition] = {}
         self.states: dict[int, ModelServerState] = {}
         self.packets: dict[int, Packet] = {}
         not_started = [self._add_stopped(server, {}) for server in bounds.server_ids]
         self.first_starts = tuple(
-            [self.transition(server_state, FIRST_START) for server_state in not_started]
+            [self.transition(state_id, FIRST_START) for state_id in not_started]
         )
 
-    def transition(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
-        """The response of a server in this state to a start, a crash, a restart, the end of a sync,
-        a stimulus of the node, or a packet, which is given by its number.
-        """
-        return self._transitions.get((server_state, stimulus)) or self._compute(
-            server_state, stimulus
-        )
+    def transition(self, state_id: int, stimulus: int | str | Stimulus) -> Transition:
+        """The response of a server in this state to a stimulus.
 
-    def _compute(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
-        """Compute the response to a packet, which is given by its number, or to
-        another stimulus.
+        The stimulus is a packet's number, a Stimulus of the node, or one of FIRST_START, CRASH,
+        RESTART and SYNC.
         """
+        return self._transitions.get((state_id, stimulus)) or self._compute(state_id, stimulus)
+
+    def _compute(self, state_id: int, stimulus: int | str | Stimulus) -> Transition:
+        """Compute a transition that is not in the table yet, and add it."""
         try:
-            found: Transition = self._respond(self, server_state, stimulus)
+            transition: Transition = self._respond(self, state_id, stimulus)
         except BaseException as error:
             if isinstance(error, RaftLabError):
                 self._bounds.rulebook.note_server_error(error)
@@ -146,20 +150,20 @@ class TransitionTable:
             ):
                 raise
             raise blame(self._custom_code, error) from None
-        self._transitions[server_state, stimulus] = found
-        return found
+        self._transitions[state_id, stimulus] = transition
+        return transition
 
-    def _response(self, server_state: int, stimulus: int | str | Stimulus) -> Transition:
+    def _response(self, state_id: int, stimulus: int | str | Stimulus) -> Transition:
         if isinstance(stimulus, int):
-            return self._replay_and_apply(server_state, self.packets[stimulus].message)
-        me = self.states[server_state]
+            return self._replay_and_apply(state_id, self.packets[stimulus].message)
+        me = self.states[state_id]
         if stimulus == CRASH:
             return self._transition(
                 me, self._add_stopped(me.server, me.synced_files), [Crashed(0.0, me.server)]
             )
         if stimulus in (FIRST_START, RESTART):
             return self._start(me, is_first=stimulus == FIRST_START)
-        return self._replay_and_apply(server_state, stimulus)
+        return self._replay_and_apply(state_id, stimulus)
 
     def _start(self, me: ModelServerState, is_first: bool) -> Transition:
         try:
@@ -182,19 +186,19 @@ class TransitionTable:
             me, self._add_state(harness, ReplayKey(me.synced_files)), harness.outputs
         )
 
-    def _replay_and_apply(self, server_state: int, stimulus: str | Stimulus) -> Transition:
+    def _replay_and_apply(self, state_id: int, stimulus: str | Stimulus) -> Transition:
         """Create the server again and apply one more stimulus.
 
         Raises NondeterministicRule if the server differs from the first time.
         """
-        me = self.states[server_state]
+        me = self.states[state_id]
         assert me.replay_key, "a stopped server has no stimuli"
         disk_at_start, stimuli = me.replay_key
         harness = ServerHarness(self._bounds, me.server, disk_at_start)
         harness.server.start()
-        for earlier in stimuli:
-            harness.apply(earlier)
-        if self._custom_code and self._interner.id_of(canonicalize(harness.server)) != server_state:
+        for earlier_stimulus in stimuli:
+            harness.apply(earlier_stimulus)
+        if self._custom_code and self._interner.id_of(canonicalize(harness.server)) != state_id:
             raise NondeterministicRule(self._nondeterminism_message(me))
         harness.outputs.clear()
         harness.apply(stimulus)
@@ -207,30 +211,30 @@ class TransitionTable:
     def _nondeterminism_message(self, me: ModelServerState) -> str:
         """Name the rule that does not return the same result twice."""
 
-        def repeat(book: Rulebook) -> None:
+        def repeat(rulebook: Rulebook) -> None:
             assert me.replay_key
             harness = ServerHarness(
-                replace(self._bounds, rules=book), me.server, me.replay_key.disk_at_start
+                replace(self._bounds, rules=rulebook), me.server, me.replay_key.disk_at_start
             )
             harness.server.start()
-            for earlier in me.replay_key.stimuli:
-                harness.apply(earlier)
+            for stimulus in me.replay_key.stimuli:
+                harness.apply(stimulus)
 
         return nondeterminism_message(
             nondeterministic_rule(self._bounds.rulebook, repeat) or self._custom_code
         )
 
-    def _transition(
-        self, me: ModelServerState, server_state: int, output: list[Output]
-    ) -> Transition:
-        sends = tuple([self._packet_id(packet) for packet in output if isinstance(packet, Packet)])
+    def _transition(self, me: ModelServerState, state_id: int, outputs: list[Output]) -> Transition:
+        packet_ids = tuple(
+            [self._packet_id(packet) for packet in outputs if isinstance(packet, Packet)]
+        )
         return Transition(
             len(self._transitions),
             me,
-            self.states[server_state],
-            server_state,
-            sends,
-            tuple(output),
+            self.states[state_id],
+            state_id,
+            packet_ids,
+            tuple(outputs),
         )
 
     def _add_state(self, harness: ServerHarness, replay_key: ReplayKey) -> int:
@@ -239,43 +243,43 @@ class TransitionTable:
         state = harness.server.node.state
         if not server.alive:  # it has halted
             return self._add_stopped(server.id, disk.synced)
-        number = self._interner.id_of(canonicalize(server))
-        if number not in self.states:
+        state_id = self._interner.id_of(canonicalize(server))
+        if state_id not in self.states:
             entries = tuple(state.log.entries)
-            found = recovered(disk.synced)
-            self.states[number] = ModelServerState(
+            recovery = recovered(disk.synced)
+            self.states[state_id] = ModelServerState(
                 server=server.id,
                 replay_key=replay_key,
                 synced_files=disk.synced,
                 entries=entries,
-                synced_entries=tuple(found.entries),
+                synced_entries=tuple(recovery.entries),
                 log_id=self._interner.id_of(canonicalize(entries)),
                 is_leader=state.role is LEADER,
                 current_term=state.current_term,
                 commit_index=state.commit_index,
                 is_syncing=bool(disk.syncs),
-                synced_term=found.hard_state.current_term,
-                synced_vote=found.hard_state.voted_for,
+                synced_term=recovery.hard_state.current_term,
+                synced_vote=recovery.hard_state.voted_for,
                 notes=summarize_server(state),
                 flaw=next(iter(check_server(state, harness.now_ms)), None),
             )
-        return number
+        return state_id
 
     def _add_stopped(self, server: ServerId, files: DiskFiles) -> int:
-        number = self._interner.id_of((server, canonicalize_files(files)))
-        if number not in self.states:
-            found = recovered(files)
-            entries = tuple(found.entries)
-            term = found.hard_state.current_term
-            vote = found.hard_state.voted_for
-            log = self._interner.id_of(canonicalize(entries))
-            self.states[number] = ModelServerState(
+        state_id = self._interner.id_of((server, canonicalize_files(files)))
+        if state_id not in self.states:
+            recovery = recovered(files)
+            entries = tuple(recovery.entries)
+            term = recovery.hard_state.current_term
+            vote = recovery.hard_state.voted_for
+            log_id = self._interner.id_of(canonicalize(entries))
+            self.states[state_id] = ModelServerState(
                 server,
                 None,
                 files,
                 entries,
                 entries,
-                log,
+                log_id,
                 is_leader=False,
                 current_term=term,
                 commit_index=0,
@@ -283,7 +287,7 @@ class TransitionTable:
                 synced_term=term,
                 synced_vote=vote,
             )
-        return number
+        return state_id
 
     def _packet_id(self, packet: Packet) -> int:
         number = self._interner.id_of(canonicalize(packet))
@@ -291,17 +295,20 @@ class TransitionTable:
         return number
 
 
-def _tracking_rules(rules: Rules, called: set[str]) -> Rules:
-    """Wrap each custom rule, so that a call adds its name to `called`."""
+def _tracking_rules(rules: Rules, called_rules: set[str]) -> Rules:
+    """Wrap each custom rule, so that a call adds its name to `called_rules`."""
     return replace(
-        rules, **{name: _tracking_rule(called, name, getattr(rules, name)) for name in rules.custom}
+        rules,
+        **{name: _tracking_rule(called_rules, name, getattr(rules, name)) for name in rules.custom},
     )
 
 
-def _tracking_rule(called: set[str], name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
+def _tracking_rule(
+    called_rules: set[str], name: str, rule: Callable[..., Any]
+) -> Callable[..., Any]:
     @wraps(rule)
     def call(*arguments: Any) -> Any:
-        called.add(name)
+        called_rules.add(name)
         return rule(*arguments)
 
     return call

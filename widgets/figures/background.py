@@ -32,15 +32,15 @@ def background_of(run: Run) -> Background:
 
 
 def fault_bars(
-    faults: tuple[FaultBand, ...], window: Span, names: Span, foot: float
+    faults: tuple[FaultBand, ...], window: Span, label_span: Span, bottom_y: float
 ) -> list[go.Bar]:
     """A pale band for each fault, and its name.
 
     Args:
         faults: The faults to draw.
         window: The time span to which the bands are clipped.
-        names: The two y values between which the names lie. The bands begin at the first.
-        foot: The y value at which the bands end.
+        label_span: The two y values between which the labels lie. The bands begin at the first.
+        bottom_y: The y value at which the bands end.
     """
     begins = [max(fault.begin_ms, window[0]) for fault in faults]
     lengths = [
@@ -55,10 +55,10 @@ def fault_bars(
         )
 
     return [
-        bars("faults", names[0], foot).update(
+        bars("faults", label_span[0], bottom_y).update(
             marker={"color": RED, "opacity": 0.1, "line_width": 0}, hoverinfo="skip"
         ),
-        bars("fault labels", *names).update(
+        bars("fault labels", *label_span).update(
             BAR_LABEL,
             marker={"color": CLEAR, "line_width": 0},
             text=[plain(fault.label) for fault in faults],

@@ -1,6 +1,6 @@
 """The results of campaigns: how a measure depends on a parameter, and how it is distributed."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import cycle
 from typing import Any
 
@@ -17,7 +17,7 @@ from widgets.figures.canvas import Figure, Numbers, canvas, empty
 from widgets.palette import LINE_COLOURS
 
 SYMBOLS = ("circle", "square", "diamond", "triangle-up", "triangle-down")  # for print in grey
-POINTS = 200
+POINTS = 200  # the maximum number of points in the line of a distribution
 Z_95 = 1.96  # standard errors on each side of a 95 % interval
 
 
@@ -37,22 +37,23 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
     Raises:
         ConfigError: A column is missing, or `y` is not numeric.
     """
-    names = _column_names(by)
-    check_columns(table, x, y, *names)
-    known = table.dropna(subset=[x, y])
-    if known.empty:
+    group_columns = _column_names(by)
+    check_columns(table, x, y, *group_columns)
+    complete_rows = table.dropna(subset=[x, y])
+    if complete_rows.empty:
         return empty(f"no run has a value of {y}")
     is_share = pd.api.types.is_bool_dtype(table[y])
-    summary = _share if is_share else _spread
+    summarise = _share if is_share else _spread
     # Numbers are sorted and joined by lines. Categories keep the campaign's order, without lines.
     is_numeric = pd.api.types.is_numeric_dtype(table[x])
     mode = "lines+markers" if is_numeric else "markers"
     lines = []
-    groups = known.groupby(names, sort=False, dropna=False) if names else [((y,), known)]
-    for symbol, (cells, runs) in zip(cycle(SYMBOLS), groups, strict=False):
-        rows = [(at, *summary(one[y])) for at, one in runs.groupby(x, sort=is_numeric)]
-        at, low, middle, high = zip(*rows, strict=True)
-        bars = {
+    groups = _grouped_runs(complete_rows, group_columns, y)
+    for symbol, (group_values, runs) in zip(cycle(SYMBOLS), groups, strict=False):
+        groups_by_x = runs.groupby(x, sort=is_numeric)
+        rows = [(x_value, *summarise(runs_at_x[y])) for x_value, runs_at_x in groups_by_x]
+        x_values, low, middle, high = zip(*rows, strict=True)
+        error_bars = {
             "array": np.subtract(high, middle),
             "arrayminus": np.subtract(middle, low),
             "thickness": 1.2,
@@ -60,12 +61,12 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
         }
         lines.append(
             go.Scatter(
-                x=at,
+                x=x_values,
                 y=middle,
-                name=", ".join(map(str, cells)),
+                name=", ".join(map(str, group_values)),
                 mode=mode,
                 marker={"symbol": symbol, "size": 7},
-                error_y={"type": "data", **bars},
+                error_y={"type": "data", **error_bars},
             )
         )
     if is_share:
@@ -77,8 +78,8 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
         f"{y} by {x}",
         note,
         height=360,
-        showlegend=bool(names),
-        legend={"title": ", ".join(map(str, names))},
+        showlegend=bool(group_columns),
+        legend={"title": ", ".join(map(str, group_columns))},
         xaxis={"title": x, "showgrid": False},
         yaxis={"title": y, "rangemode": "tozero", "tickformat": "~%" if is_share else ""},
     )
@@ -87,23 +88,33 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
 def _column_names(by: object) -> list[Any]:
     if by is None:
         return []
-    given = as_list(by)
-    return [by] if given is None else given
+    names = as_list(by)
+    return [by] if names is None else names
+
+
+def _grouped_runs(
+    table: pd.DataFrame, columns: list[Any], name: str
+) -> Iterable[tuple[Any, pd.DataFrame]]:
+    """The runs, grouped by their values in `columns`. Without columns, one group called `name`."""
+    if not columns:
+        return [((name,), table)]
+    return table.groupby(columns, sort=False, dropna=False)
 
 
 def _numbers(values: "pd.Series[float]") -> Numbers:
     """The values without missing ones. Raises ConfigError for texts."""
-    known = values.dropna()
+    present_values = values.dropna()
     try:
-        return np.asarray(known, dtype=np.float64)
+        return np.asarray(present_values, dtype=np.float64)
     except ValueError:
         raise ConfigError(
-            f"{values.name} has text such as {short_repr(known.iloc[0])}, "
+            f"{values.name} has text such as {short_repr(present_values.iloc[0])}, "
             "and this figure needs numbers"
         ) from None
 
 
 def _spread(values: "pd.Series[float]") -> tuple[float, float, float]:
+    """The 5th percentile, the median and the 95th percentile."""
     low, middle, high = np.percentile(_numbers(values), [5, 50, 95])
     return low, middle, high
 
@@ -113,12 +124,12 @@ def _share(values: "pd.Series[bool]") -> tuple[float, float, float]:
     count = len(values)
     share = float(values.mean())
     centre = (share + Z_95**2 / (2 * count)) / (1 + Z_95**2 / count)
-    half = (
+    half_width = (
         Z_95
         / (1 + Z_95**2 / count)
         * np.sqrt(share * (1 - share) / count + Z_95**2 / (4 * count**2))
     )
-    return min(centre - half, share), share, max(centre + half, share)
+    return min(centre - half_width, share), share, max(centre + half_width, share)
 
 
 @public_function
@@ -146,12 +157,12 @@ def distributions(
     Raises:
         ConfigError: A column is missing, or `x` is not numeric.
     """
-    names = _column_names(by)
-    check_columns(table, x, *names)
+    group_columns = _column_names(by)
+    check_columns(table, x, *group_columns)
     traces = []
-    groups = table.groupby(names, sort=False, dropna=False) if names else [((x,), table)]
-    for colour, (cells, runs) in zip(cycle(LINE_COLOURS), groups, strict=False):
-        label = ", ".join(map(str, cells))
+    groups = _grouped_runs(table, group_columns, x)
+    for colour, (group_values, runs) in zip(cycle(LINE_COLOURS), groups, strict=False):
+        label = ", ".join(map(str, group_values))
         values = _numbers(runs[x])
         if not values.size:
             continue
@@ -162,14 +173,18 @@ def distributions(
             "line": {"color": colour, "width": 2},
         }
         traces.append(go.Scatter(**line, name=label, legendgroup=label, mode="lines"))
-        name = cells if len(cells) > 1 else cells[0]
-        if published and name in published:
-            points = published[name].within_ms
+        group_key = group_values if len(group_values) > 1 else group_values[0]
+        if published and group_key in published:
+            points = published[group_key].within_ms
             marker = {"color": colour, "size": 7, "symbol": "circle-open", "line": {"width": 2}}
-            circles = {"name": f"{label}, published", "legendgroup": label, "showlegend": False}
+            legend_props = {
+                "name": f"{label}, published",
+                "legendgroup": label,
+                "showlegend": False,
+            }
             traces.append(
                 go.Scatter(
-                    x=[*points.values()], y=[*points], mode="markers", marker=marker, **circles
+                    x=[*points.values()], y=[*points], mode="markers", marker=marker, **legend_props
                 )
             )
     return canvas(
@@ -177,8 +192,8 @@ def distributions(
         title or f"Distribution of {x}",
         "Lines: these runs. Circles: published results." if published else "",
         height=380,
-        showlegend=bool(names),
-        legend={"title": ", ".join(names)},
+        showlegend=bool(group_columns),
+        legend={"title": ", ".join(group_columns)},
         xaxis={"title": x, "type": "log" if log else "linear"},
         yaxis={"title": "share of runs", "ticksuffix": " %"},
     )

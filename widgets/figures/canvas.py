@@ -79,10 +79,10 @@ BARS: Props = {"barmode": "overlay", "uniformtext": {"minsize": 11, "mode": "hid
 """Layout settings that hide a label if it does not fit its bar."""
 
 NOTE_CHARACTERS = 78
-"""The length of a line below the title. This many characters fit beside a docked lab."""
+"""The length of a line of the note below a title. This many characters fit beside a docked lab."""
 
 NOTE_PX = 16
-"""The height of such a line."""
+"""The height of a line of that note."""
 
 LEGEND: Props = {"orientation": "h", "x": 0, "y": 0, "yref": "container", "yanchor": "bottom"}
 """A legend below the figure, which wraps in a narrow one."""
@@ -98,16 +98,16 @@ def canvas(traces: list[Any], title: str, note: str = "", **layout: Any) -> Figu
         **layout: Plotly's layout properties. A height includes the title and the note.
     """
     lines = [plain(line) for part in note.splitlines() for line in wrap(part, NOTE_CHARACTERS)]
-    # each line ends with a break, since plotly sets a single one too low
+    # Each line ends with a break, since plotly places a subtitle without one too low.
     heading = {"text": title, "subtitle": {"text": "".join(f"{line}<br>" for line in lines)}}
     figure = go.Figure(traces, {"template": TEMPLATE, "title": heading, "showlegend": False})
     return figure.update_layout({"margin_t": 40 + NOTE_PX * len(lines), **layout})
 
 
-def empty(words: str) -> Figure:
+def empty(message: str) -> Figure:
     """A figure that only says why there is nothing to show."""
     note = {
-        "text": words,
+        "text": message,
         "showarrow": False,
         "xref": "paper",
         "yref": "paper",
@@ -115,8 +115,8 @@ def empty(words: str) -> Figure:
         "y": 0.5,
         "font": {"size": 13, "color": GREY},
     }
-    hidden = {"visible": False}
-    return canvas([], "", height=120, xaxis=hidden, yaxis=hidden, annotations=[note])
+    hidden_axis = {"visible": False}
+    return canvas([], "", height=120, xaxis=hidden_axis, yaxis=hidden_axis, annotations=[note])
 
 
 def plain(text: str) -> str:

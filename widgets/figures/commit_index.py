@@ -35,10 +35,12 @@ from widgets.text.labels import commit_title
 
 LANE_PX = 16
 PADDING_PX = 8
-MOST_BANDS = 30
+MAX_BANDS = 30
 """The maximum number of leaders, and of faults. More would be unreadable and slow to draw."""
 
-LEFT_OUT = "earlier leaders and faults are not shown", "not shown"
+OMISSION_LABELS = "earlier leaders and faults are not shown", "not shown"
+"""The long and the short label of the band that stands for those beyond MAX_BANDS."""
+
 HOVER = "%{fullData.name}: index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
 
 
@@ -82,13 +84,13 @@ class CommitIndexes(Lines):
         self._bands = BandReader()
 
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
-        sampled = self._sample(frame, zoom)
+        sampled_lines = self._sample(frame, zoom)
         now_ms = frame.view.at_ms
         series = self._bands.up_to(frame.trace, now_ms)
         steps = sampled_steps(self.samples, series)
         lines = {name: step_line(steps[name], now_ms) for name in steps}
         from_ms, to_ms = (zoom[0], min(zoom[1], now_ms)) if zoom else (0.0, now_ms)
-        points = (point for line in (*sampled.values(), *lines.values()) for point in line)
+        points = (point for line in (*sampled_lines.values(), *lines.values()) for point in line)
         values = [
             index for at_ms, index in points if from_ms <= at_ms <= to_ms and not isnan(index)
         ]
@@ -97,13 +99,13 @@ class CommitIndexes(Lines):
         lanes = _lanes(series, from_ms, to_ms)
         lines_px = room.scaled(max(self._lines_px, ROW_PX * len(lines), 2 * LANE_PX * len(lanes)))
         right_px = number_px(high) + NAMES_PX
-        axis = zoom or whole_run(frame)
+        time_span = zoom or whole_run(frame)
         lane_px = room.scaled(LANE_PX)
-        pixel = (high - low) / (lines_px - 2 * PADDING_PX)  # in units of the y axis
-        bottom = low - PADDING_PX * pixel
-        top = high + PADDING_PX * pixel
-        rows = {
-            top + (len(lanes) - place - 0.5) * lane_px * pixel: lane
+        units_per_px = (high - low) / (lines_px - 2 * PADDING_PX)
+        bottom = low - PADDING_PX * units_per_px
+        top = high + PADDING_PX * units_per_px
+        lanes_by_y = {
+            top + (len(lanes) - place - 0.5) * lane_px * units_per_px: lane
             for place, lane in enumerate(lanes)
         }
         restarts = restart_rings(lines)
@@ -115,22 +117,24 @@ class CommitIndexes(Lines):
             height_px=lines_px + lane_px * len(lanes),
             right_px=room.scaled(right_px),
             traces=[
-                *_band_traces(rows, now_ms, (from_ms, to_ms), (bottom, top), lane_px * pixel),
-                _band_labels(rows, axis, to_ms, room, right_px),
+                *_band_traces(
+                    lanes_by_y, now_ms, (from_ms, to_ms), (bottom, top), lane_px * units_per_px
+                ),
+                _band_labels(lanes_by_y, time_span, to_ms, room, right_px),
                 *server_traces(lines, frame.view.leader),
                 restarts,
-                server_labels(lines, low, pixel, room.text_px),
+                server_labels(lines, low, units_per_px, room.text_px),
             ],
-            xaxis=time_axis(axis, room, right_px),
+            xaxis=time_axis(time_span, room, right_px),
             yaxis={
-                "range": [bottom, top + len(lanes) * lane_px * pixel],
+                "range": [bottom, top + len(lanes) * lane_px * units_per_px],
                 "tickvals": _ticks(low, high),
             },
         )
 
     def table(self, view: ClusterView) -> pd.DataFrame:
-        long = super().table(view).melt("at_ms", var_name="server", value_name="commit_index")
-        return long.astype({"server": "str", "commit_index": "Int64"})
+        long_table = super().table(view).melt("at_ms", var_name="server", value_name="commit_index")
+        return long_table.astype({"server": "str", "commit_index": "Int64"})
 
     def forget(self) -> None:
         super().forget()
@@ -138,69 +142,77 @@ class CommitIndexes(Lines):
 
 
 def _lanes(series: TimelineSeries, from_ms: float, to_ms: float) -> list[Sequence[CommitBar]]:
-    """The lanes from top to bottom."""
-    kinds = commit_bars(series, from_ms, to_ms)
-    left_out = [bar.begin_ms for bars in kinds for bar in bars[:-MOST_BANDS]]
-    since_ms = max([series.since_ms, *left_out])
-    leaders, faults = ([bar for bar in bars if bar.end_ms > since_ms] for bars in kinds)
+    """The lanes of leaders and of faults in this time span, from top to bottom."""
+    bars_by_kind = commit_bars(series, from_ms, to_ms)
+    omitted_starts_ms = [bar.begin_ms for bars in bars_by_kind for bar in bars[:-MAX_BANDS]]
+    since_ms = max([series.since_ms, *omitted_starts_ms])
+    leaders, faults = ([bar for bar in bars if bar.end_ms > since_ms] for bars in bars_by_kind)
     leader_lanes = in_lanes(leaders) or ((),)  # one lane is reserved even without a leader
     lanes: list[Sequence[CommitBar]] = [*leader_lanes, *in_lanes(faults)]
     if since_ms > max(from_ms, 0):
-        lanes.append([CommitBar(0.0, since_ms, LEFT_OUT)])
+        lanes.append([CommitBar(0.0, since_ms, OMISSION_LABELS)])
     return lanes
 
 
 def _is_fault(band: CommitBar) -> bool:
-    return band.leader is None and band.labels != LEFT_OUT
+    return band.leader is None and band.labels != OMISSION_LABELS
 
 
 def _band_traces(
-    rows: dict[float, Sequence[CommitBar]], now_ms: float, times: Span, area: Span, height: float
+    lanes_by_y: dict[float, Sequence[CommitBar]],
+    now_ms: float,
+    time_span: Span,
+    y_span: Span,
+    lane_height: float,
 ) -> Iterator[PlotlyTrace]:
     """The bands, and a tint behind the lines during each fault.
 
     Args:
-        rows: The lanes by their y values.
+        lanes_by_y: The lanes by their y values.
         now_ms: The moment shown.
-        times: The time span that is shown.
-        area: The y values of the bottom and the top of the lines.
-        height: The height of a lane, in units of the y axis.
+        time_span: The time span that is shown.
+        y_span: The y values of the bottom and the top of the lines.
+        lane_height: The height of a lane, in units of the y axis.
     """
-    shown = list[Rectangle]()
+    rectangles = list[Rectangle]()
     tints = list[Rectangle]()
-    for y, lane in rows.items():
+    for y, lane in lanes_by_y.items():
         for band in lane:
-            left = max(band.begin_ms, times[0])
-            right = min(band.end_ms, times[1])
+            left = max(band.begin_ms, time_span[0])
+            right = min(band.end_ms, time_span[1])
             if _is_fault(band):
                 fill = pale(RED, 0.12)
-                tints.append(Rectangle(sum(area) / 2, left, right, fill=pale(RED, 0.06)))
+                tints.append(Rectangle(sum(y_span) / 2, left, right, fill=pale(RED, 0.06)))
             else:
                 fill = SHADE if band.term is None else term_tint(band.term)
-            until = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
-            hover = f"{plain(band.labels[0])}<br>from {band.begin_ms:,.0f} {until}"
-            shown.append(Rectangle(y, left, right, "", hover, fill))
-    yield boxes("tints of faults", tints, area[1] - area[0], hoverinfo="skip")
-    yield boxes("leaders and faults", shown, 0.9 * height)
+            end_text = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
+            hover = f"{plain(band.labels[0])}<br>from {band.begin_ms:,.0f} {end_text}"
+            rectangles.append(Rectangle(y, left, right, "", hover, fill))
+    yield boxes("tints of faults", tints, y_span[1] - y_span[0], hoverinfo="skip")
+    yield boxes("leaders and faults", rectangles, 0.9 * lane_height)
 
 
 def _band_labels(
-    rows: dict[float, Sequence[CommitBar]], axis: Span, to_ms: float, room: Room, right_px: int
+    lanes_by_y: dict[float, Sequence[CommitBar]],
+    time_span: Span,
+    to_ms: float,
+    room: Room,
+    right_px: int,
 ) -> PlotlyTrace:
-    """The labels that fit the bands up to `to_ms`, on a time axis with the range `axis`."""
-    from_ms = axis[0]
+    """The labels that fit the bands up to `to_ms`, on a time axis with the range `time_span`."""
+    from_ms = time_span[0]
     width_px = max(room.width_px - LEFT_PX - room.scaled(right_px), 1)
-    pixel_ms = (axis[1] - from_ms) / width_px * room.text_px / SMALLEST_TEXT_PX
-    data: Props = {"x": [], "y": [], "text": [], "textfont.color": []}
-    for y, lane in rows.items():
+    pixel_ms = (time_span[1] - from_ms) / width_px * room.text_px / SMALLEST_TEXT_PX
+    props: Props = {"x": [], "y": [], "text": [], "textfont.color": []}
+    for y, lane in lanes_by_y.items():
         labels = place_labels(lane, lambda at_ms: max(at_ms - from_ms, 0) / pixel_ms, to_ms)
         for band, (start, label) in zip(lane, labels, strict=True):
-            data["x"].append(from_ms + start * pixel_ms)
-            data["y"].append(y)
-            data["text"].append(plain(label))
-            data["textfont.color"].append(RED if _is_fault(band) else GREY)
+            props["x"].append(from_ms + start * pixel_ms)
+            props["y"].append(y)
+            props["text"].append(plain(label))
+            props["textfont.color"].append(RED if _is_fault(band) else GREY)
     style = {"type": "scatter", "mode": "text", "textposition": "middle right", "hoverinfo": "skip"}
-    return PlotlyTrace("labels", style, data)
+    return PlotlyTrace("labels", style, props)
 
 
 def step_line(steps: Sequence[Step], end_ms: float) -> Line:
@@ -217,32 +229,32 @@ def server_traces(lines: dict[str, Line], leader: str | None) -> Iterator[Plotly
     """A thin line for each server, and a thick one over the leader's."""
     for name, line in lines.items():
         yield step_trace(name, line, {"color": SERVER_LINE, "width": 1.25}, hovertemplate=HOVER)
-    leading = lines[leader] if leader else []
-    yield step_trace("leader", leading, {"color": GREY, "width": 2.25}, hoverinfo="skip")
+    leader_line = lines[leader] if leader else []
+    yield step_trace("leader", leader_line, {"color": GREY, "width": 2.25}, hoverinfo="skip")
 
 
 def server_labels(
-    lines: dict[str, Line], low: float, pixel: float, text_px: float = SMALLEST_TEXT_PX
+    lines: dict[str, Line], low: float, units_per_px: float, text_px: float = SMALLEST_TEXT_PX
 ) -> PlotlyTrace:
     """The commit indexes and names of the running servers. A crashed one is named by its band.
 
     Args:
         lines: The servers' lines, which all end at the same moment.
         low: The lowest index of the axis. Plotly would hide a label below the axis.
-        pixel: The height of a pixel, in units of the y axis.
+        units_per_px: The height of a pixel, in units of the y axis.
         text_px: The size of the text.
     """
     end_ms = max(line[-1][0] for line in lines.values())
     commits = {name: int(line[-1][1]) for name, line in lines.items() if not isnan(line[-1][1])}
     digits = len(str(max(commits.values(), default=0)))
-    unit = pixel * text_px / SMALLEST_TEXT_PX
-    data: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
-    for label in commit_labels(commits, lambda index: (low - index) / unit, bottom=0):
+    units_per_label_px = units_per_px * text_px / SMALLEST_TEXT_PX
+    props: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
+    for label in commit_labels(commits, lambda index: (low - index) / units_per_label_px, bottom=0):
         middle = label.y + ROW_PX * (len(label.rows) - 1) / 2
-        data["x"].append(end_ms)
-        data["y"].append(low - middle * unit)
-        data["text"].append(_label_text(label, digits))
-    return label_trace(data, weight=400)
+        props["x"].append(end_ms)
+        props["y"].append(low - middle * units_per_label_px)
+        props["text"].append(_label_text(label, digits))
+    return label_trace(props, weight=400)
 
 
 def _label_text(label: CommitLabel, digits: int) -> str:
@@ -257,21 +269,21 @@ def _label_text(label: CommitLabel, digits: int) -> str:
 
 def restart_rings(lines: dict[str, Line]) -> PlotlyTrace:
     """A ring where a line continues after a gap."""
-    data: Props = {"x": [], "y": [], "hovertext": []}
+    props: Props = {"x": [], "y": [], "hovertext": []}
     for name, line in lines.items():
         since_first_value = dropwhile(lambda point: isnan(point[1]), line)
-        for (_, before), (at_ms, value) in pairwise(since_first_value):
-            if isnan(before) and not isnan(value):
-                data["x"].append(at_ms)
-                data["y"].append(value)
-                data["hovertext"].append(f"{name} has restarted")
+        for (_, previous_value), (at_ms, value) in pairwise(since_first_value):
+            if isnan(previous_value) and not isnan(value):
+                props["x"].append(at_ms)
+                props["y"].append(value)
+                props["hovertext"].append(f"{name} has restarted")
     marker = {"symbol": "circle-open", "size": 7, "color": GREY, "line": {"width": 1.5}}
     style = {"type": "scatter", "mode": "markers", "marker": marker, "hoverinfo": "text"}
-    return PlotlyTrace("restarts", {**style, "cliponaxis": False}, data)
+    return PlotlyTrace("restarts", {**style, "cliponaxis": False}, props)
 
 
 def _ticks(low: float, high: float) -> list[int]:
-    """Up to five round numbers. Plotly's own would go on into the lanes."""
+    """Up to five round numbers for the y axis. Plotly's own ticks would extend into the lanes."""
     power = 10 ** int(log10((high - low) / 4))
     step = next(power * factor for factor in (1, 2, 5, 10) if 4 * power * factor >= high - low)
     return list(range(ceil(low / step) * step, int(high) + 1, step))

@@ -47,26 +47,27 @@ SLATE = "#5b6770"
 PAPER = "#ffffff"
 INK = "#1f2a33"
 SEAM = "#dfe3e8"
-PALE = 0.35
-ROW = 38
-BOTTOM = 40
+
+PALE_OPACITY = 0.35
+ROW_PX = 38
+BOTTOM_PX = 40
 
 # These four are shares of a row's height.
-FAULT_NAMES = 0.7
-BAR = 0.62
-DISC = 0.37
-OPEN_BAR = 0.12
+FAULT_LABEL_HEIGHT = 0.7
+BAR_HEIGHT = 0.62
+DISC_OFFSET = 0.37
+OPEN_BAR_HEIGHT = 0.12
 """An operation without an outcome overlaps its client's later ones, so its bar is thin."""
 
-KEY = "Filled: write. Hollow: read or failed write. Circle: linearization point."
+LEGEND_TEXT = "Filled: write. Hollow: read or failed write. Circle: linearization point."
 LONGEST_SENTENCE = 180
 
 MAX_OPERATIONS = 2_000
 
-NUMBERED = 60
+MAX_NUMBERED = 60
 """The maximum number of operations that get numbered discs."""
 
-WORDS = {
+VERDICT_TITLES = {
     Verdict.LINEARIZABLE: "✓ Linearizable",
     Verdict.NOT_LINEARIZABLE: "✗ Not linearizable",
     Verdict.UNKNOWN: "? Unknown",
@@ -96,10 +97,10 @@ def _shown_operations(
     """At most MAX_OPERATIONS: those before the contradiction, or the latest."""
     if len(operations) <= MAX_OPERATIONS:
         return operations
-    last = len(operations)
+    wanted_end = len(operations)
     if result.cannot_follow:
-        last = operations.index(result.cannot_follow) + MAX_OPERATIONS // 10
-    end = min(max(last, MAX_OPERATIONS), len(operations))
+        wanted_end = operations.index(result.cannot_follow) + MAX_OPERATIONS // 10
+    end = min(max(wanted_end, MAX_OPERATIONS), len(operations))
     return operations[end - MAX_OPERATIONS : end]
 
 
@@ -118,110 +119,120 @@ class _HistoryPlot:
         self._result = result
         self._stale_read_count = sum(operation.stale for operation in operations)
         self._background = background
-        shown = _shown_operations(operations, result)
-        self._operations = shown
-        positions = [at for operation in shown for at in (operation.began, operation.ended)]
-        last = max(filter(isfinite, positions), default=0.0)
-        shows_the_end = shown[-1:] == operations[-1:]
+        visible_operations = _shown_operations(operations, result)
+        self._operations = visible_operations
+        positions = [
+            position
+            for operation in visible_operations
+            for position in (operation.began, operation.ended)
+        ]
+        last_position = max(filter(isfinite, positions), default=0.0)
+        shows_the_end = visible_operations[-1:] == operations[-1:]
         if shows_the_end:
-            self._end = background.end_ms or last + 1
+            self._end_ms = background.end_ms or last_position + 1
         else:
-            self._end = self._at(last)
-        self._begin = self._at(shown[0].began) if shown else 0.0
-        self._lanes = len(background.lanes)
-        clients = dict.fromkeys(operation.client for operation in shown)
-        self._row_of = {client: self._lanes + row for row, client in enumerate(clients)}
-        self._rows = self._lanes + len(clients)
-        self._top = -FAULT_NAMES if background.faults else 0.0
-        self._placed = set(result.longest_prefix)
+            self._end_ms = self._time_of(last_position)
+        self._begin_ms = self._time_of(visible_operations[0].began) if visible_operations else 0.0
+        self._lane_count = len(background.lanes)
+        clients = dict.fromkeys(operation.client for operation in visible_operations)
+        self._row_of = {client: self._lane_count + row for row, client in enumerate(clients)}
+        self._row_count = self._lane_count + len(clients)
+        self._top = -FAULT_LABEL_HEIGHT if background.faults else 0.0
+        self._ordered_operations = set(result.longest_prefix)
 
     def figure(self) -> Figure:
-        window = (self._begin, self._end)
-        names = (self._top, 0)
+        window = (self._begin_ms, self._end_ms)
+        label_span = (self._top, 0)
         traces = [
-            *fault_bars(self._background.faults, window, names, self._rows),
+            *fault_bars(self._background.faults, window, label_span, self._row_count),
             *self._leader_bars(),
             *self._operation_bars(),
-            *self._order(),
+            *self._order_traces(),
         ]
-        title = WORDS[self._result.verdict]
+        title = VERDICT_TITLES[self._result.verdict]
         sentence = clip(self._result.sentence, LONGEST_SENTENCE)
         if self._result.verdict is Verdict.LINEARIZABLE and self._stale_read_count:
             title = f"? {counted(self._stale_read_count, 'read')} not checked"
             sentence = "without the reads that may be stale, the history is linearizable"
-        note = f"{sentence[:1].upper()}{sentence[1:]}.\n{KEY}"
+        note = f"{sentence[:1].upper()}{sentence[1:]}.\n{LEGEND_TEXT}"
         figure = canvas(traces, title, note, **BARS, **self._layout())
-        height = figure.layout.margin.t + BOTTOM + ROW * (self._rows - self._top)
+        height = figure.layout.margin.t + BOTTOM_PX + ROW_PX * (self._row_count - self._top)
         return figure.update_layout(height=height)
 
     def _layout(self) -> dict[str, Any]:
-        names = ["leader" if lane == 0 else "" for lane in range(self._lanes)]
+        names = ["leader" if lane == 0 else "" for lane in range(self._lane_count)]
         names += map(plain, self._row_of)
         rows = {
-            "tickvals": [row + 0.5 for row in range(self._rows)],
+            "tickvals": [row + 0.5 for row in range(self._row_count)],
             "ticktext": names,
-            "range": [self._rows, self._top],
+            "range": [self._row_count, self._top],
         }
         return {
             "title_font_color": RED if self._result.cannot_follow else None,
-            "annotations": self._contradiction(),
+            "annotations": self._contradiction_annotations(),
             "xaxis": {
                 **TIME_AXIS,
-                "range": [self._begin, self._end + 0.005 * (self._end - self._begin)],
+                "range": [self._begin_ms, self._end_ms + 0.005 * (self._end_ms - self._begin_ms)],
             },
             "yaxis": {"showgrid": False, **rows, "fixedrange": True},
         }
 
-    def _contradiction(self) -> list[dict[str, Any]]:
-        """The contradicting operation in words, beside its bar, which may be too short for them."""
+    def _contradiction_annotations(self) -> list[dict[str, Any]]:
+        """A label beside the bar of the contradicting operation, which may be too short for it."""
         operation = self._result.cannot_follow
         if operation is None:
             return []
-        begin = self._at(operation.began)
-        end = self._at(operation.ended)
-        is_late = begin + end > self._begin + self._end
-        place = {"x": begin, "xanchor": "right"} if is_late else {"x": end, "xanchor": "left"}
+        begin = self._time_of(operation.began)
+        end = self._time_of(operation.ended)
+        is_in_right_half = begin + end > self._begin_ms + self._end_ms
+        placement = (
+            {"x": begin, "xanchor": "right"} if is_in_right_half else {"x": end, "xanchor": "left"}
+        )
         return [
             {
-                **place,
-                "y": self._middle(operation),
-                "text": self._words(operation),
+                **placement,
+                "y": self._y_of(operation),
+                "text": self._operation_text(operation),
                 "font": {"size": 11, "color": RED},
                 "showarrow": False,
             }
         ]
 
-    # ---- behind the operations
+    # ---- leaders
 
     def _leader_bars(self) -> list[Any]:
-        shown = [
+        leaderships = [
             (lane, leadership)
             for lane, periods in enumerate(self._background.lanes)
             for leadership in periods
         ]
         hovers = []
-        for _, leadership in shown:
-            when = period(leadership.begin_ms, leadership.end_ms)
-            hovers.append(f"{leadership.leader} led term {leadership.term}<br>{when}")
+        for _, leadership in leaderships:
+            period_text = period(leadership.begin_ms, leadership.end_ms)
+            hovers.append(f"{leadership.leader} led term {leadership.term}<br>{period_text}")
         texts = {
-            "text": [f"{leadership.leader} · term {leadership.term}" for _, leadership in shown],
+            "text": [
+                f"{leadership.leader} · term {leadership.term}" for _, leadership in leaderships
+            ],
             "hovertext": hovers,
             "insidetextfont": {"color": GREY, "size": 11},
         }
-        place = self._spans((leadership.begin_ms, leadership.end_ms) for _, leadership in shown)
+        geometry = self._bar_geometry(
+            (leadership.begin_ms, leadership.end_ms) for _, leadership in leaderships
+        )
         marker = {
-            "color": [term_tint(leadership.term or 0) for _, leadership in shown],
+            "color": [term_tint(leadership.term or 0) for _, leadership in leaderships],
             "line": {"width": 0},
         }
-        y = [lane + 0.5 for lane, _ in shown]
+        y = [lane + 0.5 for lane, _ in leaderships]
         return [
             go.Bar(
                 name="leaders",
-                **place,
+                **geometry,
                 **texts,
                 **BAR_LABEL,
                 y=y,
-                width=BAR,
+                width=BAR_HEIGHT,
                 marker=marker,
             )
         ]
@@ -229,38 +240,49 @@ class _HistoryPlot:
     # ---- operations
 
     def _operation_bars(self) -> list[Any]:
-        shown = self._operations
-        colours = [RED if operation == self._result.cannot_follow else SLATE for operation in shown]
-        hollow = [
+        operations = self._operations
+        colours = [
+            RED if operation == self._result.cannot_follow else SLATE for operation in operations
+        ]
+        hollow_flags = [
             colour != RED and (isinstance(operation.command, Get) or operation.ok is False)
-            for operation, colour in zip(shown, colours, strict=True)
+            for operation, colour in zip(operations, colours, strict=True)
         ]
         # a light outline separates filled bars that touch
         outlines = [
-            colour if empty or operation.ok is None else SEAM
-            for operation, empty, colour in zip(shown, hollow, colours, strict=True)
+            colour if is_hollow or operation.ok is None else SEAM
+            for operation, is_hollow, colour in zip(operations, hollow_flags, colours, strict=True)
         ]
         texts = {
-            "text": [self._bar_label(operation) for operation in shown],
-            "hovertext": [self._hover(operation) for operation in shown],
-            "insidetextfont": {"size": 11, "color": [GREY if empty else PAPER for empty in hollow]},
+            "text": [self._bar_label(operation) for operation in operations],
+            "hovertext": [self._hover(operation) for operation in operations],
+            "insidetextfont": {
+                "size": 11,
+                "color": [GREY if is_hollow else PAPER for is_hollow in hollow_flags],
+            },
         }
         marker = {
             "color": [
-                CLEAR if empty else colour for empty, colour in zip(hollow, colours, strict=True)
+                CLEAR if is_hollow else colour
+                for is_hollow, colour in zip(hollow_flags, colours, strict=True)
             ],
             "line": {"color": outlines, "width": 1.5},
-            "opacity": [PALE if self._is_pale(operation) else 1.0 for operation in shown],
+            "opacity": [
+                PALE_OPACITY if self._is_pale(operation) else 1.0 for operation in operations
+            ],
         }
-        place = self._spans(
-            (self._at(operation.began), self._at(operation.ended)) for operation in shown
+        geometry = self._bar_geometry(
+            (self._time_of(operation.began), self._time_of(operation.ended))
+            for operation in operations
         )
-        width = [OPEN_BAR if operation.ok is None else BAR for operation in shown]
-        y = [self._middle(operation) for operation in shown]
+        width = [
+            OPEN_BAR_HEIGHT if operation.ok is None else BAR_HEIGHT for operation in operations
+        ]
+        y = [self._y_of(operation) for operation in operations]
         return [
             go.Bar(
                 name="operations",
-                **place,
+                **geometry,
                 **texts,
                 **BAR_LABEL,
                 y=y,
@@ -269,33 +291,36 @@ class _HistoryPlot:
             )
         ]
 
-    def _order(self) -> list[Any]:
+    def _order_traces(self) -> list[Any]:
         """The linearization points, and a line through them."""
-        shown = set(self._operations)
+        visible_operations = set(self._operations)
         order = [
-            (place, operation)
-            for place, operation in enumerate(self._result.longest_prefix, 1)
-            if operation in shown
+            (number, operation)
+            for number, operation in enumerate(self._result.longest_prefix, 1)
+            if operation in visible_operations
         ]
         x = moments(
-            [(self._at(operation.began), self._at(operation.ended)) for _, operation in order]
+            [
+                (self._time_of(operation.began), self._time_of(operation.ended))
+                for _, operation in order
+            ]
         )
         y = [
-            self._middle(operation) + (DISC if operation.ok is not None else 0)
+            self._y_of(operation) + (DISC_OFFSET if operation.ok is not None else 0)
             for _, operation in order
         ]
-        numbered = len(order) <= NUMBERED
-        look = {
-            "size": 13 if numbered else 6,
+        has_numbers = len(order) <= MAX_NUMBERED
+        marker = {
+            "size": 13 if has_numbers else 6,
             "color": PAPER,
             "line": {"width": 1.2, "color": SLATE},
         }
         texts = {
-            "text": [str(place) for place, _ in order],
+            "text": [str(number) for number, _ in order],
             "textfont": {"size": 9, "color": INK},
-            "hovertext": [f"{place}. {self._hover(operation)}" for place, operation in order],
+            "hovertext": [f"{number}. {self._hover(operation)}" for number, operation in order],
         }
-        mode = "markers+text" if numbered else "markers"
+        mode = "markers+text" if has_numbers else "markers"
         return [
             go.Scatter(
                 name="order",
@@ -305,61 +330,65 @@ class _HistoryPlot:
                 line={"width": 1, "color": GREY, "dash": "dot"},
                 hoverinfo="skip",
             ),
-            go.Scatter(name="moments", x=x, y=y, mode=mode, marker=look, hoverinfo="text", **texts),
+            go.Scatter(
+                name="moments", x=x, y=y, mode=mode, marker=marker, hoverinfo="text", **texts
+            ),
         ]
 
-    # ---- pieces
+    # ---- positions and texts
 
-    def _spans(self, spans: Iterable[tuple[float, float]]) -> dict[str, Any]:
+    def _bar_geometry(self, spans: Iterable[tuple[float, float]]) -> dict[str, Any]:
         """Where horizontal bars begin and how long they are.
 
         A bar without an end goes on to the end of the figure.
         """
-        within = [(max(begin, self._begin), min(end, self._end)) for begin, end in spans]
+        clipped_spans = [
+            (max(begin, self._begin_ms), min(end, self._end_ms)) for begin, end in spans
+        ]
         return {
             "orientation": "h",
-            "base": [begin for begin, _ in within],
-            "x": [end - begin for begin, end in within],
+            "base": [begin for begin, _ in clipped_spans],
+            "x": [end - begin for begin, end in clipped_spans],
         }
 
-    def _at(self, position: float) -> float:
+    def _time_of(self, position: float) -> float:
         """The x value of a position in the history."""
-        return self._background.time_of(position) if position < inf else self._end
+        return self._background.time_of(position) if position < inf else self._end_ms
 
-    def _middle(self, operation: Operation) -> float:
+    def _y_of(self, operation: Operation) -> float:
         """The y value of an operation's bar. One without an outcome lies below the others."""
         return self._row_of[operation.client] + (0.46 if operation.ok is not None else 0.9)
 
     def _is_pale(self, operation: Operation) -> bool:
-        return operation not in self._placed and operation != self._result.cannot_follow
+        return operation not in self._ordered_operations and operation != self._result.cannot_follow
 
     def _bar_label(self, operation: Operation) -> str:
         if operation.ok is None or operation == self._result.cannot_follow:
             return ""
-        return self._words(operation)
+        return self._operation_text(operation)
 
     def _hover(self, operation: Operation) -> str:
-        end = inf if operation.ok is None else self._at(operation.ended)
-        notes = [period(self._at(operation.began), end)]
+        end = inf if operation.ok is None else self._time_of(operation.ended)
+        notes = [period(self._time_of(operation.began), end)]
         if operation.stale:
             notes.append("a stale read, which proves nothing")
         elif operation == self._result.cannot_follow:
             notes.append("no order of the operations explains this outcome")
         return "<br>".join([plain(clip(str(operation))), *notes])
 
-    def _words(self, operation: Operation) -> str:
+    def _operation_text(self, operation: Operation) -> str:
         """The text of a bar: the command, and what a read or a custom command returned."""
         command = operation.command
-        words = command_text(command, 10)
+        text = command_text(command, 10)
         is_answered_read = operation.ok is not None and isinstance(command, Get)
         has_result = operation.ok and isinstance(command, Call) and operation.value
         if is_answered_read or has_result:
-            words += f" → {self._found(operation)}"
-        failed = " ✗" if operation.ok is False else ""
-        stale = " stale" if operation.stale else ""
-        return plain(f"{words}{failed}{stale}")
+            text += f" → {self._result_text(operation)}"
+        failure_mark = " ✗" if operation.ok is False else ""
+        stale_mark = " stale" if operation.stale else ""
+        return plain(f"{text}{failure_mark}{stale_mark}")
 
-    def _found(self, operation: Operation) -> str:
+    def _result_text(self, operation: Operation) -> str:
         value = operation.value
         if isinstance(value, str):
             return value_text(value, 12)

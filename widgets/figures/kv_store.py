@@ -47,7 +47,7 @@ class StoreCell(Struct, frozen=True):
     """A key in a running server's store.
 
     Attributes:
-        value: None if it is absent there.
+        value: The key's value, or None if this server does not have the key.
     """
 
     server: ServerId
@@ -62,30 +62,30 @@ class Stores(ShapesPanel):
 
     def __init__(self, keys: list[str] | None = None, *, compact: bool = False) -> None:
         super().__init__(COMPACT_LINES if compact else LINES)
-        self._chosen = keys
+        self._requested_keys = keys
         self._stores = StoreKeys()
-        self._shown: list[str] = []
+        self._visible_keys: list[str] = []
 
     def picture(self, view: ClusterView, space: Space) -> Picture:
         self._stores.follow(view)
-        layout = StoreLayout(self._stores, space, self._chosen)
-        self._shown = layout.keys
+        layout = StoreLayout(self._stores, space, self._requested_keys)
+        self._visible_keys = layout.keys
         return layout.picture
 
     def table(self, view: ClusterView) -> pd.DataFrame:
-        cells = store_cells(view, self._shown)
+        cells = store_cells(view, self._visible_keys)
         table = cell_table(view, cells, {"server": "str", "key": "str"})
         return table.assign(value=value_column([cell.value for cell in cells]))
 
 
 def store_cells(view: ClusterView, keys: list[str]) -> list[StoreCell]:
-    """The keys that are shown, for each running server.
+    """A cell for each of these keys on each running server.
 
     A store is volatile, so a crashed server has none.
     """
-    running = [server for server in view.servers.values() if server.alive]
+    running_servers = [server for server in view.servers.values() if server.alive]
     return [
         StoreCell(server.id, key, read_only_value(server.encoded_store.get(key)))
-        for server in running
+        for server in running_servers
         for key in keys
     ]

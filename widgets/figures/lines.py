@@ -23,7 +23,7 @@ MAX_LINES = 2 * len(LINE_COLOURS)
 """Each colour is used for a solid line and a dotted one."""
 
 MIN_TIME_LABELS = 3
-"""With a lower limit, plotly may label only 0."""
+"""With fewer labels allowed, plotly may label only the time 0."""
 MAX_TIME_LABELS = 5
 
 HEIGHT_PX = 150
@@ -34,7 +34,7 @@ CLOCK_PX = 190  # a live plot shows its time beside the title
 SERVERS_IN_ROW = 3
 """A label that several servers share has this many names in each row."""
 SERVERS_PX = 66
-"""The width of such a label."""
+"""The width of a label that several servers share."""
 
 
 class Lines(Panel):
@@ -64,7 +64,7 @@ class Lines(Panel):
         servers = frame.view.servers
         values = [0.0, *(value for line in lines.values() for _, value in line if not isnan(value))]
         height_px = room.scaled(max(HEIGHT_PX, LABEL_PX * len(lines)))
-        distance = (max(values) - min(values) or 2) * room.scaled(LABEL_PX) / height_px
+        label_distance = (max(values) - min(values) or 2) * room.scaled(LABEL_PX) / height_px
         names = ", ".join(lines)
         if lines.keys() <= servers.keys():
             subject = self._subject or "value"
@@ -74,7 +74,7 @@ class Lines(Panel):
             subject = self._subject if self._subject and len(lines) > 1 else names
             title = names
             right_px = 12 + CHARACTER_PX * min(max(map(len, lines)), NAME_CHARACTERS)
-        if lines.keys() & servers.keys():  # they may share a label
+        if lines.keys() & servers.keys():  # servers may share a label
             right_px = max(right_px, SERVERS_PX)
         problem = failure_text(self.samples)
         if not problem and len(self._names()) > MAX_LINES:
@@ -83,7 +83,7 @@ class Lines(Panel):
             )
         title = clip(title, room.characters_in(room.width_px - CLOCK_PX))
         colours = {name: _colour(position) for position, name in enumerate(lines)}
-        labels = end_labels(lines, colours, servers, distance, room.text_px)
+        labels = end_labels(lines, colours, servers, label_distance, room.text_px)
         return PanelDrawing(
             title=f"<b>{plain(title)}</b>",
             height_px=height_px,
@@ -125,12 +125,12 @@ def time_axis(span: Span, room: Room, right_px: int) -> Props:
     """A time axis for this span, with as many labels as fit beside the right margin."""
     from_ms, to_ms = span
     characters = room.characters_in(room.width_px - LEFT_PX - room.scaled(right_px))
-    fitting = characters // len(f"{to_ms:,.0f} ms")
+    label_count = characters // len(f"{to_ms:,.0f} ms")
     return {
-        # a new `range` would end the person's zoom
+        # Setting `range` would reset the user's zoom.
         "autorangeoptions.minallowed": from_ms,
         "autorangeoptions.maxallowed": to_ms,
-        "nticks": min(max(fitting, MIN_TIME_LABELS), MAX_TIME_LABELS),
+        "nticks": min(max(label_count, MIN_TIME_LABELS), MAX_TIME_LABELS),
     }
 
 
@@ -147,8 +147,8 @@ def line_traces(lines: dict[str, Line]) -> list[PlotlyTrace]:
 
 def step_trace(name: str, line: Line, stroke: Props, **style: object) -> PlotlyTrace:
     x, y = np.array(line).reshape(-1, 2).T
-    look = {"type": "scatter", "mode": "lines", "line": {"shape": "hv", **stroke}}
-    return PlotlyTrace(plain(name), {**look, "cliponaxis": False, **style}, {"x": x, "y": y})
+    base_style = {"type": "scatter", "mode": "lines", "line": {"shape": "hv", **stroke}}
+    return PlotlyTrace(plain(name), {**base_style, "cliponaxis": False, **style}, {"x": x, "y": y})
 
 
 def end_labels(
@@ -169,14 +169,16 @@ def end_labels(
             group = "" if name in servers else name
             groups.setdefault((*end, group), []).append(name)
     now_ms = max((line[-1][0] for line in lines.values()), default=0.0)
-    painted = {
+    coloured_names = {
         name: f'<span style="color:{colour}">{plain(clip(name, NAME_CHARACTERS))}</span>'
         for name, colour in colours.items()
     }
-    data: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
-    floor = inf  # the lower edge of the previous label; they are placed from the top down
-    for (at_ms, value, _), names in sorted(groups.items(), key=lambda item: -item[0][1]):
-        words = [f"\N{NO-BREAK SPACE}{painted[name]}" for name in names]
+    props: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
+    floor = inf  # the lower edge of the previous label, as labels are placed from the top down
+    for group_key in sorted(groups, key=lambda key: -key[1]):
+        at_ms, value, _ = group_key
+        names = groups[group_key]
+        words = [f"\N{NO-BREAK SPACE}{coloured_names[name]}" for name in names]
         starts = range(0, len(words), SERVERS_IN_ROW)
         rows = ["".join(words[start : start + SERVERS_IN_ROW]) for start in starts]
         if at_ms == now_ms:
@@ -184,18 +186,18 @@ def end_labels(
             floor = y - distance * len(rows) / 2
         else:
             y = value - 0.6 * distance  # below the line, since others may continue at its height
-        data["x"].append(at_ms)
-        data["y"].append(y)
-        data["text"].append("<br>".join(rows))
-    return label_trace(data, weight=600)
+        props["x"].append(at_ms)
+        props["y"].append(y)
+        props["text"].append("<br>".join(rows))
+    return label_trace(props, weight=600)
 
 
-def label_trace(data: Props, weight: int) -> PlotlyTrace:
+def label_trace(props: Props, weight: int) -> PlotlyTrace:
     """Texts to the right of the lines' ends, in a font of this weight."""
     font = {"weight": weight}
     style = {"type": "scatter", "mode": "text", "cliponaxis": False, "hoverinfo": "skip"}
     return PlotlyTrace(
-        "names at the ends", {**style, "textposition": "middle right", "textfont": font}, data
+        "names at the ends", {**style, "textposition": "middle right", "textfont": font}, props
     )
 
 

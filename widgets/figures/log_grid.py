@@ -49,7 +49,7 @@ def log_grid(run: Run, at_ms: float | None = None, *, indexes: range | None = No
 
 
 class LogCell(Struct, frozen=True):
-    """An entry of a server.
+    """An entry in one server's log.
 
     Attributes:
         committed: Whether this server knows it to be committed; None while it is crashed.
@@ -69,12 +69,12 @@ class Logs(ShapesPanel):
 
     def __init__(self, indexes: range | None = None, *, compact: bool = False) -> None:
         super().__init__(COMPACT_LINES if compact else LINES)
-        self._chosen = indexes
-        self._shown = range(0)
+        self._requested_indexes = indexes
+        self._visible_indexes = range(0)
 
     def picture(self, view: ClusterView, space: Space) -> Picture:
-        layout = LogLayout(view, space, self._chosen)
-        self._shown = layout.indexes
+        layout = LogLayout(view, space, self._requested_indexes)
+        self._visible_indexes = layout.indexes
         return layout.picture
 
     def table(self, view: ClusterView) -> pd.DataFrame:
@@ -85,7 +85,7 @@ class Logs(ShapesPanel):
             "command": "str",
             "committed": "boolean",
         }
-        return cell_table(view, _cells(with_saved_logs(view), self._shown), types)
+        return cell_table(view, _cells(with_saved_logs(view), self._visible_indexes), types)
 
 
 def _cells(view: ClusterView, indexes: range) -> list[LogCell]:

@@ -1,4 +1,4 @@
-"""A figure of panels below each other, each of which draws a moment of a run.
+"""A figure of panels, one below the other, each of which draws a moment of a run.
 
 A static figure is updated once, and a live plot again and again. An update changes only data, so
 the styles that the user gave the figure stay. Panels return plain data, since plotly's validation
@@ -41,16 +41,16 @@ CHARACTER_EM = 0.64
 """Python can't measure text. This is a digit's width in a wide font; most letters take less."""
 
 SHADE = "rgba(119, 131, 143, 0.16)"
-OWN = "panel"
-"""Marks the traces that updates change. The user may add others."""
+OWN_PREFIX = "panel"
+"""The start of the `meta` of each trace that updates change. The user may add other traces."""
 
 LAYOUT: Props = {
     "template": TEMPLATE,
     "showlegend": False,
     "margin": {"autoexpand": False},
     "barmode": "overlay",
-    "uniformtext": {"mode": "hide"},  # text that does not fit its box
-    "uirevision": OWN,  # the zoom stays
+    "uniformtext": {"mode": "hide"},  # hides text that does not fit its box
+    "uirevision": OWN_PREFIX,  # a constant value keeps the zoom across updates
 }
 CAPTION: Props = {
     "xref": "paper",
@@ -60,14 +60,14 @@ CAPTION: Props = {
     "showarrow": False,
     "text": "",
 }
-STILL: Props = {"fixedrange": True, "showgrid": False, "tickangle": 0}
+FIXED_AXIS: Props = {"fixedrange": True, "showgrid": False, "tickangle": 0}
 
 
 class Room(Struct, frozen=True):
     """The width of a figure, and the size of its text.
 
     Attributes:
-        height_px: The most that an elastic panel should take, if the figure has a given height.
+        height_px: The maximum height of an elastic panel, or None if the figure has no set height.
     """
 
     width_px: int
@@ -83,7 +83,7 @@ class Room(Struct, frozen=True):
         return max(int(width_px / (CHARACTER_EM * self.text_px)), 1)
 
     def scaled(self, length_px: int) -> int:
-        """A length that suits the smallest text, enlarged like the text."""
+        """Enlarge a length that suits the smallest text in proportion to the present text size."""
         return round(length_px * self.text_px / SMALLEST_TEXT_PX)
 
 
@@ -91,8 +91,8 @@ class PlotlyTrace(Struct, frozen=True):
     """A plotly trace.
 
     Attributes:
-        style: Set once, so that the user can change it.
-        data: Set with each update. Its keys are plotly's property paths, such as "marker.color".
+        style: The properties that are set only once, so that the user can change them.
+        data: The properties that each update sets, by plotly's path, such as "marker.color".
     """
 
     name: str
@@ -104,7 +104,7 @@ class PanelDrawing(Struct, frozen=True, kw_only=True):
     """A panel at one moment.
 
     Attributes:
-        height_px: Excludes the title and the axis.
+        height_px: The panel's height, without its title and its axis.
         right_px: The right margin.
         xaxis, yaxis: Updates to the axes.
         problem: An error to show, or "".
@@ -138,11 +138,11 @@ class Panel(ABC):
     samples: Sequence[Sample] = ()
     """The samples of the latest drawing, if it has lines over time."""
     is_elastic: ClassVar[bool] = False
-    """Whether it shows more if it has more height, and is never stretched."""
+    """Whether the panel uses extra height to show more content, instead of being stretched."""
     left_px: ClassVar[int] = LEFT_PX
     axis_px: ClassVar[int] = AXIS_PX
-    xaxis: ClassVar[Props] = STILL
-    yaxis: ClassVar[Props] = STILL
+    xaxis: ClassVar[Props] = FIXED_AXIS
+    yaxis: ClassVar[Props] = FIXED_AXIS
 
     @abstractmethod
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
@@ -157,27 +157,27 @@ class Panel(ABC):
 
 
 class PanelFigure:
-    """These panels from top to bottom, each as high as its content needs."""
+    """A figure with panels from top to bottom, each as high as its content needs."""
 
     def __init__(self, *panels: Panel) -> None:
         self._panels = panels
-        self._numbers = [*map(str, range(len(panels), 1, -1)), ""]
+        self._axis_suffixes = [*map(str, range(len(panels), 1, -1)), ""]
         """Each panel's suffix in plotly's axis names, such as "3", "2", and "" for the lowest."""
         self._text_px: float | None = None
         """The font size that an update set last. Any other size in the figure is the user's."""
         self._view = ClusterView(at_ms=0.0, servers={})
         """The moment that the latest update showed."""
-        self._latest: dict[str, Props] = {}
+        self._latest_props: dict[str, Props] = {}
         """The properties that the latest update set: under "layout", and each trace's `meta`."""
         self._left_px = min(panel.left_px for panel in panels)
         self.figure: Figure = go.Figure(layout=LAYOUT)
         self.figure.layout.margin.l = self._left_px
         caption = {**CAPTION, "xshift": INDENT_PX - self._left_px}
-        for panel, number in zip(panels, self._numbers, strict=True):
-            x = f"x{number}"
-            y = f"y{number}"
-            self.figure.layout[f"xaxis{number}"] = {**panel.xaxis, "anchor": y}
-            self.figure.layout[f"yaxis{number}"] = {**panel.yaxis, "anchor": x}
+        for panel, suffix in zip(panels, self._axis_suffixes, strict=True):
+            x = f"x{suffix}"
+            y = f"y{suffix}"
+            self.figure.layout[f"xaxis{suffix}"] = {**panel.xaxis, "anchor": y}
+            self.figure.layout[f"yaxis{suffix}"] = {**panel.yaxis, "anchor": x}
             self.figure.add_annotation(**caption, yref=f"{y} domain", y=1, yanchor="bottom")
 
     def update(
@@ -199,18 +199,18 @@ class PanelFigure:
         self._view = frame.view
         traces: dict[str, tuple[str, PlotlyTrace]] = {}
         for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
-            number = self._numbers[place]
+            suffix = self._axis_suffixes[place]
             for axis, props in (("xaxis", drawing.xaxis), ("yaxis", drawing.yaxis)):
-                layout |= {f"{axis}{number}.{path}": value for path, value in props.items()}
+                layout |= {f"{axis}{suffix}.{path}": value for path, value in props.items()}
             for trace in drawing.traces:
-                traces[f"{OWN} {panel.name} {trace.name}"] = number, trace
+                traces[f"{OWN_PREFIX} {panel.name} {trace.name}"] = suffix, trace
         self.figure.plotly_relayout(self._record_changes("layout", layout))
         self._put_traces(traces)
         return " ".join(drawing.problem for drawing in drawings if drawing.problem)
 
     @property
     def samples(self) -> list[Sample]:
-        """What the lines of the latest update show."""
+        """The samples that the lines of the latest update show."""
         return [sample for panel in self._panels for sample in panel.samples]
 
     def to_json(self) -> str:
@@ -234,26 +234,32 @@ class PanelFigure:
         width_px = int(layout.width or width_px or DEFAULT_WIDTH_PX)
         text_px = SMALLEST_TEXT_PX + bisect_right(LARGER_TEXT_FROM_PX, width_px)
         if layout.font.size in (None, self._text_px) and layout.font.size != text_px:
-            self._text_px = layout.font.size = text_px
+            layout.font.size = text_px
+            self._text_px = text_px
         return Room(width_px, layout.font.size)
 
     def _draw_within(
         self, height_px: int, frame: Frame, zoom: Span | None, room: Room
     ) -> list[PanelDrawing]:
-        """Draw the panels, of which the elastic ones share the height that the others leave."""
-        elastic = [panel for panel in self._panels if panel.is_elastic]
-        drawn = {it: it.draw(frame, zoom, room) for it in self._panels if it not in elastic}
+        """Draw all panels. The elastic ones share the height that the others leave free."""
+        elastic_panels = [panel for panel in self._panels if panel.is_elastic]
+        drawings = {
+            panel: panel.draw(frame, zoom, room)
+            for panel in self._panels
+            if panel not in elastic_panels
+        }
         free_px = height_px - self._heading_px() - (TITLE_PX + GAP_PX) * len(self._panels)
-        free_px -= sum(it.height_px + panel.axis_px for panel, it in drawn.items())
-        for place, panel in enumerate(elastic):
-            share_px = free_px // (len(elastic) - place)
-            drawn[panel] = panel.draw(frame, zoom, replace(room, height_px=share_px))
-            free_px -= drawn[panel].height_px
-        if len(elastic) > 1 and free_px > room.line_px:  # the first can use what the last has left
-            first = elastic[0]
-            share_px = drawn[first].height_px + free_px
-            drawn[first] = first.draw(frame, zoom, replace(room, height_px=share_px))
-        return [drawn[panel] for panel in self._panels]
+        free_px -= sum(drawing.height_px + panel.axis_px for panel, drawing in drawings.items())
+        for place, panel in enumerate(elastic_panels):
+            share_px = free_px // (len(elastic_panels) - place)
+            drawings[panel] = panel.draw(frame, zoom, replace(room, height_px=share_px))
+            free_px -= drawings[panel].height_px
+        # The first elastic panel can use the height that the last one did not need.
+        if len(elastic_panels) > 1 and free_px > room.line_px:
+            first_panel = elastic_panels[0]
+            share_px = drawings[first_panel].height_px + free_px
+            drawings[first_panel] = first_panel.draw(frame, zoom, replace(room, height_px=share_px))
+        return [drawings[panel] for panel in self._panels]
 
     def _heading_px(self) -> int:
         return HEADING_PX if self.figure.layout.title.text else 0
@@ -270,7 +276,7 @@ class PanelFigure:
             layout[f"annotations[{place}].font.size"] = room.text_px + 1
             left = (panel.left_px - self._left_px) / area_px
             right = 1 - (drawing.right_px - right_px) / area_px
-            layout[f"xaxis{self._numbers[place]}.domain"] = [min(left, 0.4), max(right, 0.5)]
+            layout[f"xaxis{self._axis_suffixes[place]}.domain"] = [min(left, 0.4), max(right, 0.5)]
             top_px = used_px + (TITLE_PX if place else 0)
             bottom_px = top_px + max(drawing.height_px, 1)
             spans.append((top_px, bottom_px))
@@ -283,9 +289,9 @@ class PanelFigure:
             spans[-1] = top, bottom + spare_px
         # Text is in the margins, which keep their size if the browser stretches the figure.
         last_px = spans[-1][1]
-        for number, span in zip(self._numbers, spans, strict=True):
+        for suffix, span in zip(self._axis_suffixes, spans, strict=True):
             domain = [(last_px - edge) / last_px for edge in reversed(span)]
-            layout[f"yaxis{number}.domain"] = domain
+            layout[f"yaxis{suffix}.domain"] = domain
         lengths = {
             "margin.t": title_px,
             "margin.b": used_px - last_px,
@@ -295,45 +301,47 @@ class PanelFigure:
 
     def _is_automatic(self, path: str) -> bool:
         """Whether this property of the layout is unset or from an update, and not the user's."""
-        return self.figure.layout[path] in (None, self._latest.get("layout", {}).get(path))
+        return self.figure.layout[path] in (None, self._latest_props.get("layout", {}).get(path))
 
-    def _put_traces(self, wanted: dict[str, tuple[str, PlotlyTrace]]) -> None:
+    def _put_traces(self, traces: dict[str, tuple[str, PlotlyTrace]]) -> None:
         """Add, remove and fill the figure's own traces.
 
-        `wanted` maps each trace's `meta`, which identifies it, to its axes' suffix and the trace.
+        `traces` maps each trace's `meta`, which identifies it, to its axes' suffix and the trace.
         """
         figure = self.figure
-        kept = [
-            existing
-            for existing in figure.data
-            if existing.meta in wanted or not str(existing.meta).startswith(OWN)
+        kept_traces = [
+            plotly_trace
+            for plotly_trace in figure.data
+            if plotly_trace.meta in traces or not str(plotly_trace.meta).startswith(OWN_PREFIX)
         ]
-        if len(kept) < len(figure.data):
-            figure.data = kept
-            self._latest = {
-                key: value for key, value in self._latest.items() if key in (*wanted, "layout")
+        if len(kept_traces) < len(figure.data):
+            figure.data = kept_traces
+            self._latest_props = {
+                key: value
+                for key, value in self._latest_props.items()
+                if key in (*traces, "layout")
             }
-        places = {drawn.meta: place for place, drawn in enumerate(kept)}
-        for mark, (number, trace) in wanted.items():
-            if mark not in places:
-                places[mark] = len(figure.data)
-                axes = {"xaxis": f"x{number}", "yaxis": f"y{number}"}
-                figure.add_trace({**trace.style, **axes, "name": trace.name, "meta": mark})
-                self._latest[mark] = {}
-            changes = self._record_changes(mark, trace.data)
+        positions = {kept_trace.meta: place for place, kept_trace in enumerate(kept_traces)}
+        for meta, (suffix, trace) in traces.items():
+            if meta not in positions:
+                positions[meta] = len(figure.data)
+                axes = {"xaxis": f"x{suffix}", "yaxis": f"y{suffix}"}
+                figure.add_trace({**trace.style, **axes, "name": trace.name, "meta": meta})
+                self._latest_props[meta] = {}
+            changes = self._record_changes(meta, trace.data)
             if changes:
                 figure.plotly_restyle(
-                    {path: [value] for path, value in changes.items()}, places[mark]
+                    {path: [value] for path, value in changes.items()}, positions[meta]
                 )
 
     def _record_changes(self, owner: str, props: Props) -> Props:
         """Remember `props`, and return the changed ones: plotly is slow to set any property."""
-        before = self._latest.get(owner, {})
-        self._latest[owner] = props
+        previous_props = self._latest_props.get(owner, {})
+        self._latest_props[owner] = props
         return {
             path: value
             for path, value in props.items()
-            if isinstance(value, np.ndarray) or value != before.get(path)
+            if isinstance(value, np.ndarray) or value != previous_props.get(path)
         }
 
 
@@ -341,16 +349,18 @@ def static_figure(panel: Panel, run: Run, at_ms: float | None) -> Figure:
     """A figure of this panel at a moment of a run, or at its end, with the time in its title."""
     require_run(run)
     view = run.view if at_ms is None else run.trace.view_at(at_ms)
-    drawn = PanelFigure(panel)
-    drawn.update(Frame(view=view, trace=run.trace, end_ms=view.at_ms), None)
-    title = drawn.figure.layout.annotations[0]
+    panel_figure = PanelFigure(panel)
+    panel_figure.update(Frame(view=view, trace=run.trace, end_ms=view.at_ms), None)
+    title = panel_figure.figure.layout.annotations[0]
     title.text = title.text.replace("</b>", f" at {view.at_ms:,.0f} ms</b>", 1)
-    return drawn.figure
+    return panel_figure.figure
 
 
-def boxes(name: str, shown: Sequence[Rectangle], height: float, **style: object) -> PlotlyTrace:
+def boxes(
+    name: str, rectangles: Sequence[Rectangle], height: float, **style: object
+) -> PlotlyTrace:
     """Boxes of this height as one trace. Plotly leaves out a text that does not fit its box."""
-    look = {
+    base_style = {
         "type": "bar",
         "orientation": "h",
         "textposition": "inside",
@@ -359,17 +369,17 @@ def boxes(name: str, shown: Sequence[Rectangle], height: float, **style: object)
         "hoverinfo": "text",
         "marker": {"line": {"width": 0}},
     }
-    data = {
+    props = {
         "width": height,
-        "y": [box.y for box in shown],
-        "base": [box.left for box in shown],
-        "x": [box.right - box.left for box in shown],
-        "text": [box.text for box in shown],
-        "hovertext": [box.hover for box in shown],
-        "marker.color": [box.fill for box in shown],
-        "textfont.color": [box.ink for box in shown],
+        "y": [box.y for box in rectangles],
+        "base": [box.left for box in rectangles],
+        "x": [box.right - box.left for box in rectangles],
+        "text": [box.text for box in rectangles],
+        "hovertext": [box.hover for box in rectangles],
+        "marker.color": [box.fill for box in rectangles],
+        "textfont.color": [box.ink for box in rectangles],
     }
-    return PlotlyTrace(name, look | style, data)
+    return PlotlyTrace(name, base_style | style, props)
 
 
 def cell_table(view: ClusterView, cells: Sequence[Struct], types: dict[str, str]) -> pd.DataFrame:

@@ -1,11 +1,11 @@
-"""Paints the shapes of models/shapes.py in a panel, whose axes count pixels."""
+"""Paints the shapes of models/shapes.py in a panel whose axes are measured in pixels."""
 
 from abc import abstractmethod
 from typing import ClassVar
 
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, FAINT, GREY, RED, Props, Span, plain
-from widgets.figures.panels import STILL, Panel, PanelDrawing, PlotlyTrace, Room
+from widgets.figures.panels import FIXED_AXIS, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.models.shapes import OUTLINES, Box, Colour, Disc, Picture, Space, Text
 from widgets.play.frame import Frame
 
@@ -19,13 +19,13 @@ SCATTER: Props = {"type": "scatter", "hoverinfo": "skip"}
 
 
 class ShapesPanel(Panel):
-    """A panel that shows a `Picture`, with this many lines unless the figure has a height."""
+    """A panel that shows a `Picture`, with `lines` lines unless the figure has a set height."""
 
     is_elastic = True
     left_px = 0
     axis_px = 0
-    xaxis: ClassVar[Props] = {**STILL, "visible": False}
-    yaxis: ClassVar[Props] = {**STILL, "visible": False}
+    xaxis: ClassVar[Props] = {**FIXED_AXIS, "visible": False}
+    yaxis: ClassVar[Props] = {**FIXED_AXIS, "visible": False}
 
     def __init__(self, lines: int) -> None:
         self._lines = lines
@@ -36,19 +36,19 @@ class ShapesPanel(Panel):
 
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
         space = Space(room.width_px, room.text_px, self._lines, room.height_px)
-        drawn = self.picture(frame.view, space)
-        height_px = round(drawn.height)
+        picture = self.picture(frame.view, space)
+        height_px = round(picture.height)
         return PanelDrawing(
-            title=f"<b>{drawn.title}</b>",
+            title=f"<b>{picture.title}</b>",
             height_px=height_px,
             right_px=0,
             traces=[
-                _boxes(drawn.boxes),
-                *(_outlines(name, drawn.boxes) for name in OUTLINES),
-                _discs(drawn.discs),
-                _texts(drawn.texts),
+                _boxes(picture.boxes),
+                *(_outlines(name, picture.boxes) for name in OUTLINES),
+                _discs(picture.discs),
+                _texts(picture.texts),
             ],
-            xaxis={"range": [0, drawn.width]},
+            xaxis={"range": [0, picture.width]},
             yaxis={"range": [height_px, 0]},
         )
 
@@ -67,7 +67,7 @@ def _boxes(boxes: list[Box]) -> PlotlyTrace:
         "text": "\N{NO-BREAK SPACE}",
         "textposition": "inside",
     }
-    data = {
+    props = {
         "base": [round(box.left, 1) for box in boxes],
         "x": [round(box.width, 1) for box in boxes],
         "y": [round(box.top + box.height / 2, 1) for box in boxes],
@@ -75,7 +75,7 @@ def _boxes(boxes: list[Box]) -> PlotlyTrace:
         "hovertext": [plain(box.hover).replace("\n", "<br>") for box in boxes],
         "marker.color": [_colour(box.fill) for box in boxes],
     }
-    return PlotlyTrace("boxes", style, data)
+    return PlotlyTrace("boxes", style, props)
 
 
 def _outlines(name: str, boxes: list[Box]) -> PlotlyTrace:
@@ -96,7 +96,7 @@ def _outlines(name: str, boxes: list[Box]) -> PlotlyTrace:
 
 
 def _discs(discs: list[Disc]) -> PlotlyTrace:
-    data = {
+    props = {
         "x": [round(disc.x, 1) for disc in discs],
         "y": [round(disc.y, 1) for disc in discs],
         "marker.size": [2 * disc.radius for disc in discs],
@@ -104,19 +104,20 @@ def _discs(discs: list[Disc]) -> PlotlyTrace:
         "marker.line.color": [_colour(disc.colour) for disc in discs],
     }
     style = {**SCATTER, "mode": "markers", "marker": {"opacity": 1, "line": {"width": 1}}}
-    return PlotlyTrace("discs", style, data)
+    return PlotlyTrace("discs", style, props)
 
 
 def _texts(texts: list[Text]) -> PlotlyTrace:
-    data = {
+    props = {
         "x": [round(text.x, 1) for text in texts],
-        "y": [round(text.y + 0.1 * text.size, 1) for text in texts],  # plotly sets a line high
+        # Plotly places text slightly too high.
+        "y": [round(text.y + 0.1 * text.size, 1) for text in texts],
         "text": [_markup(text) for text in texts],
         "textposition": [POSITIONS[text.anchor] for text in texts],
         "textfont.size": [text.size for text in texts],
         "textfont.color": [_colour(text.colour) for text in texts],
     }
-    return PlotlyTrace("texts", {**SCATTER, "mode": "text"}, data)
+    return PlotlyTrace("texts", {**SCATTER, "mode": "text"}, props)
 
 
 def _markup(text: Text) -> str:

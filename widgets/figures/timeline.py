@@ -1,6 +1,6 @@
 """The timeline of a whole run as a plotly figure, made of the same shapes as the lab's."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from math import inf
 
 import numpy as np
@@ -43,10 +43,10 @@ GAP_PX = 16
 STRETCH = 2.05
 """How much taller the bars are than the lab's, whose 12 pixels are too few for plotly's text."""
 
-NARROW = 0.2
+NARROW_SHARE = 0.2
 """A bar shorter than this share of the run gets its shortest label."""
 
-CHARACTER = 0.012
+CHARACTER_SHARE = 0.012
 """The share of the run that a character of a label takes in a figure of the usual width."""
 
 
@@ -69,13 +69,13 @@ def timeline(run: Run) -> Figure:
     drawing = draw(series)
     end_ms = run.now_ms or 1.0
     operations = list(series.operations())
-    # a panel replaces the lab's lane of the clients, which is too low for a busy run
+    # A panel replaces the lab's lane for clients, which is not tall enough for a busy run.
     lanes_end = drawing.height - CLIENTS
     names, middles = zip(*(lane for lane in drawing.lanes if lane[1] < lanes_end), strict=True)
-    panels = [commit_title(series.has_commit_indexes).lower()]
+    panel_titles = [commit_title(series.has_commit_indexes).lower()]
     if operations:
-        panels.append("client's wait, ms")
-    height_px = STRETCH * lanes_end + len(panels) * (GAP_PX + PANEL_PX)
+        panel_titles.append("client's wait, ms")
+    height_px = STRETCH * lanes_end + len(panel_titles) * (GAP_PX + PANEL_PX)
     # The main y axis has the drawing's units, of STRETCH pixels each. It spans the panels too, so
     # that the bands of faults continue behind them.
     axis_end = height_px / STRETCH
@@ -106,8 +106,8 @@ def timeline(run: Run) -> Figure:
         },
         **BARS,
     )
-    for place, title in enumerate(panels):
-        bottom_px = (len(panels) - 1 - place) * (GAP_PX + PANEL_PX)
+    for place, title in enumerate(panel_titles):
+        bottom_px = (len(panel_titles) - 1 - place) * (GAP_PX + PANEL_PX)
         domain = [bottom_px / height_px, (bottom_px + PANEL_PX) / height_px]
         figure.layout[f"yaxis{place + 2}"] = {
             "title": title,
@@ -122,76 +122,76 @@ def with_overhang(bar: Bar, run_ms: float) -> Bar:
     if bar.end_ms is None or bar.overhang_ms == 0:
         return bar
     limit_ms = run_ms if bar.overhang_ms is None else bar.end_ms + bar.overhang_ms
-    label = label_of(bar, limit_ms - bar.begin_ms > NARROW * run_ms)
-    needed_ms = bar.begin_ms + (len(label) + 1) * CHARACTER * run_ms
+    label = label_of(bar, limit_ms - bar.begin_ms > NARROW_SHARE * run_ms)
+    needed_ms = bar.begin_ms + (len(label) + 1) * CHARACTER_SHARE * run_ms
     return replace(bar, end_ms=min(max(bar.end_ms, needed_ms), limit_ms), labels=(label,))
 
 
-def bar_trace(bars: Iterable[Bar], end_ms: float) -> go.Bar:
-    """All bars, cut to the run's end."""
-    shown = list(bars)
+def bar_trace(bars: Sequence[Bar], end_ms: float) -> go.Bar:
+    """All bars as one trace. A bar without an end lasts until `end_ms`."""
     widths = np.array(
-        [(end_ms if bar.end_ms is None else bar.end_ms) - bar.begin_ms for bar in shown]
+        [(end_ms if bar.end_ms is None else bar.end_ms) - bar.begin_ms for bar in bars]
     )
-    paints = [LOOKS[bar.look] for bar in shown]
+    looks = [LOOKS[bar.look] for bar in bars]
     # A label may outlast its fault, whose own bar has the tooltip.
-    hovers = ["skip" if bar.look == "fault label" else "text" for bar in shown]
+    hovers = ["skip" if bar.look == "fault label" else "text" for bar in bars]
     return go.Bar(
         name="bars",
         orientation="h",
-        base=np.array([bar.begin_ms for bar in shown]),
+        base=np.array([bar.begin_ms for bar in bars]),
         x=np.maximum(widths, end_ms / 2_000),
-        y=np.array([bar.top + bar.height / 2 for bar in shown]),
-        width=np.array([bar.height for bar in shown]),
+        y=np.array([bar.top + bar.height / 2 for bar in bars]),
+        width=np.array([bar.height for bar in bars]),
         marker={
             "color": [
                 colour(shape["fill"], bar.term, float(shape.get("fill-opacity", "1")))
-                for bar, (shape, _) in zip(shown, paints, strict=True)
+                for bar, (shape, _) in zip(bars, looks, strict=True)
             ],
             "line": {
                 "color": [
                     colour(shape.get("stroke", "none"), bar.term)
-                    for bar, (shape, _) in zip(shown, paints, strict=True)
+                    for bar, (shape, _) in zip(bars, looks, strict=True)
                 ],
-                "width": [1.5 if "stroke" in shape else 0.0 for shape, _ in paints],
+                "width": [1.5 if "stroke" in shape else 0.0 for shape, _ in looks],
             },
         },
         text=[
-            plain(label_of(bar, width > NARROW * end_ms))
-            for bar, width in zip(shown, widths, strict=True)
+            plain(label_of(bar, width > NARROW_SHARE * end_ms))
+            for bar, width in zip(bars, widths, strict=True)
         ],
         textfont={
-            "color": [colour(ink, bar.term) for bar, (_, ink) in zip(shown, paints, strict=True)]
+            "color": [colour(ink, bar.term) for bar, (_, ink) in zip(bars, looks, strict=True)]
         },
-        hovertext=[hover_text(bar.title) for bar in shown],
+        hovertext=[hover_text(bar.title) for bar in bars],
         showlegend=False,
         **BAR_LABEL | {"hoverinfo": hovers},
     )
 
 
-def label_of(bar: Bar, wide: bool) -> str:
-    label = bar.labels[0 if wide else -1] if bar.labels else ""
-    return f"  {label}" if bar.look == "crashed" else label  # clear of the cross
+def label_of(bar: Bar, is_wide: bool) -> str:
+    """The bar's longest label if it is wide, and otherwise its shortest."""
+    label = bar.labels[0 if is_wide else -1] if bar.labels else ""
+    return f"  {label}" if bar.look == "crashed" else label  # leave room for the cross
 
 
 def point_trace(points: Iterable[Point]) -> go.Scatter:
     """Crashes, snapshots and transfers."""
-    shown = list(points)
-    colours = [RED if point.look == "failure" else GREY for point in shown]
+    point_list = list(points)
+    colours = [RED if point.look == "failure" else GREY for point in point_list]
     return go.Scatter(
         name="points",
         showlegend=False,
         mode="markers",
-        x=np.array([point.at_ms for point in shown]),
-        y=np.array([point.y for point in shown]),
+        x=np.array([point.at_ms for point in point_list]),
+        y=np.array([point.y for point in point_list]),
         marker={
             "size": 7,
-            "symbol": ["x-thin" if point.glyph == "cross" else point.glyph for point in shown],
+            "symbol": ["x-thin" if point.glyph == "cross" else point.glyph for point in point_list],
             "color": colours,
             "line": {"color": colours, "width": 1.5},
         },
         hoverinfo="text",
-        hovertext=[hover_text(point.title) for point in shown],
+        hovertext=[hover_text(point.title) for point in point_list],
     )
 
 
@@ -219,14 +219,14 @@ def commit_traces(
 
 def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.Scatter]:
     """A line for each command, which rises while its client waits, and its outcome at the top."""
-    outcomes: dict[str, list[OperationSpan]] = {}
+    by_outcome: dict[str, list[OperationSpan]] = {}
     for operation in operations:
         outcome = "waiting" if operation.end_ms == inf else OUTCOMES[operation.ok]
-        outcomes.setdefault(outcome, []).append(operation)
-    for name, shown in outcomes.items():
-        begins = np.array([operation.begin_ms for operation in shown])
-        ends = np.minimum([operation.end_ms for operation in shown], end_ms)
-        gaps = np.full(len(shown), np.nan)
+        by_outcome.setdefault(outcome, []).append(operation)
+    for name, group in by_outcome.items():
+        begins = np.array([operation.begin_ms for operation in group])
+        ends = np.minimum([operation.end_ms for operation in group], end_ms)
+        gaps = np.full(len(group), np.nan)
         yield go.Scatter(
             mode="lines",
             yaxis="y3",
@@ -245,7 +245,7 @@ def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.S
             marker=MARKERS[name],
             cliponaxis=False,
             hoverinfo="text",
-            hovertext=[hover_text(operation_title(operation)) for operation in shown],
+            hovertext=[hover_text(operation_title(operation)) for operation in group],
         )
 
 
@@ -254,7 +254,7 @@ def hover_text(title: str) -> str:
 
 
 def colour(name: str, term: Term, opacity: float = 1.0) -> str:
-    """A colour of LOOKS that reads on light and on dark."""
+    """Convert a colour name from LOOKS to a colour for both light and dark backgrounds."""
     if name == "tint":
         return term_tint(term)
     fill = term_colour(term)

@@ -23,11 +23,12 @@ from raftcore.vocabulary.wording import join_with_and
 from widgets.text.quorums import quorums, tally, true_followers
 
 COUNT_WORDS = {2: "Two", 3: "Three", 4: "Four", 5: "Five"}
-FEW_FOLLOW = {
+ALL_FOLLOW_TEXTS = {
     0: "it is the only voter",
     1: "the other server follows it",
     2: "both other servers follow it",
 }
+"""How to say that all other voters follow the leader, if there are only this many."""
 
 Tone: TypeAlias = Literal["calm", "notable", "alarm"]
 """An alarm means that a fault needs repair."""
@@ -38,7 +39,7 @@ class ClusterStatus(Struct, frozen=True):
 
     Attributes:
         tone: An alarm if nothing can be committed until a fault is repaired.
-        unclear: Whether the lab offers an explanation.
+        unclear: Whether no leader is known to work, so that the lab offers to explain why.
     """
 
     text: str
@@ -51,55 +52,59 @@ def cluster_status(view: ClusterView) -> ClusterStatus:
     if not view.uses("is_quorum"):
         claims = [f"{leader.id} leads term {leader.current_term}." for leader in leaders]
         return ClusterStatus(" ".join(claims) or "No leader now.", unclear=not leaders)
-    blocked = why_no_quorum(view)
-    if not leaders and blocked:
-        text = f"No leader {_is_possible_text(view)}: {blocked}."
+    no_quorum_reason = why_no_quorum(view)
+    if not leaders and no_quorum_reason:
+        text = f"No leader {_is_possible_text(view)}: {no_quorum_reason}."
         return ClusterStatus(text, "alarm", unclear=True)
     if not leaders:
         return ClusterStatus(f"No leader now. {election_text(view)}".rstrip(), unclear=True)
-    able = [leader for leader in leaders if can_commit(view, leader)]
-    text = rivals_text(view, leaders, able) if len(leaders) > 1 else leader_text(view, leaders[0])
+    able_leaders = [leader for leader in leaders if can_commit(view, leader)]
+    if len(leaders) > 1:
+        text = rivals_text(view, leaders, able_leaders)
+    else:
+        text = leader_text(view, leaders[0])
     is_transfer = leaders[0].transfer is not None
     tone: Tone = "calm"
-    if blocked:
+    if no_quorum_reason:
         tone = "alarm"
-    elif len(leaders) > 1 or not (able or is_transfer):
+    elif len(leaders) > 1 or not (able_leaders or is_transfer):
         tone = "notable"
-    return ClusterStatus(text, tone, unclear=not able)
+    return ClusterStatus(text, tone, unclear=not able_leaders)
 
 
 def chances(view: ClusterView) -> dict[ServerId, bool]:
     """Whether each running voter that does not lead can win the next election.
 
-    Empty if a leader can commit, if all or none of them can win, or if that is unknown.
+    The result is empty if a leader can commit, if all or none of those voters can win, or if their
+    chances are unknown.
     """
     if any(can_commit(view, leader) for leader in view.leaders):
         return {}
     winners = can_win(view) or ()
-    found = {}
+    can_win_by_server = {}
     for server in view.servers.values():
         is_voter = server.id in winners or server.id in view.configuration.all_voters
         if is_voter and is_running(server) and server.role is not Role.LEADER:
-            found[server.id] = server.id in winners
-    return found if set(found.values()) == {True, False} else {}
+            can_win_by_server[server.id] = server.id in winners
+    return can_win_by_server if set(can_win_by_server.values()) == {True, False} else {}
 
 
 def why_no_quorum(view: ClusterView) -> str:
     """Why no server reaches a quorum, as a clause; "" if one does."""
     configuration = view.configuration
-    running = [name for name in configuration.all_voters if is_running(view.servers[name])]
+    running_voters = [name for name in configuration.all_voters if is_running(view.servers[name])]
     if not configuration.all_voters:
         return "no server is a voter yet"
     if somebody_can_win(view):
         return ""
-    if not is_quorum(configuration, running):
-        if not running:
+    if not is_quorum(configuration, running_voters):
+        if not running_voters:
             return "no voter is running"
-        verb = "is" if len(running) == 1 else "are"
-        return f"only {tally(quorums(configuration, running))} servers {verb} running"
+        verb = "is" if len(running_voters) == 1 else "are"
+        return f"only {tally(quorums(configuration, running_voters))} servers {verb} running"
     if not any(
         is_quorum(configuration, reachable_voters(view, view.servers[name], configuration))
-        for name in running
+        for name in running_voters
     ):
         return f"{faulty_links_text(view)} leave no connected majority"
     return ""
@@ -110,8 +115,8 @@ def _is_possible_text(view: ClusterView) -> str:
     return "can commit in time" if has_poor_links(view, view.servers.values()) else "is possible"
 
 
-def _in_time(view: ClusterView, leader: ServerView) -> str:
-    """The words to add to a claim if messages may still arrive late over a poor link."""
+def _in_time_suffix(view: ClusterView, leader: ServerView) -> str:
+    """The words " in time" if the leader has a slow or lossy link, and otherwise ""."""
     return " in time" if has_poor_links(view, [leader]) else ""
 
 
@@ -122,124 +127,138 @@ def lacks_majority(view: ClusterView, leader: ServerView) -> bool:
 
 def can_commit(view: ClusterView, leader: ServerView) -> bool:
     """Whether a quorum can hear this leader, answer it, and is in no later term."""
-    reached = reachable_voters(view, leader, leader.configuration)
+    reachable_names = reachable_voters(view, leader, leader.configuration)
     return is_running(leader) and is_quorum(
-        leader.configuration, [name for name in reached if not _is_later(view, name, leader)]
+        leader.configuration,
+        [name for name in reachable_names if not _is_in_later_term(view, name, leader)],
     )
 
 
-def _is_later(view: ClusterView, name: ServerId, leader: ServerView) -> bool:
+def _is_in_later_term(view: ClusterView, name: ServerId, leader: ServerView) -> bool:
     return view.servers[name].current_term > leader.current_term
 
 
 # ---- leaders
 
 
-def rivals_text(view: ClusterView, leaders: list[ServerView], able: list[ServerView]) -> str:
-    """Several leaders, the latest first, and which of them can commit."""
+def rivals_text(
+    view: ClusterView, leaders: list[ServerView], able_leaders: list[ServerView]
+) -> str:
+    """A sentence that lists several leaders, the latest first, and says which can commit."""
     count = COUNT_WORDS.get(len(leaders), "Many")
     if len({leader.current_term for leader in leaders}) < len(leaders):
         # Leaders of one term compete for the same followers, so reaching a quorum proves nothing.
-        each = ", ".join(f"{leader.id} (term {leader.current_term})" for leader in leaders)
-        return f"{count} servers believe they lead: {each}."
+        leaders_text = ", ".join(f"{leader.id} (term {leader.current_term})" for leader in leaders)
+        return f"{count} servers believe they lead: {leaders_text}."
     clauses = []
     for leader in leaders:
-        ability = "can commit" if leader in able else f"can't commit{_in_time(view, leader)}"
+        ability = (
+            "can commit"
+            if leader in able_leaders
+            else f"can't commit{_in_time_suffix(view, leader)}"
+        )
         clauses.append(f"{leader.id} (term {leader.current_term}) {ability}")
-    each = ", ".join(clauses)
-    return f"{count} servers believe they lead: {each}."
+    leaders_text = ", ".join(clauses)
+    return f"{count} servers believe they lead: {leaders_text}."
 
 
 def leader_text(view: ClusterView, leader: ServerView) -> str:
-    """The only leader, who follows it, and what else it does."""
-    joint = " Old and new voters each need a majority. §6" if leader.configuration.is_joint else ""
-    return f"{_leadership_text(view, leader)}{joint}"
+    """A sentence on the only leader: who follows it, and what else it is doing."""
+    text = _leadership_text(view, leader)
+    if leader.configuration.is_joint:
+        text += " Old and new voters each need a majority. §6"
+    return text
 
 
 def _leadership_text(view: ClusterView, leader: ServerView) -> str:
-    leads = f"{leader.id} leads term {leader.current_term}"
+    opening = f"{leader.id} leads term {leader.current_term}"
     if leader.paused:
-        blocked = why_no_quorum(view)
-        if blocked:
-            other = f"No other leader {_is_possible_text(view)}: {blocked}."
+        no_quorum_reason = why_no_quorum(view)
+        if no_quorum_reason:
+            successor_text = f"No other leader {_is_possible_text(view)}: {no_quorum_reason}."
         else:
-            other = election_text(view)
-        return f"{leads}, but is paused. {other}".rstrip()
+            successor_text = election_text(view)
+        return f"{opening}, but is paused. {successor_text}".rstrip()
     if leader.transfer:
-        return f"{leads}, and is transferring its leadership to {leader.transfer.target}."
+        return f"{opening}, and is transferring its leadership to {leader.transfer.target}."
     if not can_commit(view, leader):
         return _isolated_text(view, leader)
-    following = true_followers(view, leader)
+    supporters = true_followers(view, leader)
     if not view.reports_roles:  # no server reports whom it follows
-        return f"{leads}{_absent_text(view, leader, following)}."
+        return f"{opening}{_absent_text(view, leader, supporters)}."
     is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
-    committed = min(leader.commit_index, leader.log.last_index)  # a faulty Raft may go beyond
-    has_committed = leader.log.term_at(committed) == leader.current_term
-    if is_new and not has_committed and not is_quorum(leader.configuration, following):
+    commit_index = min(leader.commit_index, leader.log.last_index)  # a faulty Raft may go beyond
+    has_committed = leader.log.term_at(commit_index) == leader.current_term
+    if is_new and not has_committed and not is_quorum(leader.configuration, supporters):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."
-    followers = _followers_text(view, leader, following - {leader.id})
-    return f"{leads}, and {followers}{_absent_text(view, leader, following)}."
+    followers = _followers_text(view, leader, supporters - {leader.id})
+    return f"{opening}, and {followers}{_absent_text(view, leader, supporters)}."
 
 
 def _followers_text(view: ClusterView, leader: ServerView, followers: set[ServerId]) -> str:
     """How many of the other voters follow the leader, as a clause.
 
-    The groups of a joint configuration include it, as in the ring.
+    For a joint configuration, the counts include the leader itself, as they do in the ring view.
     """
-    others = [name for name in leader.configuration.all_voters if name != leader.id]
-    if followers.issuperset(others):
-        return FEW_FOLLOW.get(len(others), f"all {len(others)} other servers follow it")
-    in_time = _in_time(view, leader)
+    other_voters = [name for name in leader.configuration.all_voters if name != leader.id]
+    if followers.issuperset(other_voters):
+        return ALL_FOLLOW_TEXTS.get(
+            len(other_voters), f"all {len(other_voters)} other servers follow it"
+        )
+    in_time = _in_time_suffix(view, leader)
     if leader.configuration.is_joint:
         old, new = quorums(leader.configuration, {leader.id, *followers})
         return f"{tally([old])} old and {tally([new])} new voters support it{in_time}"
-    count = len(followers.intersection(others))
+    count = len(followers.intersection(other_voters))
     if not count:
         return f"no other server follows it{in_time}"
     verb = "follows" if count == 1 else "follow"
-    return f"{count} of the {len(others)} other servers {verb} it{in_time}"
+    return f"{count} of the {len(other_voters)} other servers {verb} it{in_time}"
 
 
 def _isolated_text(view: ClusterView, leader: ServerView) -> str:
-    """A leader that can't commit, and who may replace it or still follows it."""
-    leads = f"{leader.id} leads term {leader.current_term}"
-    reached = [
+    """A sentence on a leader that can't commit, and on who may replace it or still follows it."""
+    opening = f"{leader.id} leads term {leader.current_term}"
+    reachable_peers = [
         name for name in reachable_voters(view, leader, leader.configuration) if name != leader.id
     ]
-    in_time = _in_time(view, leader)
-    if is_quorum(leader.configuration, [leader.id, *reached]):
-        later = [name for name in reached if _is_later(view, name, leader)]
-        return f"{leads}, but {clause(later, 'is in a later term')}: it can't commit{in_time}."
-    whom = f"only {join_with_and(reached)}" if reached else "no other server"
-    text = f"{leads}, but {whom} can answer it{in_time}: it can't commit{in_time}."
+    in_time = _in_time_suffix(view, leader)
+    if is_quorum(leader.configuration, [leader.id, *reachable_peers]):
+        later_term_peers = [
+            name for name in reachable_peers if _is_in_later_term(view, name, leader)
+        ]
+        reason = clause(later_term_peers, "is in a later term")
+        return f"{opening}, but {reason}: it can't commit{in_time}."
+    peers_text = f"only {join_with_and(reachable_peers)}" if reachable_peers else "no other server"
+    text = f"{opening}, but {peers_text} can answer it{in_time}: it can't commit{in_time}."
     if any(
         is_running(server) and (server.role is Role.CANDIDATE or server.pre_votes)
         for server in view.servers.values()
     ):
         return f"{text} {election_text(view)}"
-    unaware = [
+    unaware_followers = [
         name
         for name in leader.configuration.all_voters
-        if name in view.followers_of(leader) and name not in (leader.id, *reached)
+        if name in view.followers_of(leader) and name not in (leader.id, *reachable_peers)
     ]
-    if not unaware or not view.reports_roles:
+    if not unaware_followers or not view.reports_roles:
         return text
-    verb = "follows" if len(unaware) == 1 else "follow"
-    return f"{text} {join_with_and(unaware)} still {verb} it."
+    verb = "follows" if len(unaware_followers) == 1 else "follow"
+    return f"{text} {join_with_and(unaware_followers)} still {verb} it."
 
 
-def _absent_text(view: ClusterView, leader: ServerView, following: Iterable[ServerId]) -> str:
+def _absent_text(view: ClusterView, leader: ServerView, supporters: Iterable[ServerId]) -> str:
     """Why the other voters do not follow, such as "; S1 is crashed, S4 and S5 are cut off".
 
     The result is "" if they just have not heard from the leader yet.
     """
-    absent = [
-        view.servers[name] for name in leader.configuration.all_voters if name not in following
+    absent_servers = [
+        view.servers[name] for name in leader.configuration.all_voters if name not in supporters
     ]
     groups: dict[str, list[ServerId]] = {}
-    for server in absent:
+    for server in absent_servers:
         groups.setdefault(_why_absent(view, leader, server), []).append(server.id)
-    clauses = [clause(names, why) for why, names in groups.items() if why]
+    clauses = [clause(names, reason) for reason, names in groups.items() if reason]
     return f"; {', '.join(clauses)}" if clauses else ""
 
 
@@ -267,9 +286,9 @@ def _why_absent(view: ClusterView, leader: ServerView, server: ServerView) -> st
 
 
 def election_text(view: ClusterView) -> str:
-    """Who may become the leader next; "" if no server can become a candidate."""
-    running = [server for server in view.servers.values() if is_running(server)]
-    candidates = [server for server in running if server.role is Role.CANDIDATE]
+    """A sentence on who may become the next leader; "" if no server can become a candidate."""
+    running_servers = [server for server in view.servers.values() if is_running(server)]
+    candidates = [server for server in running_servers if server.role is Role.CANDIDATE]
     term = max((server.current_term for server in candidates), default=0)
     rivals = [server for server in candidates if server.current_term == term]
     names = join_with_and(server.id for server in rivals)
@@ -278,21 +297,25 @@ def election_text(view: ClusterView) -> str:
             f"{names} is a candidate in term {term} and has the votes of "
             f"{tally(quorums(rivals[0].configuration, rivals[0].votes))}."
         )
-    if rivals:  # the labs ask who wins, and "Why?" explains a split vote
+    if rivals:  # name no winner, since the exercises ask for it
         return f"{names} are competing for votes in term {term}."
-    asking = [server.id for server in running if server.pre_votes]
-    if asking:
-        asks = "asks who would vote for it" if len(asking) == 1 else "ask who would vote for them"
-        return f"{join_with_and(asking)} {asks}."
+    pre_candidates = [server.id for server in running_servers if server.pre_votes]
+    if pre_candidates:
+        if len(pre_candidates) == 1:
+            return f"{pre_candidates[0]} asks who would vote for it."
+        return f"{join_with_and(pre_candidates)} ask who would vote for them."
     return _next_timeout_text(view)
 
 
 def _next_timeout_text(view: ClusterView) -> str:
-    """When the next election starts. The ring shows whose timer it is, and the labs ask for it."""
-    first = first_election_timeout(view)
-    if not first:
+    """A sentence on when the next election starts.
+
+    It does not name the server, because the ring view shows that and the exercises ask for it.
+    """
+    first_timeout = first_election_timeout(view)
+    if not first_timeout:
         return ""
-    timeout_at_ms = first[0]
+    timeout_at_ms = first_timeout[0]
     if timeout_at_ms - view.at_ms > SLOW_TIMER_MS:
         return "Timers are very slow here: time out a server to start an election."
     return f"The first election timer runs out at {timeout_at_ms:,.0f} ms."

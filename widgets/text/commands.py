@@ -37,10 +37,10 @@ MAX_LISTED_ACTIONS = 3
 """How many actions of one call or click are named."""
 
 ONE_WORD = re.compile(r"[^\s\[{]\S*")
-"""An argument of a custom command that may be a key: it has no spaces, and is no list or dict."""
+"""A custom command's argument that may be a key: it has no spaces, and is not a list or a dict."""
 
 LONGEST_FAILURE = 160
-"""Enough for the exception of a custom command, with its line."""
+"""The maximum length of a failure's text. A custom command's exception fits, with its line."""
 
 
 def configuration_label(configuration: Configuration) -> str:
@@ -105,20 +105,20 @@ def _call_text(call: Call, limit: int) -> str:
         may_be_key = len(argument) <= LONGEST_KEY and ONE_WORD.fullmatch(argument)
         return value_text(argument, None if may_be_key else limit)
 
-    shown = Call(call.name, call.arguments[:MAX_ARGUMENTS])
-    rest = " …" if len(call.arguments) > MAX_ARGUMENTS else ""
-    return format_command(shown, format_value=argument_text) + rest
+    short_call = Call(call.name, call.arguments[:MAX_ARGUMENTS])
+    ellipsis = " …" if len(call.arguments) > MAX_ARGUMENTS else ""
+    return format_command(short_call, format_value=argument_text) + ellipsis
 
 
 def commands_text(commands: Sequence[Command | Configuration | None]) -> str:
-    """A few commands, each in short."""
+    """A list of commands, with their values shortened."""
     return ", ".join(command_text(command, 12) for command in commands)
 
 
 def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
     """A command in the cell of a log, in two parts that read as one text or take a line each.
 
-    Only a very long value is cut, and no cell has room for that.
+    Only a value that is too long for any cell is cut.
 
     >>> cell_text(Set("x", "1")), cell_text(Cas("lock", None, "C1")), cell_text(Delete("x"))
     (('x=', '1'), ('lock: ', 'ABSENT→C1'), ('DELETE ', 'x'))
@@ -138,11 +138,11 @@ def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
 
 
 def _write_cell_text(command: Set | Append | Cas) -> tuple[str, str]:
-    start, value = line_text(command)
-    key = start.removeprefix(command.verb.name).strip()
+    prefix, value = line_text(command)
+    key = prefix.removeprefix(command.verb.name).strip()
     if isinstance(command, Cas):
-        _, new = line_text(Set(command.key, command.value))
-        return f"{key}: ", f"{value.removesuffix(new).rstrip()}→{new}"
+        _, new_value = line_text(Set(command.key, command.value))
+        return f"{key}: ", f"{value.removesuffix(new_value).rstrip()}→{new_value}"
     return f"{key}=" if isinstance(command, Set) else f"{key}+=", value
 
 
@@ -162,67 +162,69 @@ def line_text(command: Command | Configuration | None) -> tuple[str, str]:
         case Get() | Delete() | Call(arguments=()):
             return whole_command_text(command), ""
         case Call():
-            start = f"{command.name} "
+            prefix = f"{command.name} "
         case _:
-            start = f"{command.verb.name} {key_text(command.key, None)} "
-    return start, clip(whole_command_text(command)[len(start) :], LONGEST_DETAIL)
+            prefix = f"{command.verb.name} {key_text(command.key, None)} "
+    return prefix, clip(whole_command_text(command)[len(prefix) :], LONGEST_DETAIL)
 
 
 def checksum_suffix(command: Command | Configuration | None, text: str) -> str:
-    """What follows a command's text if that is cut, so that different commands look different."""
+    """A checksum to append if `text` is a shortened command, so that commands stay distinct."""
     if "…" not in text or not isinstance(command, Command):
         return ""
-    whole = whole_command_text(command)
-    return "" if text == whole else f" (checksum {crc32(whole.encode()):08x})"
+    full_text = whole_command_text(command)
+    return "" if text == full_text else f" (checksum {crc32(full_text.encode()):08x})"
 
 
 def entry_text(entry: Entry) -> str:
-    whose = ""
+    client_text = ""
     if entry.sequence_num < 0:  # a client's registration is not one of its commands
-        whose = f", for {entry.client_id}"
+        client_text = f", for {entry.client_id}"
     elif entry.client_id:
-        whose = f", {entry.client_id}'s command {entry.sequence_num}"
+        client_text = f", {entry.client_id}'s command {entry.sequence_num}"
     command = entry.command
     if isinstance(command, Configuration):
-        what = f"configuration: {describe_configuration(command)}"
+        text = f"configuration: {describe_configuration(command)}"
     else:
-        what = command_text(command, LONGEST_DETAIL)
-        what += checksum_suffix(command, what)
+        text = command_text(command, LONGEST_DETAIL)
+        text += checksum_suffix(command, text)
     if not entry.term:
         return "an entry without a command — its term is unknown"
-    return f"{what} — term {entry.term}{whose}"
+    return f"{text} — term {entry.term}{client_text}"
 
 
-def outcome_text(done: events.Completed) -> str:
+def outcome_text(event: events.Completed) -> str:
     """A command and its outcome: "C1 SET x 1 → ok, index 5, 31 ms"."""
-    what = f"{done.client} {command_text(done.command)} →"
-    if done.ok is None:
-        return f"{what} unknown: gave up after {done.latency_ms:,.0f} ms"
-    return f"{what} {answer_text(done)}, index {done.index}, {done.latency_ms:,.0f} ms"
+    prefix = f"{event.client} {command_text(event.command)} →"
+    if event.ok is None:
+        return f"{prefix} unknown: gave up after {event.latency_ms:,.0f} ms"
+    return f"{prefix} {answer_text(event)}, index {event.index}, {event.latency_ms:,.0f} ms"
 
 
-def answer_text(done: events.Completed, server: ServerId | None = None) -> str:
+def answer_text(event: events.Completed, server: ServerId | None = None) -> str:
     """What a client was told, and by which server if one is given: "ok from S5: Rome"."""
-    value = "" if done.value is None else value_text(done.value, 40)
-    if done.ok:
-        ok = f"ok from {server}" if server else "ok"
-        if done.value is not None:
-            return f"{ok}: {value}" if server else f"{ok} {value}"
-        return f"{ok}, the key is absent" if isinstance(done.command, Get) else ok
-    failed = f"failed on {server}" if server else "failed"
-    if isinstance(done.command, Call):
-        return failed + call_failure_suffix(done.value)
-    failed += reason_suffix(failure_reason(done.command))
-    return failed if done.value is None else f"{failed}: {value}"
+    value = "" if event.value is None else value_text(event.value, 40)
+    if event.ok:
+        success_text = f"ok from {server}" if server else "ok"
+        if event.value is not None:
+            return f"{success_text}: {value}" if server else f"{success_text} {value}"
+        return (
+            f"{success_text}, the key is absent" if isinstance(event.command, Get) else success_text
+        )
+    failure_text = f"failed on {server}" if server else "failed"
+    if isinstance(event.command, Call):
+        return failure_text + call_failure_suffix(event.value)
+    failure_text += reason_suffix(failure_reason(event.command))
+    return failure_text if event.value is None else f"{failure_text}: {value}"
 
 
-def call_failure_suffix(why: str | None) -> str:
-    """What follows "failed" for a custom command that refused or raised an exception."""
-    return f": {printable(clip(why, LONGEST_FAILURE))}" if why else ""
+def call_failure_suffix(reason: str | None) -> str:
+    """The text after "failed" for a custom command that refused or raised an exception."""
+    return f": {printable(clip(reason, LONGEST_FAILURE))}" if reason else ""
 
 
 def timing_text(timing: Config | actions.SetConfig) -> str:
-    """The timing of a cluster, or what an action changes of it.
+    """The timing of a cluster in words, or the parts of it that an action changes.
 
     >>> timing_text(actions.SetConfig(0.0, heartbeat_ms=50.0, loss=0.1))
     'a heartbeat every 50 ms, 10 % of messages lost'
@@ -240,7 +242,7 @@ def timing_text(timing: Config | actions.SetConfig) -> str:
 
 
 def action_text(action: actions.Action) -> str:
-    """What an action does: "crash S1"."""
+    """An action in the imperative, such as "crash S1"."""
     match action:
         case actions.Submit():
             return f"{action.client} {command_text(action.command)}"
@@ -251,14 +253,14 @@ def action_text(action: actions.Action) -> str:
 
 
 def actions_text(group: Sequence[actions.Action]) -> str:
-    """What several actions do: "crash S1 and crash S2"."""
+    """Several actions in the imperative, such as "crash S1 and crash S2"."""
     if len(group) > MAX_LISTED_ACTIONS:
         return f"{action_text(group[0])} and {len(group) - 1} more actions"
     return join_with_and([action_text(action) for action in group] or ["do nothing"])
 
 
 def done_text(action: actions.Action) -> str:
-    """What an action has done.
+    """An action in the past tense.
 
     >>> done_text(actions.Crash(0.0, "S1"))
     'S1 crashed'

@@ -1,10 +1,10 @@
-// What the controls of the ring's menus are called, and what each does, in one sentence with its
-// source.
+// The texts of the controls in the ring's menus. Each has a label, and one sentence that says what
+// it does and cites the paper or the thesis.
 
 export const SELECT_FIRST = "select a server first: click it, or press its number";
 export const PAUSED = "it is paused: resume it first";
 
-/** Why a server does nothing, or "". @param {ServerState} server */
+/** Why a server is down, or "" if it is alive. @param {ServerState} server */
 export function downText(server) {
   if (server.alive) return "";
   return server.halted ? `it has halted: ${server.halted}` : "it is down: restart it first";
@@ -192,14 +192,14 @@ const TIME_OUT_WITH_PRE_VOTE = {
 };
 
 /**
- * What a control does in this cluster.
+ * The sentence that explains a control, given this cluster's settings.
  * @param {ControlName} name @param {Pick<RingState, "pre_vote">} state
  */
 export function aboutControl(name, { pre_vote }) {
   return (name === "time_out" && pre_vote ? TIME_OUT_WITH_PRE_VOTE : CONTROL_TEXTS[name]).about;
 }
 
-/** Why a control is not offered. */
+/** The reasons for which a control can be disabled. */
 export const REFUSALS = {
   builtInOnly: "only the built-in Raft can do this, and this cluster runs another one",
   noLeaderForChange: "there is no leader now, and only a leader can do this",
@@ -225,7 +225,7 @@ export const REFUSALS = {
   isolated: "it is already isolated",
 };
 
-/** The menus around the controls. */
+/** The texts of the menus that contain the controls. */
 export const MENU = {
   close: "Close the menu",
   more: "More …",
@@ -237,7 +237,7 @@ export const MENU = {
 
 export const LINK_MENU = {
   /**
-   * What both directions together are called afterwards.
+   * The name of the action that cuts or restores both directions.
    * @param {{ source: string, target: string }} link @param {boolean} up
    */
   done: ({ source, target }, up) =>

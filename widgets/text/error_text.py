@@ -20,16 +20,21 @@ def error_text(error: Exception) -> str:
     if isinstance(error, RaftLabError):
         return str(error)
     frames = traceback.extract_tb(error.__traceback__)
-    where = ""
+    location = ""
     if frames:
         innermost = frames[-1]
-        where = f" (in {innermost.name}, line {innermost.lineno} of {innermost.filename})"
-    return ", ".join([f"{type(error).__name__}: {error}{where}", *getattr(error, "__notes__", ())])
+        location = f" (in {innermost.name}, line {innermost.lineno} of {innermost.filename})"
+    return ", ".join(
+        [f"{type(error).__name__}: {error}{location}", *getattr(error, "__notes__", ())]
+    )
 
 
 def violation_text(violation: Violation) -> str:
-    """The property, its section, and what violates it. The checks panel details a difference."""
+    """A sentence that names the violated property, its section, and what happened.
+
+    A RuleDifference gets only a short sentence, since the checks panel shows its details.
+    """
     if isinstance(violation, RuleDifference):
         return f"On {violation.servers[0]}, your {violation.rule} differs from Raft's."
-    where = f" ({violation.section})" if violation.section else ""
-    return f"{violation.property} is violated{where}: {violation.sentence}"
+    location = f" ({violation.section})" if violation.section else ""
+    return f"{violation.property} is violated{location}: {violation.sentence}"

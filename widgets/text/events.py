@@ -1,4 +1,4 @@
-"""Events in words, one line each, with their kind."""
+"""Describes each event in one line, and gives the kind by which the event feed filters it."""
 
 from collections.abc import Callable
 from math import inf
@@ -25,6 +25,9 @@ from widgets.text.format import clip, printable, span
 from widgets.text.messages import message_text
 from widgets.text.reasons import reason_text
 
+MAX_LISTED = 4
+"""The maximum number of entries or changes that one line names."""
+
 
 def role_changed(event: events.RoleChanged) -> str:
     if event.role is Role.LEADER:
@@ -44,24 +47,29 @@ def leads_or_not(event: events.RoleChanged) -> str:
 def entries_appended(event: events.EntriesAppended) -> str:
     if not event.entries:
         return f"{event.server} appended no entries"
-    last = event.first_index + len(event.entries) - 1
-    where = entries_text(event.first_index, last)
-    named = commands_text([entry.command for entry in event.entries[:4]])
-    rest = f" and {len(event.entries) - 4} more" if len(event.entries) > 4 else ""
-    return f"{event.server} appended {where}: {named}{rest}"
+    last_index = event.first_index + len(event.entries) - 1
+    indexes_text = entries_text(event.first_index, last_index)
+    first_commands = commands_text([entry.command for entry in event.entries[:MAX_LISTED]])
+    more_text = _more_text(len(event.entries))
+    return f"{event.server} appended {indexes_text}: {first_commands}{more_text}"
+
+
+def _more_text(count: int) -> str:
+    return f" and {count - MAX_LISTED} more" if count > MAX_LISTED else ""
 
 
 def append_refused(event: events.AppendRefused) -> str:
-    after = f" after entry {event.prev_log_index}" if event.prev_log_index else ""
-    return f"{event.server} refuses what {event.leader} sent{after}: {reason_text(event.reason)}"
+    position_text = f" after entry {event.prev_log_index}" if event.prev_log_index else ""
+    reason = reason_text(event.reason)
+    return f"{event.server} refuses what {event.leader} sent{position_text}: {reason}"
 
 
 def progress_changed(event: events.ProgressChanged) -> str:
     if event.match_index:
-        knows = f"knows that {event.follower} has its log up to entry {event.match_index}"
+        predicate = f"knows that {event.follower} has its log up to entry {event.match_index}"
     else:
-        knows = f"does not know yet which entries {event.follower} has"
-    return f"{event.server} {knows}, and sends entry {event.next_index} next"
+        predicate = f"does not know yet which entries {event.follower} has"
+    return f"{event.server} {predicate}, and sends entry {event.next_index} next"
 
 
 def read_served(event: events.ReadServed) -> str:
@@ -82,13 +90,13 @@ def _change_text(key: str, value: str | None) -> str:
 
 
 def called(event: events.Called) -> str:
-    ran = f"{event.server} ran the command of entry {event.index}"
+    opening = f"{event.server} ran the command of entry {event.index}"
     if not event.ok:
-        return f"{ran}, which failed{call_failure_suffix(event.value)}"
-    named = ", ".join(_change_text(key, value) for key, value in event.changes[:4])
-    rest = f" and {len(event.changes) - 4} more" if len(event.changes) > 4 else ""
+        return f"{opening}, which failed{call_failure_suffix(event.value)}"
+    first_changes = ", ".join(_change_text(key, value) for key, value in event.changes[:MAX_LISTED])
+    more_text = _more_text(len(event.changes))
     answer = "" if event.value is None else f"; it returned {value_text(event.value, 40)}"
-    return f"{ran}: {named or 'no change'}{rest}{answer}"
+    return f"{opening}: {first_changes or 'no change'}{more_text}{answer}"
 
 
 def invariant_checked(event: events.InvariantChecked) -> str:
@@ -102,8 +110,8 @@ def synced(event: events.Synced) -> str:
         parts.append(f"its log up to entry {event.last_index}")
     if event.voted_for:
         parts.append(f"its vote for {event.voted_for} in term {event.current_term}")
-    what = " and ".join(parts) or f"term {event.current_term}"
-    return f"{event.server} stored {what} on disk"
+    content = " and ".join(parts) or f"term {event.current_term}"
+    return f"{event.server} stored {content} on disk"
 
 
 def message_dropped(event: events.MessageDropped) -> str:
@@ -114,10 +122,10 @@ def message_dropped(event: events.MessageDropped) -> str:
 
 
 def message_rescheduled(event: events.MessageRescheduled) -> str:
-    how = (
+    predicate = (
         "is held" if event.deliver_at_ms == inf else f"now arrives at {event.deliver_at_ms:,.0f} ms"
     )
-    return f"{event.source} → {event.target} {how}: {message_text(event.message)}"
+    return f"{event.source} → {event.target} {predicate}: {message_text(event.message)}"
 
 
 def link_changed(event: events.LinkChanged) -> str:
@@ -173,23 +181,23 @@ def started(event: events.Started) -> str:
 
 
 def log_saved(event: events.LogSaved) -> str:
-    last = event.first_index + len(event.entries) - 1
-    if not last:
+    last_index = event.first_index + len(event.entries) - 1
+    if not last_index:
         return f"{event.server}'s saved log is empty"
-    newest = f": {command_text(event.entries[-1].command)}" if event.entries else ""
-    return f"{event.server}'s saved log ends at entry {last}{newest}"
+    last_command_text = f": {command_text(event.entries[-1].command)}" if event.entries else ""
+    return f"{event.server}'s saved log ends at entry {last_index}{last_command_text}"
 
 
 def restarted(event: events.Restarted) -> str:
-    after = f"a snapshot up to {event.snapshot_index} and " if event.snapshot_index else ""
+    snapshot_text = f"a snapshot up to {event.snapshot_index} and " if event.snapshot_index else ""
     count = event.kept_index + len(event.entries) - event.snapshot_index
     entries = counted(count, "entry", "entries")
-    return f"{event.server} restarted from its disk with {after}{entries}"
+    return f"{event.server} restarted from its disk with {snapshot_text}{entries}"
 
 
 def transfer_ended(event: events.TransferEnded) -> str:
-    how = "succeeded" if event.done else "failed"
-    return f"{event.server}'s transfer of leadership to {event.target} {how}"
+    outcome = "succeeded" if event.done else "failed"
+    return f"{event.server}'s transfer of leadership to {event.target} {outcome}"
 
 
 def timer_set(event: events.TimerSet) -> str:
@@ -350,7 +358,8 @@ def event_text(event: AnyEvent, view: ClusterView | None = None) -> str:
     """An event as one line, which claims no more than is known about the view's servers."""
     if type(event) in OUTCOME_TEXTS and view is not None and view.known < Facts.FIGURE_2:
         return OUTCOME_TEXTS[type(event)](event)
-    return EVENT_TEXTS[type(event)][1](event)
+    _, text_of = EVENT_TEXTS[type(event)]
+    return text_of(event)
 
 
 def event_kind(event: AnyEvent) -> str:

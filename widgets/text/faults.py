@@ -12,12 +12,12 @@ CUT = "cut"
 def link_fault_texts(link: Link, healthy: Link) -> list[str]:
     """How one direction of a link differs from a healthy one, such as ["cut", "10 % lost"]."""
     faults = [] if link.up else [CUT]
-    for share, usual, word in (
+    for share, healthy_share, word in (
         (link.loss, healthy.loss, "lost"),
         (link.duplication, healthy.duplication, "duplicated"),
         (link.reordering, healthy.reordering, "reordered"),
     ):
-        if share != usual:
+        if share != healthy_share:
             faults.append(f"{share * 100:g} % {word}")
     if link.delay_ms != healthy.delay_ms:
         faults.append(span(link.delay_ms))

@@ -1,6 +1,8 @@
 """Helpers that shorten text, and that format ranges of time."""
 
 LONGEST = 200
+"""The default maximum length of a text."""
+
 LONGEST_DETAIL = 1_000
 """The maximum length of a value that is shown after a click."""
 
@@ -15,7 +17,7 @@ def clip(text: str, limit: int = LONGEST) -> str:
 
 
 def printable(text: str) -> str:
-    """Control characters become spaces, since an SVG picture can't hold them."""
+    """Replace control characters with spaces, since an SVG picture can't hold them."""
     return "".join(character if character.isprintable() else " " for character in text)
 
 

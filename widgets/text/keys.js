@@ -2,8 +2,11 @@
 // views.
 
 /**
- * @typedef {{ keys: string[], label: string, about: string, acts?: boolean }} KeyHelp keys: as a
- *   keyboard event names them. acts: it is for changing the run, which an exported page can't do.
+ * @typedef {object} KeyHelp
+ * @property {string[]} keys The keys, as a keyboard event names them.
+ * @property {string} label
+ * @property {string} about
+ * @property {boolean} [acts] Whether the key changes the run, which an exported page can't do.
  */
 
 /** Keys that work wherever the focus is in the lab. @type {KeyHelp[]} */

@@ -13,5 +13,5 @@ def role_name(
 
 
 def commit_title(has_commit_indexes: bool) -> str:
-    """The title of a plot of commit indexes. If they are unknown, it shows what was applied."""
+    """The title of a plot of commit indexes, which shows lastApplied if they are unknown."""
     return "Commit index" if has_commit_indexes else "Last applied"

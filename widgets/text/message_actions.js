@@ -1,4 +1,4 @@
-// What a person can do to a message, and the other texts of the messages panel.
+// The actions that the user can apply to a message, and the other texts of the messages panel.
 
 import { CONTROL_TEXTS } from "./controls.js";
 
@@ -6,7 +6,7 @@ export const DELAY_MS = 50;
 /** The delay with which "Deliver by hand" holds messages. */
 export const BY_HAND_MS = 100_000;
 
-/** By the type of the action, in the order of a row, with the texts of the ring's message menu. */
+/** The texts of each type of action, in the order of their buttons. The ring's menu has the same. */
 export const MESSAGE_ACTIONS = {
   ReleaseMessage: CONTROL_TEXTS.release_message,
   HoldMessage: CONTROL_TEXTS.hold_message,

@@ -30,7 +30,7 @@ from widgets.text.format import clip, printable
 from widgets.text.reasons import reason_suffix, reason_text
 
 LONGEST_VALUE = 120
-MOST_FIELDS = 12
+MAX_FIELDS = 12
 
 NAMES: dict[type, str] = {
     RequestVoteReply: "vote",
@@ -72,21 +72,21 @@ def message_text(message: Message) -> str:
 
 def message_details(message: Message) -> str:
     """The fields that `message_summary` leaves out, or ""."""
-    extra = fields_text(getattr(message, "extra", None) or {})
+    extra_fields = fields_text(getattr(message, "extra", None) or {})
     match message:
         case RequestVote() | PreVote():
-            return _log_end(message) + extra
+            return _log_end(message) + extra_fields
         case AppendEntries():
-            prev = message.prev_log_index
-            if prev or message.prev_log_term:
-                after = f"after entry {prev} of term {message.prev_log_term}"
+            prev_index = message.prev_log_index
+            if prev_index or message.prev_log_term:
+                position_text = f"after entry {prev_index} of term {message.prev_log_term}"
             else:
-                after = "from the first entry"
-            return f"{after}, committed up to {message.leader_commit}{extra}"
+                position_text = "from the first entry"
+            return f"{position_text}, committed up to {message.leader_commit}{extra_fields}"
         case Opaque():
             return fields_text(message.fields).removeprefix(", ")
         case _:
-            return extra.removeprefix(", ")
+            return extra_fields.removeprefix(", ")
 
 
 def message_summary(message: Message) -> str:
@@ -109,8 +109,10 @@ def message_summary(message: Message) -> str:
         case AppendEntries():
             return f"{entries_text(message.entries)}, term {message.term}"
         case AppendEntriesReply(success=True):
-            has = f", has the log up to entry {message.match_index}" if message.match_index else ""
-            return f"AppendEntries reply +{has}"
+            match_text = (
+                f", has the log up to entry {message.match_index}" if message.match_index else ""
+            )
+            return f"AppendEntries reply +{match_text}"
         case AppendEntriesReply(reason=None, prev_log_index=0):  # a node need not name the index
             return "AppendEntries reply −"
         case AppendEntriesReply():
@@ -119,14 +121,16 @@ def message_summary(message: Message) -> str:
             )
         case InstallSnapshot():
             end = message.offset + len(message.data)
-            last = ", the last piece" if message.done else ""
+            last_piece_text = ", the last piece" if message.done else ""
             return (
                 f"InstallSnapshot up to entry {message.last_included_index}: "
-                f"bytes {message.offset:,}–{end:,}{last}, term {message.term}"
+                f"bytes {message.offset:,}–{end:,}{last_piece_text}, term {message.term}"
             )
         case InstallSnapshotReply():
-            got = "installed" if message.installed else f"{counted(message.offset, 'byte')} held"
-            return f"InstallSnapshot reply: up to entry {message.last_included_index}, {got}"
+            progress = (
+                "installed" if message.installed else f"{counted(message.offset, 'byte')} held"
+            )
+            return f"InstallSnapshot reply: up to entry {message.last_included_index}, {progress}"
         case TimeoutNow():
             return f"TimeoutNow: start an election, term {message.term}"
         case ClientRequest():
@@ -142,12 +146,17 @@ def message_summary(message: Message) -> str:
 
 
 def _opaque_commands(message: Opaque) -> str:
-    commands = [it.operation if it else None for it in first_commands(message)]
-    named = [command_text(command, 12) for command in commands]
-    if not named:
+    """The first commands in an opaque node's message, after a space; "" if it has none."""
+    commands = [
+        first_command.operation if first_command else None
+        for first_command in first_commands(message)
+    ]
+    texts = [command_text(command, 12) for command in commands]
+    if not texts:
         return ""
-    rest = len(message.body.get("_terms", ())) - len(named)
-    return f" {', '.join(named)}" + f" and {rest} more" * (rest > 0)
+    unnamed_count = len(message.body.get("_terms", ())) - len(texts)
+    more_text = f" and {unnamed_count} more" if unnamed_count > 0 else ""
+    return f" {', '.join(texts)}{more_text}"
 
 
 def fields_text(fields: Mapping[str, object]) -> str:
@@ -158,9 +167,9 @@ def fields_text(fields: Mapping[str, object]) -> str:
     """
     texts = [
         f", {_printable(name)} {clip(json.dumps(value, default=repr), LONGEST_VALUE)}"
-        for name, value in list(fields.items())[:MOST_FIELDS]
+        for name, value in list(fields.items())[:MAX_FIELDS]
     ]
-    if len(fields) > MOST_FIELDS:
+    if len(fields) > MAX_FIELDS:
         texts.append(", …")
     return "".join(texts)
 
@@ -179,9 +188,9 @@ def entries_text(entries: tuple[Entry, ...]) -> str:
     """The entries of an AppendEntries: the first commands, and how many more."""
     if not entries:
         return "heartbeat"
-    named = commands_text([entry.command for entry in entries[:3]])
-    rest = f" and {len(entries) - 3} more" if len(entries) > 3 else ""
-    return f"AppendEntries {named}{rest}"
+    listed_commands = commands_text([entry.command for entry in entries[:3]])
+    more_text = f" and {len(entries) - 3} more" if len(entries) > 3 else ""
+    return f"AppendEntries {listed_commands}{more_text}"
 
 
 def client_reply(reply: ClientReply) -> str:

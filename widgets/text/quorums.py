@@ -34,7 +34,7 @@ class Quorum(Struct, frozen=True):
         return len(self.counted) >= self.majority
 
     def text(self, verb: str) -> str:
-        """How many do what the verb says, and whether they are enough, as a clause.
+        """A clause that says how many voters do what `verb` says, and whether they are enough.
 
         >>> Quorum(("S1", "S2", "S3"), ("S1", "S2", "S3")).text("support S1")
         'all 3 servers support S1'
@@ -47,10 +47,10 @@ class Quorum(Struct, frozen=True):
         return f"{self.count_text(verb)}: {verdict}"
 
     def count_text(self, verb: str) -> str:
-        """How many do what the verb says: "2 of 3 vote for S1", or "1 of 3 votes for S1"."""
-        first, space, rest = verb.partition(" ")
+        """A clause such as "2 of 3 vote for S1", or "1 of 3 votes for S1"."""
+        first_word, space, rest = verb.partition(" ")
         ending = "s" if len(self.counted) == 1 else ""
-        return f"{tally([self])} {first}{ending}{space}{rest}"
+        return f"{tally([self])} {first_word}{ending}{space}{rest}"
 
 
 class CurrentQuorums(NamedTuple):
@@ -61,30 +61,34 @@ class CurrentQuorums(NamedTuple):
     groups: list[Quorum]
 
 
-def quorums(configuration: Configuration, counted: Container[ServerId]) -> list[Quorum]:
+def quorums(configuration: Configuration, supporters: Container[ServerId]) -> list[Quorum]:
     """The groups of a configuration that each need a majority."""
     return [
-        Quorum(voters, tuple(name for name in voters if name in counted))
+        Quorum(voters, tuple(name for name in voters if name in supporters))
         for voters in configuration.voter_groups
     ]
 
 
 def tally(groups: Iterable[Quorum]) -> str:
-    """How many of each group count: "3 of 5", or "2 of 3 and 1 of 3"."""
+    """The number of counted voters in each group: "3 of 5", or "2 of 3 and 1 of 3"."""
     return " and ".join(f"{len(group.counted)} of {len(group.voters)}" for group in groups)
 
 
 def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
     """The voters that recognize this leader and can answer it, itself among them.
 
-    Others may still believe in it.
+    A voter that is cut off may still recognize this leader, but does not count.
     """
-    reached = reachable_voters(view, leader, leader.configuration)
-    return {leader.id, *view.followers_of(leader).intersection(reached)}
+    reachable_names = reachable_voters(view, leader, leader.configuration)
+    return {leader.id, *view.followers_of(leader).intersection(reachable_names)}
 
 
 def current_quorums(view: ClusterView) -> CurrentQuorums:
-    """Who supports the latest leader; or else who votes for the best candidate; or who runs."""
+    """The groups of voters that matter now.
+
+    They count the supporters of the latest leader. Without a leader, they count the votes of the
+    best candidate, and without a candidate, the running servers.
+    """
     leader = view.latest_leader
     if leader:
         return CurrentQuorums(
@@ -96,11 +100,13 @@ def current_quorums(view: ClusterView) -> CurrentQuorums:
         server for server in view.servers.values() if server.alive and server.role is Role.CANDIDATE
     ]
     if candidates:
-        best = max(candidates, key=lambda server: (server.current_term, len(server.votes)))
-        return CurrentQuorums(
-            best.configuration,
-            f"vote for {best.id}",
-            quorums(best.configuration, {*best.votes, best.id}),
+        best_candidate = max(
+            candidates, key=lambda server: (server.current_term, len(server.votes))
         )
-    running = {server.id for server in view.servers.values() if is_running(server)}
-    return CurrentQuorums(view.configuration, "run", quorums(view.configuration, running))
+        return CurrentQuorums(
+            best_candidate.configuration,
+            f"vote for {best_candidate.id}",
+            quorums(best_candidate.configuration, {*best_candidate.votes, best_candidate.id}),
+        )
+    running_names = {server.id for server in view.servers.values() if is_running(server)}
+    return CurrentQuorums(view.configuration, "run", quorums(view.configuration, running_names))

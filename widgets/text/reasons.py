@@ -6,7 +6,7 @@ REASONS = {
     Reason.STALE_TERM: "older term",
     Reason.LOG_BEHIND: "older log",
     Reason.LOG_GAP: "missing entry",
-    # A custom rule's refusal gets this reason even if the logs match. Why? compares them.
+    # A custom rule's refusal gets this reason even if the logs match, so claim no conflict.
     Reason.LOG_CONFLICT: "log check failed",
     Reason.LEADER_HEARD: "heard from a leader",
     Reason.UNKNOWN: "reason unknown",

@@ -1,4 +1,4 @@
-// Servers, links and messages in words.
+// The texts of the ring view: its legend, and the descriptions of servers, links and messages.
 
 import { clockText } from "../js/nodes.js";
 
@@ -58,14 +58,14 @@ export const SHAPES = {
 };
 
 export const PLACES = { voter: "", learner: "learner", outsider: "not a member" };
-const SENDING = {
+const PROGRESS_NOTES = {
   probe: " (probing)",
   replicate: "",
   unknown: "",
   snapshot: " (after its snapshot)",
 };
 
-/** What is special about a server, in a few words each. @param {ServerState} server */
+/** Short notes on what is unusual about a server. @param {ServerState} server */
 function serverNotes(server) {
   const clock = server.clock_rate === 1 ? "" : `clock ${server.clock_rate}×`;
   return [
@@ -91,12 +91,22 @@ export function noteWordings(server, canWin) {
     ...serverNotes(server),
   ].filter(Boolean);
   if (lines.length === 0) return [];
-  const narrow = lines.map((line) => (line === tally ? [server.tally, kind] : inTwoLines(line)));
-  if (tally)
-    return [listed(narrow), narrow[0], [server.tally], [server.tally.replaceAll(" of ", "/")]];
-  const wide = lines.map((line) => [line]);
-  const shortest = server.disk.faults.length > 0 ? [["disk"]] : [];
-  return [listed(wide), listed(narrow), wide[0], narrow[0], ...shortest];
+  const narrowLabels = lines.map((line) =>
+    line === tally ? [server.tally, kind] : inTwoLines(line),
+  );
+  if (tally) {
+    const shortTally = server.tally.replaceAll(" of ", "/");
+    return [joinLabels(narrowLabels), narrowLabels[0], [server.tally], [shortTally]];
+  }
+  const wideLabels = lines.map((line) => [line]);
+  const lastResort = server.disk.faults.length > 0 ? [["disk"]] : [];
+  return [
+    joinLabels(wideLabels),
+    joinLabels(narrowLabels),
+    wideLabels[0],
+    narrowLabels[0],
+    ...lastResort,
+  ];
 }
 
 /**
@@ -104,14 +114,14 @@ export function noteWordings(server, canWin) {
  * above "can win" would read as one.
  * @param {string[][]} labels
  */
-function listed(labels) {
+function joinLabels(labels) {
   return labels
     .map((lines) => lines.join("\n"))
     .join(";\n")
     .split("\n");
 }
 
-/** @param {string} line */
+/** Split a line at a space near its middle, if there is one. @param {string} line */
 function inTwoLines(line) {
   const space = line.indexOf(" ", line.length / 2 - 2);
   return space < 0 ? [line] : [line.slice(0, space), line.slice(space + 1)];
@@ -155,10 +165,10 @@ function conditions(server) {
 /** @param {ServerState} server */
 function votes(server) {
   if (!server.tally) return [];
-  const refusing = server.votes.filter((vote) => vote.state === "refused").map((vote) => vote.peer);
+  const refusers = server.votes.filter((vote) => vote.state === "refused").map((vote) => vote.peer);
   return [
     `has ${server.tally} ${voteKind(server)}`,
-    ...(refusing.length ? [`refused by ${new Intl.ListFormat("en-GB").format(refusing)}`] : []),
+    ...(refusers.length ? [`refused by ${new Intl.ListFormat("en-GB").format(refusers)}`] : []),
   ];
 }
 
@@ -178,7 +188,7 @@ export function progressText({ followed, lease, transfer }, now_ms) {
       ? `Its lease lasts ${Math.round(lease[1] - now_ms)} ms more.`
       : "Its lease has ended.";
   if (!followed) return "";
-  const sending = SENDING[/** @type {keyof typeof SENDING} */ (followed.state)];
+  const sending = PROGRESS_NOTES[/** @type {keyof typeof PROGRESS_NOTES} */ (followed.state)];
   return (
     `Its log matches the leader's up to ${followed.match}; next entry to send: ` +
     `${followed.next}${sending}.`

@@ -3,7 +3,7 @@
 from raftcore.explain.timing import round_trip_ms
 from raftcore.vocabulary.config import Config
 
-LEAST_RATIO = 3.0
+MIN_RATIO = 3.0
 """An election timeout shorter than this many round trips leaves little time for an election."""
 
 
@@ -22,26 +22,20 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
     >>> timing_requirement_text(slow)[0].partition(",")[0]
     'Elections may fail again and again: a round trip takes up to 171 ms'
     """
-    answered_ms = round_trip_ms(config) + config.sync_ms
+    reply_ms = round_trip_ms(config) + config.sync_ms
     timeout_ms = config.election_timeout_ms[0]
-    compared = (
-        f"a round trip takes up to {answered_ms:,.0f} ms, and the shortest election timeout is "
+    comparison = (
+        f"a round trip takes up to {reply_ms:,.0f} ms, and the shortest election timeout is "
         f"{timeout_ms:,.0f} ms"
     )
-    if answered_ms >= timeout_ms:
-        return (
-            f"Elections may fail again and again: {compared}, so votes can arrive too late (§5.6).",
-            True,
-        )
-    if answered_ms * LEAST_RATIO > timeout_ms:
-        return (
-            f"Expect unnecessary elections: {compared}, which should be much longer (§5.6).",
-            True,
-        )
-    return (
-        (
-            f"Round trip: up to {answered_ms:,.0f} ms, much less than the shortest election "
-            f"timeout, {timeout_ms:,.0f} ms, as §5.6 requires."
-        ),
-        False,
+    if reply_ms >= timeout_ms:
+        text = f"Elections may fail again and again: {comparison}, so votes can arrive too late"
+        return f"{text} (§5.6).", True
+    if reply_ms * MIN_RATIO > timeout_ms:
+        text = f"Expect unnecessary elections: {comparison}, which should be much longer"
+        return f"{text} (§5.6).", True
+    text = (
+        f"Round trip: up to {reply_ms:,.0f} ms, much less than the shortest election "
+        f"timeout, {timeout_ms:,.0f} ms, as §5.6 requires."
     )
+    return text, False

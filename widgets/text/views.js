@@ -1,5 +1,5 @@
-// The texts of the views: titles, explanations, and why a button is disabled. Those of the ring's
-// controls are in controls.js.
+// The texts of the views: titles, explanations, and why a button is disabled. The texts of the
+// ring's controls are in controls.js.
 
 export const COMMIT_PLOT = {
   title: "Commit index",
@@ -64,7 +64,7 @@ export const LOG = {
   progress: (leader) => (leader ? `matchIndex and nextIndex of ${leader}` : "There is no leader."),
 };
 
-/** What logs and commit indexes are called if the servers do not report them. */
+/** The texts for logs and commit indexes if the servers do not report them. */
 export const APPLIED = {
   title: "Applied",
   legends: ["▌last applied · this Raft does not show its log", "▌last applied"],
@@ -73,7 +73,7 @@ export const APPLIED = {
   plot: "Last applied",
 };
 
-/** The same if the lab can read their saved logs. */
+/** The texts for logs if the servers do not report them, but the lab can read the saved ones. */
 export const SAVED_LOG = {
   title: "Saved logs",
   legends: [

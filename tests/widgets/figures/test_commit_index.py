@@ -6,7 +6,7 @@ import numpy as np
 
 from raftcore import Cluster
 from widgets.figures import commit_index
-from widgets.figures.commit_index import MOST_BANDS
+from widgets.figures.commit_index import MAX_BANDS
 
 
 def trace(figure, name: str):
@@ -44,11 +44,11 @@ def test_leaders_and_faults_have_bands_and_a_crash_leaves_a_gap():
 
 def test_it_says_when_earlier_faults_are_left_out():
     cluster = Cluster(size=3, seed=1)
-    for _ in range(2 * MOST_BANDS):
+    for _ in range(2 * MAX_BANDS):
         cluster.crash("S1")
         cluster.run_for(10)
         cluster.restart("S1")
         cluster.run_for(10)
     bands = trace(commit_index(cluster), "leaders and faults").hovertext
-    assert sum("crashed" in text for text in bands) <= MOST_BANDS + 1
+    assert sum("crashed" in text for text in bands) <= MAX_BANDS + 1
     assert "not shown" in bands[-1]

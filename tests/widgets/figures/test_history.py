@@ -12,7 +12,7 @@ from raftcore.checks.linearizability import history
 from raftcore.vocabulary.errors import ConfigError
 from widgets.figures.background import background_of
 from widgets.figures.canvas import CLEAR, RED
-from widgets.figures.history import PALE, history_figure, moments
+from widgets.figures.history import PALE_OPACITY, history_figure, moments
 
 
 def traces(figure: Any) -> dict[str, Any]:
@@ -95,7 +95,7 @@ def test_the_contradicting_operation_is_red_and_those_without_a_place_are_pale()
     figure = history_figure(appended_by_each_retry(later_writes=1))
     bars = traces(figure)["operations"]
     assert [colour == RED for colour in bars.marker.color] == [False, False, True, False]
-    assert list(bars.marker.opacity) == [1.0, 1.0, 1.0, PALE]
+    assert list(bars.marker.opacity) == [1.0, 1.0, 1.0, PALE_OPACITY]
     assert list(traces(figure)["moments"].text) == ["1", "2"]
     assert "Not linearizable" in figure.layout.title.text
     assert "C2 GET x -&gt; " in figure.layout.title.subtitle.text

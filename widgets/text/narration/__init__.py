@@ -26,7 +26,7 @@ MAX_MOMENTS = 50
 """How many moments to search backwards for an event worth narrating."""
 
 MAX_ACTIONS = 2
-"""The maximum number of simultaneous actions to name. A network shape consists of many."""
+"""The maximum number of simultaneous actions to name. A new network shape takes many actions."""
 
 SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], ...] = (
     (events.Halted, faults.halted),
@@ -71,7 +71,7 @@ SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], .
 
 
 def beginning(view: ClusterView) -> Narration:
-    """What to tell while nothing has happened yet."""
+    """The narration to show while nothing has happened yet."""
     if view.known < Facts.FIGURE_2:
         return Narration(
             "These servers report only their term, whether they lead, and what they apply."
@@ -100,24 +100,29 @@ def narrate(trace: Trace, position: int) -> Narration:
 
 def _with_other_actions(text: str, moment: Moment) -> str:
     """Add the other actions at the same time, so that no fault is overlooked."""
-    latest = moment.events[0]
-    omitted: tuple[type, ...] = (CreateServer,)
-    if isinstance(latest, events.Acted) and isinstance(latest.action, SetLink):
-        omitted += (SetLink,)  # the main sentence covers all changes of links
-    others = [action for action in moment.other_actions if not isinstance(action, omitted)]
-    if not others:
+    first_event = moment.events[0]
+    omitted_types: tuple[type, ...] = (CreateServer,)
+    if isinstance(first_event, events.Acted) and isinstance(first_event.action, SetLink):
+        omitted_types += (SetLink,)  # the main sentence covers all changes of links
+    other_actions = [
+        action for action in moment.other_actions if not isinstance(action, omitted_types)
+    ]
+    if not other_actions:
         return text
-    named = others[-MAX_ACTIONS:]
+    named_actions = other_actions[-MAX_ACTIONS:]
     # only a command can come after the action that the moment is about
-    earlier = [done_text(action) for action in named if not isinstance(action, Submit)]
-    commands = [_submit_text(action) for action in named if isinstance(action, Submit)]
+    earlier_texts = [
+        done_text(action) for action in named_actions if not isinstance(action, Submit)
+    ]
+    command_texts = [_submit_text(action) for action in named_actions if isinstance(action, Submit)]
     text = text.removesuffix(".")
-    if earlier:
-        text += f". Just before: {', '.join(earlier)}"
-    if commands:
-        text += f". At the same time: {', '.join(commands)}"
-    if unnamed := len(others) - len(named):
-        text += f", and {counted(unnamed, 'more action')}"
+    if earlier_texts:
+        text += f". Just before: {', '.join(earlier_texts)}"
+    if command_texts:
+        text += f". At the same time: {', '.join(command_texts)}"
+    unnamed_count = len(other_actions) - len(named_actions)
+    if unnamed_count:
+        text += f", and {counted(unnamed_count, 'more action')}"
     return f"{text}."
 
 
@@ -128,12 +133,12 @@ def _submit_text(action: Submit) -> str:
 def _narrate_moment(moment: Moment) -> Narration | None:
     """The first sentence in SENTENCES that applies, for the latest event to which it applies."""
     kinds = set(map(type, moment.events))
-    for kind, usual in SENTENCES:
+    for kind, default_sentence in SENTENCES:
         if kind not in kinds:
             continue
-        sentence_of = usual
-        if usual in opaque.REPLACEMENTS and moment.after.known < Facts.FIGURE_2:
-            sentence_of = opaque.REPLACEMENTS[usual]
+        sentence_of = default_sentence
+        if default_sentence in opaque.REPLACEMENTS and moment.after.known < Facts.FIGURE_2:
+            sentence_of = opaque.REPLACEMENTS[default_sentence]
         for place in reversed(range(len(moment.events))):
             event = moment.events[place]
             if type(event) is kind:

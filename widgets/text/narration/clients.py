@@ -16,11 +16,11 @@ READS = {
 
 def completed(event: events.Completed, context: EventContext) -> Narration:
     """A client knows the outcome of its command, or has given up."""
-    what = command_text(event.command, 18)
+    command = command_text(event.command, 18)
     if event.ok is None:
         text = (
             f"{event.client} gives up after {event.latency_ms:,.0f} ms: "
-            f"nobody told it whether “{what}” was carried out. §8"
+            f"nobody told it whether “{command}” was carried out. §8"
         )
     elif isinstance(event.command, Get):
         value = "has no value" if event.value is None else f"is {value_text(event.value, 30)}"
@@ -32,17 +32,19 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
                 outcome = f"returned {value_text(event.value, 40)}"
             elif event.value:
                 outcome += f": {clip(event.value, 40)}"
-        text = f"{event.client} is told that “{what}” {outcome}. §8"
+        text = f"{event.client} is told that “{command}” {outcome}. §8"
     return Narration(text, (event.client,))
 
 
 def invoked(event: events.Invoked, context: EventContext) -> Narration:
-    sent = next(iter(context.later(events.MessageSent, event.client)), None)
-    what = command_text(event.command, 18)
-    if sent is None:
-        return Narration(f"{event.client} wants to {what}. §8", (event.client,))
+    request = next(iter(context.later(events.MessageSent, event.client)), None)
+    command = command_text(event.command, 18)
+    if request is None:
+        return Narration(f"{event.client} wants to {command}. §8", (event.client,))
     return Narration(
-        f"{event.client} asks {sent.target} to {what}. §8", (event.client, sent.target), sent.id
+        f"{event.client} asks {request.target} to {command}. §8",
+        (event.client, request.target),
+        request.id,
     )
 
 
@@ -58,11 +60,13 @@ def read_started(event: events.ReadStarted, context: EventContext) -> Narration 
 
 
 def read_served(event: events.ReadServed, context: EventContext) -> Narration:
-    how = READS.get(event.mode, "after a majority has confirmed that it still leads. Thesis 6.4")
+    explanation = READS.get(
+        event.mode, "after a majority has confirmed that it still leads. Thesis 6.4"
+    )
     if not context.after.uses("answer_read", "is_quorum"):
-        how = f"as of entry {event.index}. §8"
+        explanation = f"as of entry {event.index}. §8"
     return Narration(
-        f"{event.server} answers {event.client}'s read {how}", (event.server, event.client)
+        f"{event.server} answers {event.client}'s read {explanation}", (event.server, event.client)
     )
 
 

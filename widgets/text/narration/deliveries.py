@@ -45,7 +45,7 @@ SECTIONS: dict[type[Message], str] = {
     ClientRequest: "§8",
     ClientReply: "§8",
 }
-"""Where each message is described."""
+"""The section of the paper or the thesis that describes each type of message."""
 
 
 def section(message: Message) -> str:
@@ -99,7 +99,7 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
     follower = event.source
     leader = event.target
     reply = event.message
-    if context.server(leader).node:  # what it concludes is unknown
+    if context.server(leader).node:  # the lab can't know what another Raft concludes
         refuses = isinstance(reply, AppendEntriesReply) and not reply.success
         return f"{follower}'s {'refusal' if refuses else 'reply'} reaches {leader}."
     changes = context.later(events.ProgressChanged, leader)
@@ -129,19 +129,19 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
 def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted: bool) -> str:
     source = event.source
     target = event.target
-    what = "pre-vote" if isinstance(event.message, PreVoteReply) else "vote"
+    vote_kind = "pre-vote" if isinstance(event.message, PreVoteReply) else "vote"
     if not granted:
-        verb = "would not vote" if what == "pre-vote" else "has not voted"
+        verb = "would not vote" if vote_kind == "pre-vote" else "has not voted"
         return f"{target} learns that {source} {verb} for it."
     leads = target in context.before.servers and context.server(target).role is Role.LEADER
     if not leads and context.server(target).node:
-        return f"{source}'s {what} reaches {target}."
-    why_unused = "already leads" if leads else "no longer counts it"
-    return f"{source}'s {what} reaches {target}, which {why_unused}."
+        return f"{source}'s {vote_kind} reaches {target}."
+    reason = "already leads" if leads else "no longer counts it"
+    return f"{source}'s {vote_kind} reaches {target}, which {reason}."
 
 
 def _grants_pre_vote(context: EventContext, voter: str) -> bool:
-    replies = (sent.message for sent in context.later(events.MessageSent, voter))
+    replies = (event.message for event in context.later(events.MessageSent, voter))
     return any(isinstance(reply, PreVoteReply) and reply.vote_granted for reply in replies)
 
 
@@ -149,10 +149,10 @@ def _request_arrival(event: events.MessageDelivered, context: EventContext) -> s
     """A client's request arrives. A server that does not lead redirects the client (§8)."""
     client = event.source
     server = event.target
-    for sent in context.later(events.MessageSent, server):
-        reply = sent.message
+    for send_event in context.later(events.MessageSent, server):
+        reply = send_event.message
         if (
-            sent.target == client
+            send_event.target == client
             and isinstance(reply, ClientReply)
             and reply.reason is Reason.NOT_LEADER
         ):
@@ -162,7 +162,7 @@ def _request_arrival(event: events.MessageDelivered, context: EventContext) -> s
 
 
 def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
-    """A reply that does not end the client's command."""
+    """The sentence for a reply that does not complete the client's command."""
     server = event.source
     client = event.target
     if reply.is_answer:
@@ -183,12 +183,15 @@ def dropped(event: events.MessageDropped, context: EventContext) -> Narration:
         (event.source, event.target), context.before.config.healthy_link
     )
     if event.reason is Reason.LOST:
-        why = ": the link loses some messages" if link.loss else ""
+        reason_suffix = ": the link loses some messages" if link.loss else ""
     elif event.reason is Reason.LINK_CUT and link.up:
-        why = ": the link was cut when it was sent"
+        reason_suffix = ": the link was cut when it was sent"
     else:
-        why = f": {DROPS.get(event.reason, event.reason.value).format(target=event.target)}"
-    text = f"{event.source}'s {message_name(event.message)} to {event.target} is lost{why}. §5.5"
+        reason_suffix = (
+            f": {DROPS.get(event.reason, event.reason.value).format(target=event.target)}"
+        )
+    name = message_name(event.message)
+    text = f"{event.source}'s {name} to {event.target} is lost{reason_suffix}. §5.5"
     return Narration(text, (event.source, event.target), event.id)
 
 
@@ -200,9 +203,9 @@ def sent(event: events.MessageSent, context: EventContext) -> Narration:
             (event.source,),
         )
     if isinstance(event.message, ClientRequest):
-        what = command_text(event.message.command, 18)
+        command = command_text(event.message.command, 18)
         return Narration(
-            f"{event.source} asks {event.target} to {what}. §8",
+            f"{event.source} asks {event.target} to {command}. §8",
             (event.source, event.target),
             event.id,
         )

@@ -16,14 +16,15 @@ def leader_elected(event: events.RoleChanged, context: EventContext) -> Narratio
         return None
     winner = context.server(event.server)
     vote = context.earlier(events.VoteCounted, event.server)
-    leads = f"{event.server} leads term {event.term}. §5.2"
+    sentence = f"{event.server} leads term {event.term}. §5.2"
     if vote is None or vote.pre_vote or vote.voter == event.server:
         if winner.configuration.all_voters == (event.server,):
-            leads = f"{event.server} is the only voter and needs no other vote. {leads}"
-        return Narration(leads, (event.server,))
+            sentence = f"{event.server} is the only voter and needs no other vote. {sentence}"
+        return Narration(sentence, (event.server,))
     votes = count_text(winner.configuration, winner.votes)
     return Narration(
-        f"{vote.voter}'s vote reaches {event.server}: {votes}. {leads}", (event.server, vote.voter)
+        f"{vote.voter}'s vote reaches {event.server}: {votes}. {sentence}",
+        (event.server, vote.voter),
     )
 
 
@@ -67,14 +68,14 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
     name = event.server
     vote = context.earlier(events.VoteCounted, event.server)
     cause = context.delivery(event.server)
-    becomes = f"becomes a candidate in term {event.term}. §5.2"
+    predicate = f"becomes a candidate in term {event.term}. §5.2"
     if cause and isinstance(cause.message, TimeoutNow):
         old_leader = cause.source
     else:
         old_leader = _waiting_transfer(name, context)
     if old_leader:
         return Narration(
-            f"{old_leader} transfers its leadership: {name} {becomes}",
+            f"{old_leader} transfers its leadership: {name} {predicate}",
             (name, old_leader),
             cause.id if cause else 0,
         )
@@ -82,26 +83,29 @@ def election_started(event: events.RoleChanged, context: EventContext) -> Narrat
         server = context.server(name)
         count = count_text(server.configuration, server.pre_votes)
         return Narration(
-            f"{vote.voter}'s pre-vote reaches {name}: {count}. {name} {becomes}", (name, vote.voter)
+            f"{vote.voter}'s pre-vote reaches {name}: {count}. {name} {predicate}",
+            (name, vote.voter),
         )
     rivals = context.same_kind(
         lambda change: change.role is Role.CANDIDATE and change.term == event.term
     )
     if not _have_timed_out(rivals, context):
-        return Narration(f"{name} {becomes}", (name,))
+        return Narration(f"{name} {predicate}", (name,))
     if len(rivals) > 1:
         text = (
-            f"{timeouts_over(rivals)} become candidates in term {event.term}, "
+            f"{_timeouts_text(rivals)} become candidates in term {event.term}, "
             "and may split the vote. §5.2"
         )
         return Narration(text, rivals)
-    return Narration(f"{name}'s election timer runs out: it {becomes}", (name,))
+    return Narration(f"{name}'s election timer runs out: it {predicate}", (name,))
 
 
 def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
     """Whether all these servers are known to have timed out. A node may not report it."""
-    before = context.moment.trace.view_after(context.moment.first)
-    nodes = [server for server in before.servers.values() if server.id in names and server.node]
+    view_before = context.moment.trace.view_after(context.moment.first)
+    nodes = [
+        server for server in view_before.servers.values() if server.id in names and server.node
+    ]
     return all(node.timer_ms and node.timer_ms[1] <= context.after.at_ms for node in nodes)
 
 
@@ -117,7 +121,7 @@ def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
     return ""
 
 
-def timeouts_over(names: tuple[ServerId, ...]) -> str:
+def _timeouts_text(names: tuple[ServerId, ...]) -> str:
     """The beginning of a sentence about servers whose timeouts end together."""
     return (
         f"The election timers of {join_with_and(names)} run out: "
@@ -144,9 +148,9 @@ def term_lowered(event: events.RoleChanged, context: EventContext) -> Narration 
 
 def vote_cleared(event: events.VoteCleared, context: EventContext) -> Narration:
     """A node has taken back its vote, which Raft forbids."""
-    whom = "itself" if event.candidate == event.server else event.candidate
+    candidate = "itself" if event.candidate == event.server else event.candidate
     return Narration(
-        f"{event.server} forgets that it has voted for {whom} in term {event.term}. §5.2",
+        f"{event.server} forgets that it has voted for {candidate} in term {event.term}. §5.2",
         (event.server,),
     )
 
@@ -154,11 +158,12 @@ def vote_cleared(event: events.VoteCleared, context: EventContext) -> Narration:
 def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration | None:
     """A vote or pre-vote has arrived that decides nothing yet."""
     candidate = context.server(event.server)
-    held = candidate.pre_votes if event.pre_vote else candidate.votes
-    count = count_text(candidate.configuration, {*held, event.voter})
-    what, section = ("pre-vote", "Thesis 9.6") if event.pre_vote else ("vote", "§5.2")
+    voters = candidate.pre_votes if event.pre_vote else candidate.votes
+    count = count_text(candidate.configuration, {*voters, event.voter})
+    vote_kind = "pre-vote" if event.pre_vote else "vote"
+    section = "Thesis 9.6" if event.pre_vote else "§5.2"
     return Narration(
-        f"{event.voter}'s {what} reaches {event.server}: {count}. {section}",
+        f"{event.voter}'s {vote_kind} reaches {event.server}: {count}. {section}",
         (event.server, event.voter),
     )
 
@@ -170,10 +175,9 @@ def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Nar
         text = f"{event.server} asks who would vote for it in term {event.term}. Thesis 9.6"
         return Narration(text, (event.server,))
     if len(rivals) > 1:
-        return Narration(
-            f"{timeouts_over(rivals)} ask who would vote for them in term {event.term}. Thesis 9.6",
-            rivals,
-        )
+        opening = _timeouts_text(rivals)
+        text = f"{opening} ask who would vote for them in term {event.term}. Thesis 9.6"
+        return Narration(text, rivals)
     text = (
         f"{event.server}'s election timer runs out: it asks who would vote for it in term "
         f"{event.term}. Thesis 9.6"
@@ -182,7 +186,7 @@ def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Nar
 
 
 def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narration:
-    """A server lets another one stand for election."""
+    """A server withdraws its pre-vote in favour of another server."""
     text = (
         f"{event.candidate} asks for pre-votes too, so {event.server} withdraws: "
         "two candidates might split the vote. §5.2"
@@ -191,11 +195,13 @@ def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narra
 
 
 def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
-    what = "a pre-vote" if event.pre_vote else "its vote"
+    vote_text = "a pre-vote" if event.pre_vote else "its vote"
     if known_reason(context.before, event.reason) is Reason.UNKNOWN:
         text = why_node_refused(context.moment.trace, context.position)
     else:
-        text = f"{event.server} refuses {event.candidate} {what}: {_why_refused(event, context)}"
+        text = (
+            f"{event.server} refuses {event.candidate} {vote_text}: {_why_refused(event, context)}"
+        )
     cause = context.delivery(event.server)
     return Narration(text, (event.server, event.candidate), cause.id if cause else 0)
 
@@ -206,8 +212,8 @@ def _why_refused(event: events.VoteDenied, context: EventContext) -> str:
         case Reason.LOG_BEHIND:
             return _compare_logs(event, voter, context)
         case Reason.ALREADY_VOTED if voter.voted_for:
-            whom = "itself" if voter.voted_for == voter.id else voter.voted_for
-            return f"{voter.id} has voted for {whom} in term {voter.current_term}. §5.2"
+            candidate = "itself" if voter.voted_for == voter.id else voter.voted_for
+            return f"{voter.id} has voted for {candidate} in term {voter.current_term}. §5.2"
         case Reason.STALE_TERM:
             return f"{voter.id} is already in term {voter.current_term}. §5.1"
         case Reason.LEADER_HEARD:
@@ -216,22 +222,22 @@ def _why_refused(event: events.VoteDenied, context: EventContext) -> str:
 
 
 def _compare_logs(event: events.VoteDenied, voter: ServerView, context: EventContext) -> str:
-    """Which log is more up to date, and by what (§5.4.1)."""
+    """A sentence on why the voter's log is more up to date than the candidate's (§5.4.1)."""
     cause = context.delivery(event.server)
     if cause is None or not isinstance(cause.message, PreVote | RequestVote):
         return "its own log is more up to date. §5.4.1"
-    asked_term = cause.message.last_log_term
-    asked_index = cause.message.last_log_index
+    candidate_term = cause.message.last_log_term
+    candidate_index = cause.message.last_log_index
     own_term, own_index = voter.log.end
-    if not asked_index:
+    if not candidate_index:
         return f"{event.candidate}'s log is empty, and {voter.id}'s is not. §5.4.1"
-    if asked_term != own_term:
+    if candidate_term != own_term:
         return (
-            f"{event.candidate}'s last entry is of term {asked_term}, "
+            f"{event.candidate}'s last entry is of term {candidate_term}, "
             f"and {voter.id}'s of term {own_term}. §5.4.1"
         )
     return (
-        f"{event.candidate}'s log ends at entry {asked_index}, "
+        f"{event.candidate}'s log ends at entry {candidate_index}, "
         f"and {voter.id}'s at entry {own_index}. §5.4.1"
     )
 
@@ -240,8 +246,8 @@ def _leader_activity(voter: ServerView) -> str:
     """Why a server believes that there is a leader."""
     if voter.role is Role.LEADER:
         return f"{voter.id} itself leads"
-    heard = f"heard from {voter.leader}" if voter.leader else "started, or heard from a leader,"
-    return f"{voter.id} {heard} less than an election timeout ago"
+    activity = f"heard from {voter.leader}" if voter.leader else "started, or heard from a leader,"
+    return f"{voter.id} {activity} less than an election timeout ago"
 
 
 def transfer_started(event: events.TransferStarted, context: EventContext) -> Narration:
@@ -254,11 +260,12 @@ def transfer_started(event: events.TransferStarted, context: EventContext) -> Na
 
 def transfer_ended(event: events.TransferEnded, context: EventContext) -> Narration:
     if event.done:
-        how = f"is complete: {event.target} leads now"
+        outcome = f"is complete: {event.target} leads now"
     else:
-        how = f"has failed: {event.target} did not become leader"
+        outcome = f"has failed: {event.target} did not become leader"
     return Narration(
-        f"{event.server}'s transfer of leadership {how}. Thesis 3.10", (event.server, event.target)
+        f"{event.server}'s transfer of leadership {outcome}. Thesis 3.10",
+        (event.server, event.target),
     )
 
 

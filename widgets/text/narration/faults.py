@@ -17,33 +17,35 @@ from widgets.text.narration.moment import EventContext, Narration
 
 def crashed(event: events.Crashed, context: EventContext) -> Narration:
     server = context.server(event.server)
-    who = event.server
+    subject = event.server
     if server.role is Role.LEADER:
-        who += f", the leader of term {server.current_term},"
+        subject += f", the leader of term {server.current_term},"
     if not event.power_loss:
-        text = f"The process of {who} ends. Its disk keeps everything that was written. Figure 2"
+        text = (
+            f"The process of {subject} ends. Its disk keeps everything that was written. Figure 2"
+        )
         return Narration(text, (event.server,))
     if server.disk and server.disk.loses_writes:
-        kept = "may lose even what was synced"
+        disk_text = "may lose even what was synced"
     else:
-        kept = "keeps what was synced"
-    return Narration(f"{who} crashes. Its disk {kept}. Figure 2", (event.server,))
+        disk_text = "keeps what was synced"
+    return Narration(f"{subject} crashes. Its disk {disk_text}. Figure 2", (event.server,))
 
 
 def halted(event: events.Halted, context: EventContext) -> Narration:
-    what, _, _ = event.reason.partition(":")
-    return Narration(f"{event.server} halts: {clip(what, 80)}. Figure 2", (event.server,))
+    reason, _, _ = event.reason.partition(":")
+    return Narration(f"{event.server} halts: {clip(reason, 80)}. Figure 2", (event.server,))
 
 
 def restarted(event: events.Restarted, context: EventContext) -> Narration:
     """A server runs again, with what its disk has kept."""
-    last = event.kept_index + len(event.entries)
-    before = context.server(event.server)
-    log = f"its log up to entry {last}" if last else "an empty log"
-    if last < before.log.last_index:
-        were = "was" if last + 1 == before.log.last_index else "were"
-        synced = f", which {were} synced," if last < before.synced_index else ""
-        log += f"; {entries_text(last + 1, before.log.last_index)}{synced} {were} lost"
+    last_index = event.kept_index + len(event.entries)
+    server = context.server(event.server)
+    log = f"its log up to entry {last_index}" if last_index else "an empty log"
+    if last_index < server.log.last_index:
+        verb = "was" if last_index + 1 == server.log.last_index else "were"
+        synced_clause = f", which {verb} synced," if last_index < server.synced_index else ""
+        log += f"; {entries_text(last_index + 1, server.log.last_index)}{synced_clause} {verb} lost"
     text = (
         f"{event.server} restarts as a follower. Its disk kept term {event.current_term} and "
         f"{log}. Figure 2"
@@ -63,11 +65,11 @@ def created(event: events.Created, context: EventContext) -> Narration:
 
 
 def acted(event: events.Acted, context: EventContext) -> Narration | None:
-    """What an action has done, if its consequences do not say that already."""
+    """The sentence for an action, used when none of its consequences has a more important one."""
     action = event.action
-    tell = ACTIONS.get(type(action))
-    if tell is not None:
-        return tell(action, context)
+    narrate_action = ACTIONS.get(type(action))
+    if narrate_action is not None:
+        return narrate_action(action, context)
     if isinstance(action, actions.MessageAction):
         return _message_changed(action, context)
     names = (getattr(action, field, None) for field in ("server", "source", "target", "client"))
@@ -77,18 +79,18 @@ def acted(event: events.Acted, context: EventContext) -> Narration | None:
 
 
 def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
-    named = {name for group in action.groups for name in group}
+    named_endpoints = {name for group in action.groups for name in group}
     servers = context.before.servers
-    cut = {ends for ends, link in context.before.links.items() if not link.up}
-    affects_clients = not named.union(*cut) <= servers.keys()
+    cut_directions = {ends for ends, link in context.before.links.items() if not link.up}
+    affects_clients = not named_endpoints.union(*cut_directions) <= servers.keys()
     splits_servers = any(
         0 < len(servers.keys() & set(group)) < len(servers) for group in action.groups
     )
     if affects_clients and not splits_servers:
-        text = actions.describe_partition(action, servers, cut)
+        text = actions.describe_partition(action, servers, cut_directions)
         return Narration(f"{_capitalised(text)}. §8")
-    rest = tuple(name for name in servers if name not in named)
-    sides = [" ".join(group) for group in (*action.groups, rest) if group]
+    other_servers = tuple(name for name in servers if name not in named_endpoints)
+    sides = [" ".join(group) for group in (*action.groups, other_servers) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
     rule = " Only a majority can elect a leader." if context.after.uses("is_quorum") else ""
@@ -107,16 +109,20 @@ def _healed(action: actions.Heal, context: EventContext) -> Narration:
 
 
 def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
-    others = [other for other in context.moment.other_actions if isinstance(other, actions.SetLink)]
-    if others:
-        return _links_changed(action, others, context)
-    changed = context.later(events.LinkChanged, action.source)
-    if not changed:
+    other_actions = [
+        other_action
+        for other_action in context.moment.other_actions
+        if isinstance(other_action, actions.SetLink)
+    ]
+    if other_actions:
+        return _links_changed(action, other_actions, context)
+    changes = context.later(events.LinkChanged, action.source)
+    if not changes:
         return Narration(
             f"The link from {action.source} to {action.target} stays as it is. §5.5",
             (action.source, action.target),
         )
-    faults = ", ".join(link_fault_texts(changed[-1].link, context.after.config.healthy_link))
+    faults = ", ".join(link_fault_texts(changes[-1].link, context.after.config.healthy_link))
     if faults == CUT:
         state = "is cut"
     elif faults:
@@ -130,17 +136,17 @@ def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
 
 
 def _links_changed(
-    action: actions.SetLink, others: list[actions.SetLink], context: EventContext
+    action: actions.SetLink, other_actions: list[actions.SetLink], context: EventContext
 ) -> Narration:
-    """Several directions at once: both of one link, or a shape of the network."""
+    """Narrate changes to several directions: both of one link, or a new shape of the network."""
     ends = (action.source, action.target)
-    changed = {ends, *((other.source, other.target) for other in others)}
-    links = [context.after.links[pair] for pair in changed if pair in context.after.links]
-    cut = sum(not link.up for link in links)
-    is_one_link = changed == {ends, (action.target, action.source)}
-    if is_one_link and cut != 1:
+    directions = {ends, *((other.source, other.target) for other in other_actions)}
+    links = [context.after.links[pair] for pair in directions if pair in context.after.links]
+    cut_count = sum(not link.up for link in links)
+    is_one_link = directions == {ends, (action.target, action.source)}
+    if is_one_link and cut_count != 1:
         healthy = context.after.config.healthy_link
-        if cut:
+        if cut_count:
             state = "is cut"
         elif any(link_fault_texts(link, healthy) for link in links):
             state = "has changed"
@@ -149,18 +155,18 @@ def _links_changed(
         return Narration(
             f"The link between {min(ends)} and {max(ends)} {state} in both directions. §5.5", ends
         )
-    waiting = sum(link.delay_ms == HOLDING_DELAY_MS for link in links)
-    if waiting == len(changed):
-        senders = join_with_and(sorted({source for source, _ in changed}))
+    holding_count = sum(link.delay_ms == HOLDING_DELAY_MS for link in links)
+    if holding_count == len(directions):
+        senders = join_with_and(sorted({source for source, _ in directions}))
         return Narration(f"From now on, messages from {senders} wait until you deliver them.")
-    return Narration(_links_counted(changed, context.after))
+    return Narration(_links_counted(directions, context.after))
 
 
 def _links_counted(directions: set[tuple[str, str]], view: ClusterView) -> str:
-    """The two directions of a link count as one, as the ring draws them."""
+    """A sentence that counts the changed links. Both directions of a link count as one."""
     links = {frozenset(ends) for ends in directions}
-    cut = len(links & cut_links(view))
-    state = f"{cut or 'none'} {'are' if cut > 1 else 'is'} cut now"
+    cut_count = len(links & cut_links(view))
+    state = f"{cut_count or 'none'} {'are' if cut_count > 1 else 'is'} cut now"
     return f"The network has changed on {counted(len(links), 'link')}: {state}. §5.5"
 
 
@@ -207,8 +213,8 @@ def _clock_changed(action: actions.SetClockRate, context: EventContext) -> Narra
 
 
 def _disk_changed(action: actions.SetDisk, context: EventContext) -> Narration:
-    changed = context.later(events.DiskChanged, action.server)
-    disk = changed[-1].disk if changed else None
+    changes = context.later(events.DiskChanged, action.server)
+    disk = changes[-1].disk if changes else None
     if disk is None:
         return Narration(f"{action.server}'s disk stays as it is. Figure 2", (action.server,))
     faults = ", ".join(disk_fault_texts(disk, context.after.config.sync_ms))
@@ -230,7 +236,10 @@ def _membership_requested(action: actions.ChangeMembership, context: EventContex
 
 
 def _message_changed(action: actions.MessageAction, context: EventContext) -> Narration | None:
-    """None for a message that has been delivered: what it causes matters more."""
+    """Narrate an action on a message.
+
+    Returns None if the message was delivered in this moment, since its effects matter more.
+    """
     if any(
         isinstance(event, events.MessageDelivered) and event.id == action.message
         for event in context.moment.events
@@ -239,11 +248,13 @@ def _message_changed(action: actions.MessageAction, context: EventContext) -> Na
     section = (
         "§5.5" if isinstance(action, actions.DropMessage | actions.DuplicateMessage) else "§5.6"
     )
-    sent = context.before.messages.get(action.message)
-    if sent is None:
+    send_event = context.before.messages.get(action.message)
+    if send_event is None:
         return Narration(f"{action.describe('A message')}. {section}", (), action.message)
-    text = action.describe(f"{sent.source}'s {message_name(sent.message)} to {sent.target}")
-    return Narration(f"{text}. {section}", (sent.source, sent.target), action.message)
+    text = action.describe(
+        f"{send_event.source}'s {message_name(send_event.message)} to {send_event.target}"
+    )
+    return Narration(f"{text}. {section}", (send_event.source, send_event.target), action.message)
 
 
 def _capitalised(sentence: str) -> str:

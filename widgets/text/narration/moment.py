@@ -24,9 +24,9 @@ class Narration(Struct, frozen=True):
     """A sentence or two, with the section of the rule, and what they are about.
 
     Attributes:
-        servers: Servers and clients.
-        message: Its id, 0 if there is none.
-        entry: The index of a log entry at `servers[0]`, 0 if there is none.
+        servers: The servers and clients that the text is about.
+        message: The id of the message that it is about, or 0.
+        entry: The index of the entry in the log of `servers[0]` that it is about, or 0.
     """
 
     text: str
@@ -52,16 +52,20 @@ class Moment:
         self.trace = trace
         self.end = end
         begin = max(trace.position_before(trace[end - 1].at_ms), end - MAX_EVENTS)
-        acted = {
-            place: event.action
-            for place, event in enumerate(trace[begin:end], begin)
+        actions = {
+            position: event.action
+            for position, event in enumerate(trace[begin:end], begin)
             if isinstance(event, Acted)
         }
-        not_submits = [place for place, action in acted.items() if not isinstance(action, Submit)]
-        self.first = max(not_submits or acted, default=begin)
-        stop = next((place for place in acted if place > self.first), end)
+        other_than_submits = [
+            position for position, action in actions.items() if not isinstance(action, Submit)
+        ]
+        self.first = max(other_than_submits or actions, default=begin)
+        stop = next((position for position in actions if position > self.first), end)
         self.events = cast("tuple[AnyEvent, ...]", tuple(trace[self.first : stop]))
-        self.other_actions = [action for place, action in acted.items() if place != self.first]
+        self.other_actions = [
+            action for position, action in actions.items() if position != self.first
+        ]
 
     @cached_property
     def after(self) -> ClusterView:
@@ -96,37 +100,41 @@ class EventContext:
         return self.before.servers[name]
 
     def same_kind(self, applies: Callable[[Any], bool]) -> tuple[ServerId, ...]:
-        """The servers that have an event of this one's type in the moment, for which `applies`."""
+        """The servers with an event of this type in this moment for which `applies` is true."""
         kind = type(self.moment.events[self.place])
-        found = [event for event in self.moment.events if type(event) is kind and applies(event)]
-        return tuple(dict.fromkeys(getattr(event, "server", "") for event in found))
+        matches = [event for event in self.moment.events if type(event) is kind and applies(event)]
+        return tuple(dict.fromkeys(getattr(event, "server", "") for event in matches))
 
     def earlier(self, kind: type[E], server: ServerId) -> E | None:
         """The latest event of this kind at this server before the event, within the moment."""
-        found = (
+        candidates = (
             event for event in reversed(self.moment.events[: self.place]) if isinstance(event, kind)
         )
-        return next((event for event in found if getattr(event, "server", None) == server), None)
+        return next(
+            (event for event in candidates if getattr(event, "server", None) == server), None
+        )
 
     def later(self, kind: type[E], server: Address) -> list[E]:
         """The moment's later events of this kind that have `server` as their server or source."""
-        found = (event for event in self.moment.events[self.place + 1 :] if isinstance(event, kind))
+        candidates = (
+            event for event in self.moment.events[self.place + 1 :] if isinstance(event, kind)
+        )
         return [
             event
-            for event in found
+            for event in candidates
             if server in (getattr(event, "server", None), getattr(event, "source", None))
         ]
 
     def delivery(self, receiver: Address) -> MessageDelivered | None:
         """The message that `receiver` is processing: its latest in the moment, up to the event."""
-        found = (
+        deliveries = (
             event
             for event in reversed(self.moment.events[: self.place + 1])
             if isinstance(event, MessageDelivered)
         )
-        return next((event for event in found if event.target == receiver), None)
+        return next((event for event in deliveries if event.target == receiver), None)
 
 
-def count_text(configuration: Configuration, counted: Container[ServerId]) -> str:
-    """How many of the voters count: "3 of 5"."""
-    return tally(quorums(configuration, counted))
+def count_text(configuration: Configuration, supporters: Container[ServerId]) -> str:
+    """How many of the voters are among the supporters, such as "3 of 5"."""
+    return tally(quorums(configuration, supporters))

@@ -11,12 +11,12 @@ from widgets.text.narration.moment import EventContext, Narration
 
 
 def applied(event: events.Committed, context: EventContext) -> Narration:
-    """A server has given entries to its store. Each has an event; this is the last one."""
+    """A server has applied entries. Each has its own event, and `event` is the last of them."""
     name = event.server
     trace = context.moment.trace
-    before = trace.view_after(context.moment.first).servers[name].last_applied
-    what = entries_text(min(before + 1, event.index), event.index)
-    return Narration(f"{name} applies {what}.", (name,), entry=event.index)
+    last_applied = trace.view_after(context.moment.first).servers[name].last_applied
+    entries = entries_text(min(last_applied + 1, event.index), event.index)
+    return Narration(f"{name} applies {entries}.", (name,), entry=event.index)
 
 
 def term_entered(event: events.RoleChanged, _: EventContext) -> Narration:
@@ -38,3 +38,4 @@ REPLACEMENTS: dict[object, Callable[[Any, EventContext], Narration | None]] = {
     replication.snapshot_taken: as_in_feed,
     replication.synced: as_in_feed,
 }
+"""Maps each function that would claim too much about an opaque node to the one to use instead."""

@@ -33,7 +33,7 @@ def committed(event: events.Committed, context: EventContext) -> Narration | Non
     if event.index > server.log.last_index:
         text = f"{name} commits up to {event.index}, but its log ends at {server.log.last_index}."
         return Narration(f"{text} Figure 2", (name,))
-    what = entries_text(server.commit_index + 1, event.index)
+    entries = entries_text(server.commit_index + 1, event.index)
     if server.role is Role.LEADER:
         return Narration(
             _leader_commit_text(event, server, context),
@@ -41,17 +41,17 @@ def committed(event: events.Committed, context: EventContext) -> Narration | Non
             entry=event.index,
         )
     cause = context.delivery(name)
-    new = context.earlier(events.EntriesAppended, name)
+    append_event = context.earlier(events.EntriesAppended, name)
     source = f" from {cause.source}" if cause else ""
-    learns = f"learns{source}"
-    if new and new.entries:
-        learns = f"appends {_appended_text(new)}{source}, and learns"
+    predicate = f"learns{source}"
+    if append_event and append_event.entries:
+        predicate = f"appends {_appended_text(append_event)}{source}, and learns"
     verb, pronoun = ("is", "it") if event.index == server.commit_index + 1 else ("are", "them")
-    applies = f", and applies {pronoun}" if _applies(event, context) else ""
-    others = (cause.source,) if cause else ()
+    applies_clause = f", and applies {pronoun}" if _applies(event, context) else ""
+    senders = (cause.source,) if cause else ()
     return Narration(
-        f"{name} {learns} that {what} {verb} committed{applies}. §5.3",
-        (name, *others),
+        f"{name} {predicate} that {entries} {verb} committed{applies_clause}. §5.3",
+        (name, *senders),
         entry=event.index,
     )
 
@@ -61,21 +61,22 @@ def _leader_commit_text(event: events.Committed, leader: ServerView, context: Ev
 
     For example: "S2 commits entry 4: it knows that 3 of 5 have it. It applies it. §5.3".
     """
-    first = leader.commit_index + 1
-    last = event.index
-    count = count_text(leader.configuration, _known_holders(leader, last))
-    answered = _answered_clients(leader.id, context)
-    answers = f" and answers {join_with_and(answered)}" if answered else ""
+    first_index = leader.commit_index + 1
+    last_index = event.index
+    count = count_text(leader.configuration, _known_holders(leader, last_index))
+    clients = _answered_clients(leader.id, context)
+    answers_clause = f" and answers {join_with_and(clients)}" if clients else ""
+    entries = entries_text(first_index, last_index)
     if leader.configuration.all_voters == (leader.id,):
-        return f"{leader.id}, the only voter, commits {entries_text(first, last)}{answers}. §5.3"
-    pronoun = "it" if first == last else "them"
-    applies = f" It applies {pronoun}{answers}." if _applies(event, context) else ""
+        return f"{leader.id}, the only voter, commits {entries}{answers_clause}. §5.3"
+    pronoun = "it" if first_index == last_index else "them"
+    applies_sentence = f" It applies {pronoun}{answers_clause}." if _applies(event, context) else ""
     if not _counts_as_raft(leader, context):
-        return f"{leader.id} commits {entries_text(first, last)}.{applies} §5.3"
-    commits = f"{leader.id} commits {entries_text(first, last)}: it knows that {count} have"
-    if leader.log.term_at(first) < leader.current_term == leader.log.term_at(last):
-        return f"{commits} entry {last}, of its own term. §5.4.2"
-    return f"{commits} {pronoun}.{applies} §5.3"
+        return f"{leader.id} commits {entries}.{applies_sentence} §5.3"
+    opening = f"{leader.id} commits {entries}: it knows that {count} have"
+    if leader.log.term_at(first_index) < leader.current_term == leader.log.term_at(last_index):
+        return f"{opening} entry {last_index}, of its own term. §5.4.2"
+    return f"{opening} {pronoun}.{applies_sentence} §5.3"
 
 
 def _counts_as_raft(leader: ServerView, context: EventContext) -> bool:
@@ -126,50 +127,51 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
 def _answered_clients(leader: ServerId, context: EventContext) -> tuple[str, ...]:
     """The clients that get their result at once."""
     replies = [
-        sent
-        for sent in context.later(events.MessageSent, leader)
-        if isinstance(sent.message, ClientReply) and sent.message.is_answer
+        event
+        for event in context.later(events.MessageSent, leader)
+        if isinstance(event.message, ClientReply) and event.message.is_answer
     ]
-    return tuple(dict.fromkeys(sent.target for sent in replies))
+    return tuple(dict.fromkeys(event.target for event in replies))
 
 
 def truncated(event: events.LogTruncated, context: EventContext) -> Narration | None:
     """A follower has deleted entries that conflict with the leader's."""
     name = event.server
     cause = context.delivery(event.server)
-    last = context.server(name).log.last_index
-    if last <= event.last_index:
+    old_last_index = context.server(name).log.last_index
+    if old_last_index <= event.last_index:
         return None
-    what = entries_text(event.last_index + 1, last)
+    entries = entries_text(event.last_index + 1, old_last_index)
     # a node or a custom rule may delete them without a conflict
     if (
         cause is None
         or context.server(name).node
         or not context.after.uses("answer_append_entries")
     ):
-        return Narration(f"{name} deletes {what}. §5.3", (name,), entry=event.last_index + 1)
-    text = f"{name} deletes {what}: the log of {cause.source}, its leader, differs there. §5.3"
+        return Narration(f"{name} deletes {entries}. §5.3", (name,), entry=event.last_index + 1)
+    text = f"{name} deletes {entries}: the log of {cause.source}, its leader, differs there. §5.3"
     return Narration(text, (name, cause.source), cause.id, event.last_index + 1)
 
 
 def append_refused(event: events.AppendRefused, context: EventContext) -> Narration:
     name = event.server
-    prev = event.prev_log_index
+    prev_index = event.prev_log_index
     reasons = {
         Reason.STALE_TERM: (
             f"{event.leader} sent it in term {event.term}, and {name} is in term "
             f"{context.server(name).current_term}. §5.1"
         ),
-        Reason.LOG_GAP: f"it continues after entry {prev}, which {name} lacks. §5.3",
+        Reason.LOG_GAP: f"it continues after entry {prev_index}, which {name} lacks. §5.3",
         Reason.LOG_CONFLICT: (
-            f"it continues after entry {prev}, which has a different term in {name}'s log. §5.3"
+            f"it continues after entry {prev_index}, "
+            f"which has a different term in {name}'s log. §5.3"
         ),
     }
-    why = reasons.get(event.reason, f"{event.reason.value}.")
+    explanation = reasons.get(event.reason, f"{event.reason.value}.")
     if known_reason(context.before, event.reason) is Reason.UNKNOWN:
         text = why_node_refused(context.moment.trace, context.position)
     else:
-        text = f"{name} refuses {event.leader}'s AppendEntries: {why}"
+        text = f"{name} refuses {event.leader}'s AppendEntries: {explanation}"
     cause = context.delivery(name)
     return Narration(text, (name, event.leader), cause.id if cause else 0)
 
@@ -180,24 +182,26 @@ def appended(event: events.EntriesAppended, context: EventContext) -> Narration 
     if not entries:  # a custom rule may replace the end of a log with nothing
         return None
     cause = context.delivery(event.server)
-    last = event.first_index + len(entries) - 1
-    what = _appended_text(event)
+    last_index = event.first_index + len(entries) - 1
+    description = _appended_text(event)
     server = context.server(name)
     if server.role is Role.LEADER:
         pronoun = "them"
         if len(entries) == 1:
-            what = f"{_command(entries[0])} as {what}"
+            description = f"{_command(entries[0])} as {description}"
             pronoun = "it"
-        copies = ""
+        copy_clause = ""
         if len(server.configuration.members) > 1 and not server.node:
-            copies = f", and starts to copy {pronoun} to the others"
-        return Narration(f"{name} appends {what}{copies}. §5.3", (name,), entry=last)
+            copy_clause = f", and starts to copy {pronoun} to the others"
+        return Narration(
+            f"{name} appends {description}{copy_clause}. §5.3", (name,), entry=last_index
+        )
     source = f" from {cause.source}" if cause else ""
     label = f" ({_command(entries[0])})" if len(entries) == 1 else ""
     return Narration(
-        f"{name} appends {what}{label}{source}. §5.3",
+        f"{name} appends {description}{label}{source}. §5.3",
         (name, cause.source) if cause else (name,),
-        entry=last,
+        entry=last_index,
     )
 
 
@@ -206,7 +210,7 @@ def _appended_text(event: events.EntriesAppended) -> str:
 
 
 def _command(entry: Entry) -> str:
-    """A log entry by its command and client."""
+    """Describe a log entry by its command and its client."""
     if entry.command is None:
         return "a no-op"
     if isinstance(entry.command, Configuration):
@@ -219,21 +223,21 @@ def _command(entry: Entry) -> str:
 def synced(event: events.Synced, context: EventContext) -> Narration:
     """A disk has synced, so the server may send the messages that waited for it (Figure 2)."""
     name = event.server
-    last = event.last_index
+    last_index = event.last_index
     messages = context.later(events.MessageSent, name)
     # Another Raft may send what it has not saved, so its messages say nothing about its disk.
     if messages and not context.server(name).node:
         narration = _sent_after_sync(event, messages[0])
         if narration is not None:
             return narration
-    what = f"its log up to entry {last}" if last else "its term and vote"
-    return Narration(f"{name} has stored {what} on disk. Figure 2", (name,), entry=last)
+    content = f"its log up to entry {last_index}" if last_index else "its term and vote"
+    return Narration(f"{name} has stored {content} on disk. Figure 2", (name,), entry=last_index)
 
 
-def _sent_after_sync(event: events.Synced, sent: events.MessageSent) -> Narration | None:
+def _sent_after_sync(event: events.Synced, send_event: events.MessageSent) -> Narration | None:
     """The sentence for a sync and the message that waited for it; None for other messages."""
     name = event.server
-    match sent.message:
+    match send_event.message:
         case RequestVote(term=term):
             text = (
                 f"{name} has stored its vote for itself, and asks the others for theirs in "
@@ -241,15 +245,15 @@ def _sent_after_sync(event: events.Synced, sent: events.MessageSent) -> Narratio
             )
             return Narration(text, (name,))
         case RequestVoteReply(vote_granted=True):
-            text = f"{name} has stored its vote, and sends it to {sent.target}. §5.2"
-            return Narration(text, (name, sent.target), sent.id)
+            text = f"{name} has stored its vote, and sends it to {send_event.target}. §5.2"
+            return Narration(text, (name, send_event.target), send_event.id)
         case AppendEntries(entries=entries) if entries:
-            last = event.last_index
-            text = f"{name} has stored entry {last}, and sends it to its followers. §5.3"
-            return Narration(text, (name,), entry=last)
+            last_index = event.last_index
+            text = f"{name} has stored entry {last_index}, and sends it to its followers. §5.3"
+            return Narration(text, (name,), entry=last_index)
         case AppendEntriesReply(success=True, match_index=match) if match:
-            text = f"{name} has stored entry {match}, and tells {sent.target}. §5.3"
-            return Narration(text, (name, sent.target), sent.id, match)
+            text = f"{name} has stored entry {match}, and tells {send_event.target}. §5.3"
+            return Narration(text, (name, send_event.target), send_event.id, match)
     return None
 
 
@@ -267,9 +271,10 @@ def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -
     """A follower has replaced its state with the leader's snapshot."""
     name = event.server
     cause = context.delivery(event.server)
-    whose = f"{cause.source}'s snapshot" if cause else "a snapshot"
+    snapshot_text = f"{cause.source}'s snapshot" if cause else "a snapshot"
     text = (
-        f"{name} installs {whose}: the store as it was after entry {event.last_included_index}. §7"
+        f"{name} installs {snapshot_text}: "
+        f"the store as it was after entry {event.last_included_index}. §7"
     )
     return Narration(text, (name, cause.source) if cause else (name,))
 
@@ -277,18 +282,20 @@ def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -
 def configuration_used(
     event: events.ConfigurationChanged, context: EventContext
 ) -> Narration | None:
-    """A server uses another configuration, from the moment when it is in its log."""
+    """A server uses a new configuration, which takes effect as soon as it is in its log."""
     if not event.index:
         return None
-    now = event.configuration
-    if now.is_joint:
-        groups = " and ".join(f"one of {' '.join(voters)}" for voters in now.voter_groups)
+    configuration = event.configuration
+    if configuration.is_joint:
+        groups = " and ".join(f"one of {' '.join(voters)}" for voters in configuration.voter_groups)
         text = f"{event.server} now needs two majorities: {groups}. §6"
     else:
-        are = "is a learner" if len(now.learners) == 1 else "are learners"
-        learners = f"; {join_with_and(now.learners)} {are}" if now.learners else ""
-        voters = join_with_and(now.voters)
-        text = f"For {event.server} {_voters_are(now)} now {voters}{learners}. §6"
+        predicate = "is a learner" if len(configuration.learners) == 1 else "are learners"
+        learners = ""
+        if configuration.learners:
+            learners = f"; {join_with_and(configuration.learners)} {predicate}"
+        voters = join_with_and(configuration.voters)
+        text = f"For {event.server} {_voters_are(configuration)} now {voters}{learners}. §6"
     return Narration(text, (event.server,), entry=event.index)
 
 
@@ -301,10 +308,11 @@ def membership_change_ended(
             f"{event.server} does not complete the membership change: {event.why}. §6",
             (event.server,),
         )
-    now = context.server(event.server).configuration
-    voters = join_with_and(now.voters)
+    configuration = context.server(event.server).configuration
+    voters = join_with_and(configuration.voters)
     return Narration(
-        f"The membership change is complete: {_voters_are(now)} {voters}. §6", (event.server,)
+        f"The membership change is complete: {_voters_are(configuration)} {voters}. §6",
+        (event.server,),
     )
 
 

@@ -1,26 +1,25 @@
 """An exported page can't change its run, so nothing on it may ask the reader to."""
 
-import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 from helpers.node_mistakes import KeepsVote
 from playwright.sync_api import Browser, Page, expect
 
+import widgets
 from browser.lab_page import LIMIT_MS, button
 from raftcore import Cluster
 from raftcore.conformance import check_node
 from widgets import Step, Story, to_html
 from widgets.example_stories import figure_8, raft_in_five_minutes
 
-REQUEST = re.compile(
-    r"\b(crash|restart|pause|resume|isolate|cut|heal|submit|add|fork|undo)"
-    r"(:| (it|them|a|an|the|this|all|two|S\d)\b)"
-    r"|whole lab|command field|click: why|more controls",
-    re.IGNORECASE,
-)
-"""An action in the imperative, or a part of the lab that needs Python."""
+TEXT_FOLDER = Path(widgets.__file__).parent / "text"
+EXPORTS = """async (source) => {
+  const module = await import(`data:text/javascript,${encodeURIComponent(source)}`);
+  return JSON.parse(JSON.stringify({ ...module }));
+}"""
 
 TEXTS = """() => {
   const shown = [...document.querySelectorAll("main *")].filter((node) => node.checkVisibility());
@@ -32,7 +31,6 @@ CLICK_EVERYTHING = """() => {
   for (const node of document.querySelectorAll(".rl-lab-run :is(button, [role=button])"))
     if (node.checkVisibility()) node.dispatchEvent(new MouseEvent("click", { bubbles: true }));
 }"""
-REFUSAL = "This is a recorded run"
 
 
 @pytest.fixture
@@ -41,11 +39,35 @@ def page(browser: Browser) -> Iterator[Page]:
         yield context.new_page()
 
 
-def requests(page: Page) -> set[str]:
-    """The visible texts and the tooltips that ask for something that needs Python."""
-    # The event feed reports past actions, as in "action: crash S4".
-    texts = [text for text in page.evaluate(TEXTS) if "action: " not in text]
-    return set(filter(REQUEST.search, texts))
+@pytest.fixture
+def tables(page: Page) -> dict[str, Any]:
+    """The lab's tables of texts, by name, so that the tests hold for any wording."""
+    tables: dict[str, Any] = {}
+    for name in ("controls.js", "keys.js", "views.js"):
+        source = (TEXT_FOLDER / name).read_text(encoding="utf-8")
+        tables |= page.evaluate(EXPORTS, source)
+    return tables
+
+
+@pytest.fixture
+def offers(tables: dict[str, Any]) -> set[str]:
+    """The texts with which the lab offers something that needs Python."""
+    keys = [*tables["SHORTCUTS"], *tables["CONTROL_KEYS"]]
+    return {
+        *(key["about"] for key in keys if key.get("acts")),
+        *(control["about"] for control in tables["CONTROL_TEXTS"].values()),
+        *(tables["PLAYBACK"][name] for name in ("undo", "fork", "save", "load", "faults")),
+        tables["FAULTS"]["crash"],
+        tables["FAULTS"]["partition"],
+        tables["COMMANDS"]["submit"],
+        tables["STORY"]["leave"],
+    }
+
+
+def visible_among(page: Page, texts: set[str]) -> set[str]:
+    """The texts that the page shows, itself or in a tooltip."""
+    page_text = "\n".join(page.evaluate(TEXTS))
+    return {text for text in texts if text in page_text}
 
 
 def own_story() -> Story:
@@ -55,18 +77,21 @@ def own_story() -> Story:
 
 
 @pytest.mark.parametrize("make_story", [raft_in_five_minutes, figure_8, own_story])
-def test_a_story_sets_no_task(page: Page, tmp_path: Path, make_story: Callable[[], Story]):
+def test_a_story_sets_no_task(
+    page: Page, offers: set[str], tmp_path: Path, make_story: Callable[[], Story]
+):
     story = make_story()
+    tasks = {step.task for step in story.steps if step.task}
+    assert tasks
     path = tmp_path / "story.html"
     story.to_html(path)
     page.goto(path.as_uri())
     captions = [step.caption for step in story.steps]
     expect(page.locator(".rl-texts p")).to_have_text(captions, timeout=LIMIT_MS)
-    assert list(filter(REQUEST.search, captions)) == []
-    assert requests(page) == set()
+    assert visible_among(page, tasks | offers) == set()
     button(page, "story-leave").click()
     expect(button(page, "story-resume")).to_be_visible()
-    assert requests(page) == set()
+    assert visible_among(page, tasks | offers) == set()
 
 
 def empty_run() -> Cluster:
@@ -92,26 +117,31 @@ def failed_test() -> Cluster:
 
 @pytest.mark.parametrize("make_run", [empty_run, run_with_faults, failed_test])
 def test_hints_tooltips_and_keys_offer_only_what_works(
-    page: Page, tmp_path: Path, make_run: Callable[[], Cluster]
+    page: Page,
+    tables: dict[str, Any],
+    offers: set[str],
+    tmp_path: Path,
+    make_run: Callable[[], Cluster],
 ):
     path = tmp_path / "run.html"
     to_html(make_run(), path)
     page.goto(path.as_uri())
     expect(page.locator("[data-server=S1]").first).to_be_visible(timeout=LIMIT_MS)
     page.keyboard.press("End")
-    found = requests(page)
+    assert visible_among(page, offers) == set()
     for opener in ("[data-do=legend]", ".rl-ring [data-server=S1]", "[data-do=help]"):
         page.locator(opener).click()
         expect(page.locator(":popover-open:not(.rl-tip)").first).to_be_visible()
-        found |= requests(page)
+        assert visible_among(page, offers) == set()
         page.keyboard.press("Escape")
-    assert found == set()
 
     labels = page.locator(".rl-help dt").all_text_contents()
     assert "Space" in labels
-    for letter in filter(re.compile("[a-z]").fullmatch, labels):
-        page.keyboard.press(letter)
+    for label in labels:
+        if len(label) == 1 and label.islower():
+            page.keyboard.press(label)
+    refusal = tables["PAGE"]["readOnly"]
     page.evaluate(CLICK_EVERYTHING)
-    assert REFUSAL not in page.inner_text("body")
+    assert refusal not in page.inner_text("body")
     page.keyboard.press("c")
-    expect(page.locator(".rl-status")).to_contain_text(REFUSAL)
+    expect(page.locator(".rl-status")).to_contain_text(refusal)

@@ -23,7 +23,6 @@ class LinkProblem(StrEnum):
 
 
 @lru_cache(maxsize=1024)  # every frame asks about each pair of servers
-@lru_cache(maxsize=256)  # each frame asks about the same few links many times
 def link_problem(
     config: Config,
     request_link: Link | None,

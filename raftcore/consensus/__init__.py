@@ -1,7 +1,7 @@
 """The Raft algorithm, without a clock, a network, a disk or threads.
 
 `election` and `replication` have the rules of Figure 2, and `extensions` has the rest. Your own
-rules may call them, and find the messages of the extensions and of clients here.
+rules may call any of them. This module also exports the messages of the extensions and of clients.
 docs/develop/reading_the_code.md is a guide.
 
 Only some of these names are stable; the others are provisional, and may change in a minor

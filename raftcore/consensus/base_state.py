@@ -1,5 +1,6 @@
-"""What a server keeps beyond Figure 2: its clock, the output of a step, and the extensions' state.
+"""The state that a server keeps beyond Figure 2: its clock, a step's output, and extensions.
 
+`NodeState` in state.py inherits from `BaseState`, and adds the state of Figure 2.
 The methods in the last section let the lab change a running server's clock and timeouts.
 """
 
@@ -50,6 +51,7 @@ class SnapshotTransfer:
         return summary(self, received_bytes=len(self.data))
 
     def matches(self, chunk: InstallSnapshot) -> bool:
+        """Whether the chunk belongs to this snapshot and was sent in the same term."""
         return self.origin == (chunk.term, chunk.last_included_index, chunk.last_included_term)
 
 
@@ -70,12 +72,12 @@ class BaseState:
     commit_index: Index = field(init=False)
     progress: dict[ServerId, Progress] = field(init=False)
 
-    # `Rules.is_quorum`, which the node puts here so that every other rule counts with it
+    # The node copies `Rules.is_quorum` here, so that all other rules use the same definition.
     quorum_rule: Callable[[Configuration, AbstractSet[ServerId]], bool] = is_quorum
 
     # the clock; the durations are those of `config`, in simulated time
     now_ms: float = 0.0
-    deadline_ms: float = 0.0  # of the election timeout, or of a leader's next heartbeat
+    deadline_ms: float = 0.0  # when the election timer expires, or a leader's heartbeat is due
     clock_rate: float = 1.0
     min_timeout_ms: float = 0.0
     max_timeout_ms: float = 0.0
@@ -86,24 +88,24 @@ class BaseState:
     # the output of a step
     outbox: list[Envelope] = field(default_factory=list)
     events: list[Event] = field(default_factory=list)
-    reads: list[ClientRequest] = field(default_factory=list)  # to be answered now
-    installed_snapshot: Snapshot | None = None  # for the state machine
+    reads: list[ClientRequest] = field(default_factory=list)  # reads to answer now
+    installed_snapshot: Snapshot | None = None  # a snapshot that the state machine must load
 
     # followers
     leader_heard_ms: float = -inf
     first_round: int = 0  # the first heartbeat round received from the current leader
-    leader_round: int = 0  # the latest one received in this term
+    leader_round: int = 0  # the latest heartbeat round received in this term
     incoming_snapshot: SnapshotTransfer | None = None
 
     # pre-vote (thesis 9.6)
-    pre_votes: set[ServerId] = field(default_factory=set)  # not empty while it asks for them
-    asked_ms: float = 0.0  # identifies the attempt in replies, so it is never rescaled
-    withdrew_pre_vote: bool = False  # see withdraw_pre_vote
+    pre_votes: set[ServerId] = field(default_factory=set)  # empty unless a pre-vote is in progress
+    asked_ms: float = 0.0  # when the pre-vote began; replies repeat it, so it is never rescaled
+    withdrew_pre_vote: bool = False  # whether it has yielded to another candidate in this term
 
     # leaders
     leader_state: LeaderState | None = None
     removed_peers: tuple[ServerId, ...] = ()  # stay in `progress` until they know of their removal
-    transfer_target: ServerId | None = None  # of a transfer whose result is not known yet
+    transfer_target: ServerId | None = None  # a former leader's target, until the winner is known
 
     def __post_init__(self) -> None:
         self._scale_timeouts()
@@ -119,8 +121,15 @@ class BaseState:
     def emit_progress(self, follower: ServerId) -> None:
         """Emit what this leader now knows of a follower."""
         progress = self.progress[follower]
-        known = progress.next_index, progress.match_index, progress.state
-        self.emit(ProgressChanged(self.now_ms, self.id, follower, *known))
+        event = ProgressChanged(
+            self.now_ms,
+            self.id,
+            follower,
+            progress.next_index,
+            progress.match_index,
+            progress.state,
+        )
+        self.emit(event)
 
     # ---- quorums
 
@@ -129,7 +138,7 @@ class BaseState:
         return self.quorum_rule(self.configuration, servers)
 
     def quorum_index(self, reached: Mapping[ServerId, Index]) -> Index:
-        """The highest index that a quorum has reached, given that of each server (§5.3)."""
+        """The highest index that a quorum has reached, given each server's index (§5.3)."""
         if self.quorum_rule is is_quorum:  # sorting gives the same result faster
             return quorum_index(self.configuration, reached)
         for index in sorted(set(reached.values()), reverse=True):
@@ -168,12 +177,12 @@ class BaseState:
 
         A leader keeps sending to removed servers until they know that they are removed.
         """
-        before = self.configuration.members
+        old_members = self.configuration.members
         self.configuration = self.log.configuration
         self.emit_configuration()
         if self.role is LEADER:
             for peer in self.peers:
-                if peer not in before:
+                if peer not in old_members:
                     self.progress.setdefault(peer, Progress(self.log.last_index + 1))
                     self.emit_progress(peer)
             self.removed_peers = tuple(peer for peer in self.progress if peer not in self.peers)
@@ -184,6 +193,7 @@ class BaseState:
 
     @property
     def peers(self) -> tuple[ServerId, ...]:
+        """The other members of the configuration, including learners."""
         return tuple(member for member in self.configuration.members if member != self.id)
 
     # ---- what the extensions do when the term, the role or the leader changes
@@ -268,10 +278,11 @@ class BaseState:
         if self.leader_state is None:
             self.reset_election_timer()
             return
-        # a heartbeat one interval later could arrive after a follower's new timeout
+        # Send a heartbeat now: one interval later, a follower's new timeout may have expired.
         self.deadline_ms = now_ms
         self.leader_state.check_quorum_from_ms = now_ms + self.max_timeout_ms
-        if change := self.leader_state.change:  # restart the catch-up round
+        change = self.leader_state.change
+        if change:  # restart the catch-up round
             change.target_index = self.log.last_index
             change.began_ms = now_ms
         if self.leader_state.transfer:
@@ -294,13 +305,13 @@ class BaseState:
 
     def _scale_timeouts(self) -> None:
         """Convert the configured durations into simulated time."""
-        shortest, longest = self.config.election_timeout_ms
-        self.min_timeout_ms = self.scaled_ms(shortest)
-        self.timeout_range_ms = self.scaled_ms(longest - shortest)
+        shortest_ms, longest_ms = self.config.election_timeout_ms
+        self.min_timeout_ms = self.scaled_ms(shortest_ms)
+        self.timeout_range_ms = self.scaled_ms(longest_ms - shortest_ms)
         self.heartbeat_ms = self.scaled_ms(self.config.heartbeat_ms)
-        self.max_timeout_ms = self.scaled_ms(longest)
-        # voters' clocks may run faster (thesis 6.4.1)
-        self.lease_ms = self.scaled_ms(shortest / (1 + self.config.max_clock_drift))
+        self.max_timeout_ms = self.scaled_ms(longest_ms)
+        # The lease is shortened, because the voters' clocks may run faster (thesis 6.4.1).
+        self.lease_ms = self.scaled_ms(shortest_ms / (1 + self.config.max_clock_drift))
 
     def scaled_ms(self, duration_ms: float) -> float:
         """How long a duration on this server's clock lasts in simulated time."""
@@ -314,7 +325,7 @@ class BaseState:
 def refuse(
     me: BaseState, request: ClientRequest, reason: Reason, leader_id: ServerId | None = None
 ) -> ClientReply:
-    """The reply to a request that is not carried out. `leader_id`: who to ask instead (§8)."""
-    client = request.client_id
-    number = request.sequence_num
-    return ClientReply(client, number, me.id, ok=False, leader_id=leader_id, reason=reason)
+    """A refusal of a client's request. `leader_id` is the server to ask instead (§8)."""
+    return ClientReply(
+        request.client_id, request.sequence_num, me.id, ok=False, leader_id=leader_id, reason=reason
+    )

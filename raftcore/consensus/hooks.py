@@ -1,4 +1,4 @@
-"""Where the extensions join `RaftNode.step`: their own inputs, and the extra duties of a leader."""
+"""Connects the extensions to `RaftNode.step`: their inputs, and the extra duties of a leader."""
 
 from typing import Protocol, assert_never
 
@@ -29,7 +29,7 @@ from raftcore.vocabulary.reasons import Reason
 
 
 class HookedNode(Protocol):
-    """What the extensions use of RaftNode."""
+    """The part of RaftNode that the extensions use."""
 
     state: NodeState
     rules: Rules
@@ -103,7 +103,7 @@ def before_heartbeats(node: HookedNode) -> None:
 
 
 def after_heartbeats(me: NodeState) -> None:
-    """Mark the round as sent. It was the last one for servers whose removal is committed."""
+    """Mark the round as sent, and stop sending to servers whose removal is committed."""
     if me.leader_state:
         me.leader_state.round_is_sent = True
         if me.leader_state.reads:  # a sole voter needs no reply
@@ -121,31 +121,32 @@ def advance_transfer_and_change(node: HookedNode) -> None:
     node.replicate()
 
 
-def after_commit(node: HookedNode, before: Index) -> None:
-    """Continue the reads and changes that were waiting for the commit index to pass `before`."""
+def after_commit(node: HookedNode, old_commit_index: Index) -> None:
+    """Continue the reads and the membership change that were waiting for a commit."""
     me = node.state
-    log_end = me.log.last_index
+    old_last_index = me.log.last_index
     assert me.leader_state
     if me.leader_state.early_reads:
         start_early_reads(me)
         node.send_heartbeats()
-    was_pending = before < me.log.configuration_index
-    if was_pending or me.configuration.is_joint or me.leader_state.change:
+    had_uncommitted_configuration = old_commit_index < me.log.configuration_index
+    if had_uncommitted_configuration or me.configuration.is_joint or me.leader_state.change:
         _advance_change(node)
-        if me.log.last_index > log_end:
+        if me.log.last_index > old_last_index:
             node.replicate()
 
 
 # ---- membership changes (§6)
 
 
-def _start_change(node: HookedNode, wanted: Configuration) -> None:
-    """Start a membership change, if it is still possible: the proposal may have waited."""
+def _start_change(node: HookedNode, configuration: Configuration) -> None:
+    """Start a membership change, unless that became impossible while it was queued."""
     me = node.state
-    if why_not := node.rules.why_no_change(me, wanted):
-        me.emit(MembershipChangeEnded(me.now_ms, me.id, why_not))
+    objection = node.rules.why_no_change(me, configuration)
+    if objection:
+        me.emit(MembershipChangeEnded(me.now_ms, me.id, objection))
     else:
-        start_change(me, wanted)
+        start_change(me, configuration)
         _advance_change(node)
     node.replicate()
 
@@ -156,9 +157,9 @@ def _advance_change(node: HookedNode) -> None:
     Then retry commits and reads, because a new configuration may need fewer servers for them.
     """
     me = node.state
-    log_end = me.log.last_index
+    old_last_index = me.log.last_index
     node.rules.advance_change(me)
-    if me.leader_state and me.log.last_index > log_end:
+    if me.leader_state and me.log.last_index > old_last_index:
         if me.leader_state.reads:
             confirm_rounds(me, me.leader_state)
         node.advance_commit()
@@ -168,7 +169,10 @@ def _advance_change(node: HookedNode) -> None:
 
 
 def stays_with_leader(node: HookedNode, request: RequestVote | PreVote, term: Term) -> bool:
-    """Whether to refuse because a leader was just heard. An earlier term is refused as stale."""
+    """Whether to refuse a vote or a pre-vote because this server has just heard from a leader.
+
+    It is False for an earlier term, so that the usual rule refuses the request as stale.
+    """
     return term >= node.state.current_term and node.rules.hears_leader(node.state, request)
 
 
@@ -195,6 +199,7 @@ def _answer_pre_vote(node: HookedNode, request: PreVote) -> None:
 
 
 def _count_pre_votes(node: HookedNode) -> None:
+    """Start the real election once a quorum has granted its pre-votes."""
     me = node.state
     if me.pre_votes and me.is_quorum(me.pre_votes):
         node.rules.start_election(me)
@@ -205,10 +210,10 @@ def _count_pre_votes(node: HookedNode) -> None:
 
 
 def _start_transfer(node: HookedNode, target: ServerId) -> None:
-    """Start a leadership transfer, if it is still possible: the proposal may have waited."""
+    """Start a leadership transfer, unless that became impossible while it was queued."""
     me = node.state
-    current = me.leader_state and me.leader_state.transfer
-    is_in_progress = current and current.target == target
+    transfer = me.leader_state and me.leader_state.transfer
+    is_in_progress = transfer and transfer.target == target
     if not why_no_transfer(me, target):
         start_transfer(me, target)
         node.rules.advance_transfer(me)

@@ -1,4 +1,4 @@
-"""What a leader keeps for the extensions: rounds, a lease, reads, transfers and changes."""
+"""A leader's state for the extensions: heartbeat rounds, lease, reads, transfer and change."""
 
 from collections import deque
 from math import inf
@@ -59,7 +59,8 @@ class ConfChange(Struct):
     """A requested membership change whose new servers are still catching up (thesis 4.2.1).
 
     target_index: the leader's last index when the current catch-up round began; the round is
-        complete when they have that entry.
+        complete when the new servers have that entry.
+    began_ms: when that round began.
     rounds: how many rounds have been started.
     """
 
@@ -72,7 +73,7 @@ class ConfChange(Struct):
 class PendingRead(Struct, frozen=True):
     """A read that waits for answers to `round` from a majority (thesis 6.4).
 
-    They confirm that this server was still the leader.
+    Those answers confirm that this server was still the leader after the read arrived.
     """
 
     request: ClientRequest
@@ -80,14 +81,17 @@ class PendingRead(Struct, frozen=True):
 
 
 EXACT_ROUNDS = 100
-"""A leader keeps the times of this many unanswered rounds, and logarithmically more beyond that."""
+"""A leader records the send time of every unanswered round, up to this many rounds.
+
+Beyond that it skips more and more of them, so that the list grows only logarithmically.
+"""
 
 MAX_PENDING_READS = 10_000
 """The maximum number of reads waiting at a leader; further ones are refused."""
 
 
 def rescaled_moment(at_ms: float, now_ms: float, factor: float) -> float:
-    """The point in time whose distance from `now_ms` is `factor` times as long.
+    """The time that is `factor` times as far from `now_ms` as `at_ms` is.
 
     >>> rescaled_moment(90.0, now_ms=100.0, factor=2.0)
     80.0
@@ -98,7 +102,7 @@ def rescaled_moment(at_ms: float, now_ms: float, factor: float) -> float:
 
 
 class LeaderState(Struct):
-    """The state of one leadership.
+    """The state that a leader keeps from its election until it steps down.
 
     round: number of the latest heartbeat round.
     round_is_sent: whether its messages were sent.
@@ -113,8 +117,8 @@ class LeaderState(Struct):
     reads: reads that wait for a round, oldest first.
     transferred: whether this leader ever sent a TimeoutNow; such an election ignores the lease, so
         the lease is void from then on.
-    check_quorum_from_ms: until then it does not step down, since rounds sent under the previous
-        timeouts say nothing about the new ones.
+    check_quorum_from_ms: when check-quorum applies again after the timeouts were changed. Rounds
+        that were sent under the previous timeouts say nothing about the new ones.
     """
 
     quorum_heard_ms: float
@@ -138,22 +142,23 @@ class LeaderState(Struct):
     def remember_round(self, now_ms: float) -> None:
         """Record when the latest round is sent.
 
-        With many unanswered rounds, one that closely follows a recorded one is skipped.
+        If many rounds are unanswered, a round that closely follows a recorded one is skipped. An
+        answer to the skipped round then confirms that slightly older one, so a leader never
+        overestimates when it was last heard.
 
-        Its answer then confirms the recorded round before it, which is slightly older, so a leader
-        never overestimates when it was last heard. It must be close in time as well as in number,
-        since a burst of reads starts many rounds in one instant. The oldest rounds are kept: if new
-        ones replaced them, none of the recorded rounds might ever be answered.
+        The two rounds must be close in time as well as in number, since a burst of reads starts
+        many rounds in one instant. The oldest rounds are kept: if new ones replaced them, none of
+        the recorded rounds might ever be answered.
         """
-        sent = self.sent
-        if sent:
-            first, first_ms = sent[0]
-            last, last_ms = sent[-1]
-            close_in_number = self.round - last <= (last - first) / EXACT_ROUNDS
+        rounds = self.sent
+        if rounds:
+            first_round, first_ms = rounds[0]
+            last_round, last_ms = rounds[-1]
+            close_in_number = self.round - last_round <= (last_round - first_round) / EXACT_ROUNDS
             close_in_time = now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS
             if close_in_number and close_in_time:
                 return
-        sent.append((self.round, now_ms))
+        rounds.append((self.round, now_ms))
 
     def rescale(self, now_ms: float, factor: float) -> None:
         """Multiply each stored time's distance from `now_ms` by `factor`, for a new clock rate."""

@@ -1,4 +1,4 @@
-"""How a log stores its entries. Those up to `base_index` have been compacted (§7).
+"""The storage of a log's entries. Those up to `base_index` have been compacted (§7).
 
 The log records what has changed since the last save, so no rule has to. It also tracks the cluster
 configuration, which applies as soon as its entry is in the log (§6).
@@ -14,19 +14,20 @@ from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot
 
 NO_BATCH: tuple[Index, tuple[Entry, ...]] = (-1, ())
+"""The value of `LogStore._batch` while nothing is cached."""
 
 
 @dataclass(slots=True, init=False, eq=False, repr=False)
 class LogStore:
-    """The base class of Log."""
+    """The list operations of a log. Its subclass `Log` adds Raft's comparisons."""
 
-    entries: list[Entry]  # those after base_index
-    base_index: Index
+    entries: list[Entry]  # the entries after base_index
+    base_index: Index  # the last compacted index, or 0
     base_term: Term
     last_index: Index  # 0 in an empty log, like last_term
     last_term: Term
     configuration: Configuration  # the latest one, committed or not (§6)
-    configurations: list[tuple[Index, Configuration]]  # the first one applies at base_index
+    configurations: list[tuple[Index, Configuration]]  # by index, starting at base_index
     version: int  # changes with every modification
     changed_from: Index  # the first index written since forget_changes, or 0
     truncated: bool  # whether entries were removed since then
@@ -62,11 +63,13 @@ class LogStore:
 
     @property
     def configuration_index(self) -> Index:
+        """The index from which the latest configuration applies."""
         return self.configurations[-1][0]
 
     def configuration_at(self, index: Index) -> Configuration:
         """The configuration that applied when `index` was the last entry."""
-        return next(found for at, found in reversed(self.configurations) if at <= index)
+        newest_first = reversed(self.configurations)
+        return next(configuration for start, configuration in newest_first if start <= index)
 
     def term_at(self, index: Index) -> Term:
         """The term of the entry at `index`, which must be in `base_index`..`last_index`."""
@@ -118,8 +121,10 @@ class LogStore:
         del self.entries[: index - self.base_index]
         self.base_index = index
         self.base_term = term
-        later = [(at, found) for at, found in self.configurations if at > index]
-        self.configurations = [(index, configuration), *later]
+        later_changes = [
+            (start, members) for start, members in self.configurations if start > index
+        ]
+        self.configurations = [(index, configuration), *later_changes]
         if self.changed_from:  # compacted entries can't be saved any more
             self.changed_from = max(self.changed_from, index + 1)
 
@@ -134,9 +139,9 @@ class LogStore:
         (None, 2, 2)
         """
         if index <= self.base_index:
-            compacted = self.base_index + 1 - index
-            entries = entries[compacted:]
-            index += compacted
+            compacted_count = self.base_index + 1 - index
+            entries = entries[compacted_count:]
+            index += compacted_count
         if index > self.last_index + 1:
             raise ValueError(
                 f"the log ends at index {self.last_index}, so it can't continue at index {index}"
@@ -175,10 +180,10 @@ class LogStore:
 
 def first_entries_within(entries: tuple[Entry, ...], limit_bytes: int) -> tuple[Entry, ...]:
     """The first entries whose values total at most `limit_bytes`, but at least one."""
-    total = 0
+    total_bytes = 0
     for count, entry in enumerate(entries):
-        total += value_bytes(entry.command)
-        if total > limit_bytes:
+        total_bytes += value_bytes(entry.command)
+        if total_bytes > limit_bytes:
             return entries[: max(count, 1)]
     return entries
 

@@ -2,10 +2,10 @@
 
 Every input goes through `step`, which decides which rule to call. `rules.x` is the function `x` in
 `election`, `replication`, `quorum` or an extension, unless you have replaced it. The extensions
-join in through `hooks`.
+are called through `hooks`.
 
-`step` sends and saves nothing itself; it returns a Ready. Readys are carried out in order, and
-nothing is sent or applied until everything saved so far is synced. `Saved` reports that it is.
+`step` sends and saves nothing itself; it returns a Ready. The server carries out Readys in order,
+and sends or applies nothing until the disk has synced. It then steps the node with `Saved`.
 """
 
 from collections.abc import Callable, Iterable
@@ -125,7 +125,7 @@ class RaftNode:
             case ProposalBatch():
                 self._answer_client_requests(stimulus.requests)
             case ClientReply() | Opaque():
-                pass  # for clients, and for opaque nodes
+                pass  # only clients and opaque nodes handle these
             case _:
                 hooks.dispatch(self, stimulus)
 
@@ -200,7 +200,7 @@ class RaftNode:
             if reply:
                 me.send(request.client_id, reply)
         if me.leader_state:
-            if not me.leader_state.round_is_sent:  # a read is waiting for them
+            if not me.leader_state.round_is_sent:  # a read is waiting for the new round
                 self.send_heartbeats()
             self.replicate()
 
@@ -218,7 +218,7 @@ class RaftNode:
         leader_state = me.leader_state
         if progress is None or leader_state is None:
             return
-        if leader_state.reads:  # they wait for replies from a majority (§8)
+        if leader_state.reads:  # this reply may complete the majority that a read waits for (§8)
             confirm_rounds(me, leader_state)
         if progress.match_index > me.commit_index:
             self.advance_commit()
@@ -237,8 +237,8 @@ class RaftNode:
     def advance_commit(self) -> None:
         """Commit what a quorum has saved. The step's Ready then applies it."""
         me = self.state
-        before = me.commit_index
+        old_commit_index = me.commit_index
         self.rules.advance_commit_index(me)
-        if me.commit_index != before and me.leader_state:
+        if me.commit_index != old_commit_index and me.leader_state:
             self._output.emit_commit()
-            hooks.after_commit(self, before)
+            hooks.after_commit(self, old_commit_index)

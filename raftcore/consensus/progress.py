@@ -1,6 +1,6 @@
-"""What a leader knows of each follower: nextIndex and matchIndex (Figure 2), and flow control.
+"""A leader's view of each follower: nextIndex and matchIndex (Figure 2), and flow control.
 
-It is modeled on etcd's `tracker.Progress`.
+It is modelled on etcd's `tracker.Progress`.
 """
 
 from collections import deque
@@ -62,11 +62,11 @@ class Progress(SnapshotProgress):
 
         `known_round` is the leader's latest heartbeat round.
         """
-        changed = self.state is not REPLICATE and not self.needs_snapshot(match_index)
-        if changed:
+        has_new_state = self.state is not REPLICATE and not self.needs_snapshot(match_index)
+        if has_new_state:
             self.start_pipelining()
         if match_index <= self.match_index:
-            return changed
+            return has_new_state
         self.match_index = match_index
         self.match_round = known_round
         if match_index >= self.next_index:

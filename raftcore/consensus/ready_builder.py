@@ -11,7 +11,7 @@ from raftcore.vocabulary.persistent_state import Checkpoint, HardState, LogSuffi
 
 
 class ReadyBuilder:
-    """Remembers what earlier Readys have saved, and the commit index that they have emitted."""
+    """Builds each step's Ready, and remembers what earlier ones have saved and emitted."""
 
     __slots__ = (
         "_emitted_commit",
@@ -40,7 +40,7 @@ class ReadyBuilder:
         )
         save = self._records_to_save() if has_changed else ()
         apply_from = me.last_applied + 1
-        if me.installed_snapshot:  # its own event says how far it commits
+        if me.installed_snapshot:  # SnapshotInstalled already reports the new commit index
             self._emitted_commit = me.last_applied
         is_applied = me.commit_index == me.last_applied == self._emitted_commit
         apply = () if is_applied else self._newly_committed()
@@ -61,14 +61,15 @@ class ReadyBuilder:
         return ready
 
     def _newly_committed(self) -> tuple[Entry, ...]:
+        """The committed entries that are not applied yet. They now count as applied."""
         me = self.state
-        applied = me.last_applied
+        last_applied = me.last_applied
         if me.commit_index != self._emitted_commit:  # a leader has already emitted it
             self.emit_commit()
-        if me.commit_index < applied:  # a custom rule lowered it; applied entries stay applied
+        if me.commit_index < last_applied:  # a custom rule lowered it; applied entries stay applied
             return ()
         me.last_applied = me.commit_index
-        return me.log.after(applied, me.commit_index - applied)
+        return me.log.after(last_applied, me.commit_index - last_applied)
 
     def emit_commit(self) -> None:
         """Emit the commit index, no matter which rule set it."""
@@ -77,6 +78,7 @@ class ReadyBuilder:
         me.emit(Committed(me.now_ms, me.id, me.commit_index))
 
     def _records_to_save(self) -> list[Record]:
+        """The records for all unsaved changes. A new snapshot needs just one checkpoint."""
         me = self.state
         self._saved_version = me.log.version
         records: list[Record] = []
@@ -95,6 +97,7 @@ class ReadyBuilder:
         return records
 
     def _log_change(self) -> LogSuffix:
+        """Emit the events for the log's unsaved changes, and return their record."""
         me = self.state
         log = me.log
         first_index = log.changed_from

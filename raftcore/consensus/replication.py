@@ -69,9 +69,11 @@ def answer_client_request(me: NodeState, request: ClientRequest) -> ClientReply 
     if me.leader_state and me.leader_state.transfer:  # its successor must be able to catch up
         return refuse(me, request, Reason.TRANSFERRING)  # leadership transfer, thesis 3.10
     client = request.client_id
-    number = request.sequence_num
-    session = request.session_id
-    me.log.append(Entry(me.current_term, request.command, client, number, session, me.now_ms))
+    sequence_num = request.sequence_num
+    session_id = request.session_id
+    me.log.append(
+        Entry(me.current_term, request.command, client, sequence_num, session_id, me.now_ms)
+    )
     return None
 
 
@@ -89,8 +91,8 @@ def start_append_entries(me: NodeState, follower: ServerId) -> None:
     if next_index <= me.log.base_index:
         start_install_snapshot(me, follower)
         return
-    probing = progress.state is PROBE
-    limit = 1 if probing else config.max_messages_in_flight
+    is_probing = progress.state is PROBE
+    limit = 1 if is_probing else config.max_messages_in_flight
     while next_index <= last_index and len(progress.in_flight) < limit:
         entries = me.log.batch(
             next_index - 1, config.max_entries_per_message, config.max_bytes_per_message
@@ -98,7 +100,7 @@ def start_append_entries(me: NodeState, follower: ServerId) -> None:
         send_entries(me, follower, next_index - 1, entries)
         next_index += len(entries)
         progress.in_flight.append(next_index - 1)
-    if not probing and next_index != progress.next_index:
+    if not is_probing and next_index != progress.next_index:
         progress.next_index = next_index
         me.emit_progress(follower)
 
@@ -149,8 +151,8 @@ def handle_append_entries_reply(me: NodeState, reply: AppendEntriesReply) -> Non
         return
     leader_state.note_answer(follower, reply.round)
     if reply.success:
-        known = reply.match_index <= progress.match_index and progress.state is REPLICATE
-        if not known and progress.update_match(reply.match_index, leader_state.round):
+        is_known = reply.match_index <= progress.match_index and progress.state is REPLICATE
+        if not is_known and progress.update_match(reply.match_index, leader_state.round):
             me.emit_progress(follower)
     elif progress.state is not SNAPSHOT:
         handle_refusal(me, progress, reply)
@@ -190,8 +192,8 @@ def advance_commit_index(me: NodeState) -> None:
     """
     if me.commit_index == me.log.last_index:
         return
-    reached = {peer: progress.match_index for peer, progress in me.progress.items()}
-    reached[me.id] = me.synced_index
-    index = me.quorum_index(reached)
+    saved_indexes = {peer: progress.match_index for peer, progress in me.progress.items()}
+    saved_indexes[me.id] = me.synced_index
+    index = me.quorum_index(saved_indexes)
     if index > me.commit_index and me.log.term_at(index) == me.current_term:
         me.commit_to(index)

@@ -153,7 +153,7 @@ class Rules(Replaceable, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     def __post_init__(self) -> None:
         for name in self.custom:
-            _check(name, getattr(self, name))
+            _check_rule(name, getattr(self, name))
 
     def __repr__(self) -> str:
         return changed_fields(self)
@@ -161,11 +161,11 @@ class Rules(Replaceable, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     @property
     def custom(self) -> list[str]:
         """The names of the rules that were replaced."""
-        # the usual case, and much faster than the loop
+        # Usually no rule is replaced, and this test is much faster than the loop below.
         if all(map(is_, astuple(self), self.__struct_defaults__)):
             return []
-        places = zip(self.__struct_fields__, self.__struct_defaults__, strict=True)
-        return [name for name, correct in places if getattr(self, name) is not correct]
+        defaults = zip(self.__struct_fields__, self.__struct_defaults__, strict=True)
+        return [name for name, default in defaults if getattr(self, name) is not default]
 
 
 @cache
@@ -175,23 +175,25 @@ def rule_types(name: str) -> tuple[list[Any], Any]:
     return arguments, result
 
 
-def _check(name: str, rule: object) -> None:
+def _check_rule(name: str, rule: object) -> None:
+    """Raise ConfigError unless `rule` can be called with the arguments of the rule `name`."""
     if not callable(rule):
         raise ConfigError(
             f"{name}={short_repr(rule)} is not a rule; pass a function: Rules({name}=mine)"
         )
-    arguments, _ = rule_types(name)
+    argument_types, _ = rule_types(name)
     try:
         parameters = signature(rule)
     except ValueError:  # some built-in functions have no signature
         return
     try:
-        parameters.bind(*arguments)
+        parameters.bind(*argument_types)
     except TypeError:
-        called = getattr(rule, "__qualname__", short_repr(rule))
-        kinds = ", ".join(
-            kind.__name__ if isinstance(kind, type) else "a message" for kind in arguments
+        function_name = getattr(rule, "__qualname__", short_repr(rule))
+        type_names = ", ".join(
+            kind.__name__ if isinstance(kind, type) else "a message" for kind in argument_types
         )
         raise ConfigError(
-            f"the rule {name} gets ({kinds}), but {called}{parameters} does not accept that"
+            f"the rule {name} gets ({type_names}), "
+            f"but {function_name}{parameters} does not accept that"
         ) from None

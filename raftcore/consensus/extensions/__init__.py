@@ -1,1 +1,1 @@
-"""What the paper's later sections and the thesis add to Figure 2, one file for each."""
+"""Extensions to Figure 2 from the paper's later sections and the thesis, one in each module."""

@@ -28,13 +28,13 @@ def why_no_change(me: NodeState, wanted: Configuration) -> str:
         return f"{me.id} is not the leader"
     if not wanted.voters:
         return "a cluster without voters can't decide anything; keep at least one"
-    both = [name for name in wanted.learners if name in wanted.voters]
-    if both:
-        return f"{both[0]} can't be a voter and a learner at once; list it only once"
-    uncommitted = me.log.configuration_index > me.commit_index
-    if me.leader_state.change or me.configuration.is_joint or uncommitted:
+    listed_twice = [name for name in wanted.learners if name in wanted.voters]
+    if listed_twice:
+        return f"{listed_twice[0]} can't be a voter and a learner at once; list it only once"
+    is_uncommitted = me.log.configuration_index > me.commit_index
+    if me.leader_state.change or me.configuration.is_joint or is_uncommitted:
         return CHANGE_IN_PROGRESS
-    # otherwise two leaders could change it at once (raft-dev, 2015)
+    # Without this check, two leaders could change the membership at once (raft-dev, 2015).
     if not has_committed_in_its_term(me):
         return no_commit_yet(me.id)
     if wanted == me.configuration:
@@ -43,7 +43,7 @@ def why_no_change(me: NodeState, wanted: Configuration) -> str:
 
 
 def no_commit_yet(leader: ServerId) -> str:
-    """The objection of a leader that has not committed an entry of its own term."""
+    """The reason for refusing a change when the leader has not committed in its term."""
     return f"{leader} has not committed an entry of its own term yet; let some time pass"
 
 
@@ -87,7 +87,8 @@ def next_step(me: NodeState, current: Configuration, change: ConfChange) -> Conf
         )
     if not have_caught_up(me, change, new_voters):
         return None
-    if len(new_voters) + len(without(current.voters, wanted.voters)) <= 1:
+    removed_voters = without(current.voters, wanted.voters)
+    if len(new_voters) + len(removed_voters) <= 1:
         return wanted
     return joint(current, wanted)
 
@@ -106,9 +107,8 @@ def joint(current: Configuration, wanted: Configuration) -> Configuration:
         (('S5',), ('S3',))
     """
     learners = without(wanted.learners, current.voters)
-    return Configuration(
-        current.voters, wanted.voters, learners, without(wanted.learners, learners)
-    )
+    demoted_voters = without(wanted.learners, learners)
+    return Configuration(current.voters, wanted.voters, learners, demoted_voters)
 
 
 def have_caught_up(me: NodeState, change: ConfChange, new_voters: tuple[ServerId, ...]) -> bool:
@@ -126,15 +126,16 @@ def continue_catch_up(me: NodeState, change: ConfChange) -> None:
     Abandon the change after too many rounds or too much time.
     """
     new_voters = without(change.wanted.voters, me.configuration.voters)
-    took_ms = me.now_ms - change.began_ms
-    behind = servers_behind(me, change, new_voters)
-    if not behind:
+    elapsed_ms = me.now_ms - change.began_ms
+    lagging_servers = servers_behind(me, change, new_voters)
+    if not lagging_servers:
         change.target_index = me.log.last_index
         change.began_ms = me.now_ms
         change.rounds += 1
-    if change.rounds > MAX_CATCH_UP_ROUNDS or took_ms > MAX_TIMEOUTS_PER_ROUND * me.max_timeout_ms:
-        slow = ", ".join(behind or new_voters)
-        end_change(me, f"{slow} did not catch up in time, so no new server gets a vote")
+    is_out_of_time = elapsed_ms > MAX_TIMEOUTS_PER_ROUND * me.max_timeout_ms
+    if change.rounds > MAX_CATCH_UP_ROUNDS or is_out_of_time:
+        slow_names = ", ".join(lagging_servers or new_voters)
+        end_change(me, f"{slow_names} did not catch up in time, so no new server gets a vote")
 
 
 def servers_behind(

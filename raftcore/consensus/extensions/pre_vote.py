@@ -47,9 +47,9 @@ def why_no_pre_vote(me: NodeState, request: PreVote) -> Reason | None:
 def withdraw_pre_vote(me: NodeState, candidate_id: ServerId) -> None:
     """After granting a pre-vote, stop asking for pre-votes if the candidate has the lower name.
 
-    Two candidates may split the vote (§5.2). A server withdraws once per term: the other one may
-    not reach a majority, and this one may be the only server that can. The thesis has no such rule.
-    It only affects when a server stands for election, never who it votes for.
+    This avoids a split vote between the two (§5.2). A server withdraws only once per term, because
+    it may be the only one that can reach a majority. The thesis has no such rule. It only affects
+    when a server stands for election, never who it votes for.
     """
     if me.pre_votes and candidate_id < me.id and not me.withdrew_pre_vote:
         me.pre_votes = set()

@@ -6,8 +6,8 @@ Each heartbeat round has a number, which replies repeat. Once a majority has ans
 later leader existed when that round was sent. This confirms reads (ReadIndex, 6.4), extends the
 lease (6.4.1) and tells a leader whether it is cut off (6.2).
 
-Replies are only noted when they arrive. Whoever needs the lease, or the time when a majority was
-last heard, first calls `confirm_rounds`.
+A reply is recorded when it arrives, but it is counted only by `confirm_rounds`. So call that
+function before you read the lease, or the time when a majority was last heard.
 """
 
 from raftcore.consensus.base_state import refuse
@@ -61,8 +61,8 @@ def holds_lease(me: NodeState, leader_state: LeaderState) -> bool:
     A majority refuses to vote until the lease ends. A leadership transfer starts an election
     anyway, so a leader that has started one no longer has a lease.
     """
-    unexpired = me.now_ms < leader_state.lease_until_ms
-    return me.config.leader_guard and unexpired and not leader_state.transferred
+    is_unexpired = me.now_ms < leader_state.lease_until_ms
+    return me.config.leader_guard and is_unexpired and not leader_state.transferred
 
 
 def await_round(me: NodeState, leader_state: LeaderState, request: ClientRequest) -> None:
@@ -74,13 +74,19 @@ def await_round(me: NodeState, leader_state: LeaderState, request: ClientRequest
     if leader_state.round_is_sent:
         start_round(me)
     leader_state.reads.append(PendingRead(request, leader_state.round))
-    client = request.client_id
-    number = request.sequence_num
-    me.emit(ReadStarted(me.now_ms, me.id, client, number, me.commit_index, leader_state.round))
+    event = ReadStarted(
+        me.now_ms,
+        me.id,
+        request.client_id,
+        request.sequence_num,
+        me.commit_index,
+        leader_state.round,
+    )
+    me.emit(event)
 
 
 def start_round(me: NodeState) -> None:
-    """Number a new heartbeat round. The node sends its messages."""
+    """Start the next heartbeat round. This sends nothing; the node sends the heartbeats."""
     assert me.leader_state
     leader_state = me.leader_state
     leader_state.round += 1
@@ -104,8 +110,8 @@ def confirm_rounds(me: NodeState, leader_state: LeaderState) -> None:
 def extend_lease(me: NodeState, leader_state: LeaderState, heard_ms: float) -> None:
     """Extend the lease (thesis 6.4.1).
 
-    For an election timeout after `heard_ms` a majority votes for nobody else. Their clocks may run
-    faster than this server's.
+    For an election timeout after `heard_ms`, a majority votes for nobody else. `lease_ms` is a
+    little shorter than that, because their clocks may run faster than this server's.
     """
     leader_state.quorum_heard_ms = heard_ms
     leader_state.lease_until_ms = heard_ms + me.lease_ms

@@ -36,19 +36,19 @@ def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
     """Store the state machine's data as of `index`, which has been applied, and compact the log.
 
     Some entries before `index` are kept, so that a follower that is slightly behind needs no
-    snapshot. So are the entries that a follower needs after the snapshot that it is receiving or
-    has just installed. But never more than `max_log_bytes` are kept.
+    snapshot. The log also keeps the entries that a follower needs after the snapshot that it is
+    receiving or has just installed. The kept entries never exceed `max_log_bytes`.
     """
     if index <= me.snapshot_index:
         return
     term = me.log.term_at(index)
     me.snapshot = Snapshot(index, term, me.log.configuration_at(index), data)
-    kept = min(max_entries_in_flight(me), (index - me.log.base_index) // 2)
-    base = min(index - kept, *needed_by_followers(me, index), index)
+    spare_count = min(max_entries_in_flight(me), (index - me.log.base_index) // 2)
+    base_index = min(index - spare_count, *needed_by_followers(me, index), index)
     update_catching_up(me, index)
-    newest_first = me.log.after(base, index - base)[::-1]
-    within_limit = first_entries_within(newest_first, max_log_bytes(len(data)))
-    me.log.compact(index - len(within_limit))
+    newest_first = me.log.after(base_index, index - base_index)[::-1]
+    kept_entries = first_entries_within(newest_first, max_log_bytes(len(data)))
+    me.log.compact(index - len(kept_entries))
     me.emit(SnapshotTaken(me.now_ms, me.id, index, term, len(data)))
 
 
@@ -63,17 +63,17 @@ def needed_by_followers(me: NodeState, index: Index) -> list[Index]:
     Followers that are too far behind `index` are left out. This bounds the log.
     """
     earliest = max(me.log.base_index, index - max_lag(me))
-    needed = map(needed_after, me.progress.values())
-    return [after for after in needed if after is not None and after >= earliest]
+    positions = map(needed_after, me.progress.values())
+    return [position for position in positions if position is not None and position >= earliest]
 
 
 def update_catching_up(me: NodeState, index: Index) -> None:
     """Stop keeping entries for followers that have nearly reached `index`, or are far behind."""
     for progress in me.progress.values():
-        after = needed_after(progress)
-        if after is None or after < me.log.base_index:
+        position = needed_after(progress)
+        if position is None or position < me.log.base_index:
             continue
-        lag = index - after
+        lag = index - position
         if lag <= max_entries_in_flight(me) or lag > max_lag(me):
             progress.catching_up = False
 
@@ -84,8 +84,8 @@ def max_lag(me: NodeState) -> int:
     A follower that has fallen further behind is too slow or down.
     """
     assert me.snapshot
-    chunks = len(me.snapshot.data) // me.config.snapshot_chunk_bytes + 1
-    return max_entries_in_flight(me) * chunks
+    chunk_count = len(me.snapshot.data) // me.config.snapshot_chunk_bytes + 1
+    return max_entries_in_flight(me) * chunk_count
 
 
 def needed_after(progress: Progress) -> Index | None:
@@ -158,14 +158,14 @@ def handle_install_snapshot_reply(me: NodeState, reply: InstallSnapshotReply) ->
         return
     leader_state.note_answer(reply.follower_id, reply.round)
     progress.snapshot_ms = me.now_ms
-    sent = progress.snapshot
-    is_current = sent is not None and reply.last_included_index == sent.last_included_index
+    snapshot = progress.snapshot
+    is_current = snapshot is not None and reply.last_included_index == snapshot.last_included_index
     if reply.installed:
         if progress.update_match(reply.last_included_index, leader_state.round):
             me.emit_progress(reply.follower_id)
     elif is_current and progress.state is SNAPSHOT:
-        is_news = progress.update_offset(reply.offset, reply.round, leader_state.round)
-        if is_news:
+        has_new_offset = progress.update_offset(reply.offset, reply.round, leader_state.round)
+        if has_new_offset:
             send_chunk(me, reply.follower_id)
 
 
@@ -198,7 +198,7 @@ def answer_install_snapshot(me: NodeState, request: InstallSnapshot) -> InstallS
 def acknowledge(
     me: NodeState, request: InstallSnapshot, *, installed: bool, offset: int = 0
 ) -> InstallSnapshotReply:
-    """The reply to a chunk. `offset`: how many bytes of an incomplete snapshot are here."""
+    """The reply to a chunk. `offset` is the number of bytes received, if some are missing."""
     index = request.last_included_index
     return InstallSnapshotReply(me.current_term, me.id, index, offset, installed, request.round)
 
@@ -207,8 +207,8 @@ def install_snapshot(me: NodeState, snapshot: Snapshot) -> None:
     """Replace the state up to the snapshot's last entry (Figure 13, steps 5 to 8)."""
     index = snapshot.last_included_index
     term = snapshot.last_included_term
-    kept = index <= me.log.last_index and me.log.has(index, term)
-    if kept:  # 6
+    keeps_log = index <= me.log.last_index and me.log.has(index, term)
+    if keeps_log:  # 6
         me.log.compact(index)
     else:  # 7
         me.log.reset(index, term, snapshot.configuration)
@@ -216,4 +216,4 @@ def install_snapshot(me: NodeState, snapshot: Snapshot) -> None:
     me.incoming_snapshot = None
     me.snapshot = me.installed_snapshot = snapshot  # 5, 8
     me.commit_index = me.last_applied = index
-    me.emit(SnapshotInstalled(me.now_ms, me.id, index, term, kept, snapshot.data))
+    me.emit(SnapshotInstalled(me.now_ms, me.id, index, term, keeps_log, snapshot.data))

@@ -12,8 +12,8 @@ def hears_leader(me: NodeState, request: RequestVote | PreVote) -> bool:
     If so, it refuses to vote (thesis 4.2.3), even in a term that it has already entered, since the
     leader's lease depends on that (thesis 6.4.1). An election that the leader asked for is exempt.
 
-    A leader hears itself for as long as a majority answers it. To know that, it first counts the
-    replies that have arrived, which may extend its lease. On other servers this changes nothing.
+    A leader refuses too, for as long as a majority answers it. To find that out, it first counts
+    the replies that have arrived, which may extend its lease. Other servers are left unchanged.
     """
     is_exempt = isinstance(request, RequestVote) and request.transferred
     if not me.config.leader_guard or is_exempt:

@@ -25,15 +25,15 @@ def why_no_transfer(me: NodeState, target: ServerId) -> str:
     """Why this server can't transfer its leadership to `target`, as a sentence; "" if it can."""
     if me.leader_state is None:
         return f"{me.id} is not the leader"
-    current = me.leader_state.transfer
+    transfer = me.leader_state.transfer
     if target == me.id:
-        return "" if current else f"{target} is already the leader; name another server"
+        return "" if transfer else f"{target} is already the leader; name another server"
     if target in me.configuration.learners:
         return f"{target} is a learner, and a learner can't lead; make it a voter first"
     if target not in me.configuration.all_voters:
         voters = ", ".join(me.configuration.all_voters)
         return f"{target} is not a voter of this cluster; choose one of {voters}"
-    if current and current.target == target:
+    if transfer and transfer.target == target:
         return (
             f"{me.id} is already transferring its leadership to {target}; wait, "
             f"name another voter, or name {me.id} to cancel"
@@ -44,7 +44,7 @@ def why_no_transfer(me: NodeState, target: ServerId) -> str:
 def start_transfer(me: NodeState, target: ServerId) -> None:
     """Start a transfer, which replaces one in progress.
 
-    It is cancelled after an election timeout. If `target` is this server, this only cancels.
+    It is cancelled after an election timeout. If `target` is this server, no new transfer starts.
     """
     assert me.leader_state
     cancel_transfer(me, me.leader_state)
@@ -69,8 +69,8 @@ def advance_transfer(me: NodeState) -> None:
         cancel_transfer(me, leader_state)
     elif target in me.progress and me.progress[target].match_index == me.log.last_index:
         leader_state.transferred = True
-        answered = leader_state.answered.get(target, 0)
-        me.send(target, TimeoutNow(me.current_term, me.id, leader_state.round, answered))
+        answered_round = leader_state.answered.get(target, 0)
+        me.send(target, TimeoutNow(me.current_term, me.id, leader_state.round, answered_round))
 
 
 def cancel_transfer(me: NodeState, leader_state: LeaderState) -> None:
@@ -82,7 +82,7 @@ def cancel_transfer(me: NodeState, leader_state: LeaderState) -> None:
         me.emit(TransferEnded(me.now_ms, me.id, leader_state.transfer.target, done=False))
         leader_state.transfer = None
         start_round(me)
-        # the next messages carry its number; a later read needs a new round
+        # The next messages will carry this round, so a later read must start a new one.
         leader_state.round_is_sent = True
 
 
@@ -97,8 +97,9 @@ def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
 
     - A leader that cancels starts a new round. So the request must not be from a round before
       `leader_round`, the latest that this server has received.
-    - After a restart or an election timeout, this server may not know that new round. So the leader
-      must have had its reply to `first_round`, the first received since then, or to a later one.
+    - After a restart or an election timeout, this server may have missed that new round. The first
+      round that it has received since then is `first_round`. So the request must show that the
+      leader had already received this server's reply to that round, or to a later one.
     """
     from_leader = request.term == me.current_term and request.leader_id == me.leader_id
     still_wanted = request.round >= me.leader_round and request.answered >= me.first_round
@@ -108,10 +109,14 @@ def answer_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
 def mark_as_transferred(me: NodeState) -> None:
     """End leader stickiness: the leader asked for this election (thesis 4.2.3).
 
-    It ends on this server now, and on each voter when the request for its vote arrives.
+    This server stops refusing votes now. The RequestVotes in its outbox are marked as
+    `transferred`, so that the voters do not refuse them either.
     """
     me.leader_heard_ms = -inf
     me.outbox = [
-        (to, replace(message, transferred=True) if isinstance(message, RequestVote) else message)
-        for to, message in me.outbox
+        (
+            target,
+            replace(message, transferred=True) if isinstance(message, RequestVote) else message,
+        )
+        for target, message in me.outbox
     ]

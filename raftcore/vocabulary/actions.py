@@ -2,7 +2,7 @@
 
 An action takes effect after all events at the same simulated time.
 
-Each struct validates its own fields (`checked_fields`) and has its own wording:
+Each action validates its own fields (`checked_fields`) and provides its own texts:
 
 - `describe` gives the sentence for a counterexample and the narration: "S1 crashes". Where the
   cluster may ignore or refuse the action, it says only that the action was requested. The
@@ -193,24 +193,24 @@ class SetTimers(TimedAction, frozen=True, tag=True):
     remaining_ms: dict[ServerId, float]
 
     def checked_fields(self) -> dict[str, Any]:
-        given: object = self.remaining_ms
-        if not isinstance(given, Mapping) or not given:
+        remaining_ms: object = self.remaining_ms
+        if not isinstance(remaining_ms, Mapping) or not remaining_ms:
             raise ConfigError(
-                f"remaining_ms={short_repr(given)} must map servers to times, for example "
+                f"remaining_ms={short_repr(remaining_ms)} must map servers to times, for example "
                 '{"S1": 20, "S2": 20}'
             )
         times = {
             plain_name(name): check_time(f"let the timer of {short_repr(name)} run for", ms)
-            for name, ms in given.items()
+            for name, ms in remaining_ms.items()
         }
-        return {"remaining_ms": dict(sorted(times.items(), key=lambda one: str(one[0])))}
+        return {"remaining_ms": {name: times[name] for name in sorted(times, key=str)}}
 
     def names(self) -> Iterator[tuple[NameKind, object]]:
         for name in self.remaining_ms:
             yield "server", name
 
     def describe(self) -> str:
-        times = (f"{name} in {_number(ms)} ms" for name, ms in self.remaining_ms.items())
+        times = (f"{name} in {_format_number(ms)} ms" for name, ms in self.remaining_ms.items())
         return f"election timers are set to run out: {join_with_and(times)}"
 
     def label(self) -> str:
@@ -231,6 +231,7 @@ class SetLink(TimedAction, frozen=True, tag=True):
 
     def checked_fields(self) -> dict[str, Any]:
         changes = given_fields(self, Link.__struct_fields__)
+        # Link validates the values. It requires a delay, which the action may leave out.
         link = Link(**({"delay_ms": (0.0, 0.0)} | changes))
         return {name: getattr(link, name) for name in changes}
 
@@ -239,7 +240,7 @@ class SetLink(TimedAction, frozen=True, tag=True):
         yield "address", self.target
 
     def describe(self) -> str:
-        return _changed(f"the link from {self.source} to {self.target}", self._changes())
+        return _describe_changes(f"the link from {self.source} to {self.target}", self._changes())
 
     def _changes(self) -> Iterator[str]:
         if self.up is not UNSET:
@@ -332,7 +333,7 @@ class DelayMessage(MessageAction, frozen=True, tag=True):
         return super().checked_fields() | {"by_ms": check_time("delay a message by", self.by_ms)}
 
     def describe(self, message: str = "a message") -> str:
-        return f"{message} is delayed by {_number(self.by_ms)} ms"
+        return f"{message} is delayed by {_format_number(self.by_ms)} ms"
 
     def label(self) -> str:
         return f"delay a message by {self.by_ms:g} ms"
@@ -391,36 +392,38 @@ class Partition(TimedAction, frozen=True, tag=True):
 def describe_partition(
     partition: Partition, servers: Collection[ServerId], cut: Collection[tuple[Address, Address]]
 ) -> str:
-    """What the partition does, given the source and target of each link that was cut before.
+    """Describe a partition. `cut` has the source and target of each link that was already cut.
 
     >>> describe_partition(Partition(0.0, (("S1",),)), ["S1", "S2", "S3"], [])
     'the network is split into 2 groups: S1 | S2 S3'
     >>> describe_partition(Partition(0.0, (("C2",),)), ["S1"], [("C1", "S1"), ("C2", "S1")])
     'C1 can reach the servers again; C2 is still cut off from the servers'
     """
-    named = {name for group in partition.groups for name in group}
+    named_addresses = {name for group in partition.groups for name in group}
     sides = [[name for name in group if name in servers] for group in partition.groups]
-    sides.append([name for name in servers if name not in named])
-    listed = [" ".join(side) for side in sides if side]
+    sides.append([name for name in servers if name not in named_addresses])
+    side_texts = [" ".join(side) for side in sides if side]
     clauses = []
-    if len(listed) > 1:
-        clauses.append(f"the network is split into {len(listed)} groups: {' | '.join(listed)}")
+    if len(side_texts) > 1:
+        clauses.append(
+            f"the network is split into {len(side_texts)} groups: {' | '.join(side_texts)}"
+        )
     elif any(source in servers and target in servers for source, target in cut):
         clauses.append("the cut links between servers are restored")
 
-    reach = {
+    reachable_by_address = {
         name: side for group, side in zip(partition.groups, sides, strict=False) for name in group
     }
-    were_cut = {name for link in cut for name in link}
+    previously_cut = {name for link in cut for name in link}
     clients_by_state: dict[str, list[Address]] = {}
-    for client in sorted((named | were_cut) - set(servers)):
-        reached = reach.get(client, servers)
-        if not reached:
+    for client in sorted((named_addresses | previously_cut) - set(servers)):
+        reachable_servers = reachable_by_address.get(client, servers)
+        if not reachable_servers:
             still = "still " if all((client, server) in cut for server in servers) else ""
             state = f"is {still}cut off from the servers"
-        elif len(reached) < len(servers):
-            state = f"can reach only {join_with_and(reached)}"
-        elif client in were_cut:
+        elif len(reachable_servers) < len(servers):
+            state = f"can reach only {join_with_and(reachable_servers)}"
+        elif client in previously_cut:
             state = "can reach the servers again"
         else:
             continue
@@ -471,26 +474,27 @@ class SetConfig(TimedAction, frozen=True, tag=True):
 
     def checked_fields(self) -> dict[str, Any]:
         changes = given_fields(self, TIMING)
-        # These stand in for the settings that the action leaves out, and fit any valid change.
-        others: dict[str, Any] = {
+        # Config validates the values. It also requires a heartbeat shorter than the election
+        # timeout, so if the action leaves out one of these, use a value that can't conflict.
+        placeholders: dict[str, Any] = {
             "election_timeout_ms": (LONGEST_MS, LONGEST_MS),
             "heartbeat_ms": 1.0,
         }
-        config = Config(**(others | changes))
+        config = Config(**(placeholders | changes))
         return {name: getattr(config, name) for name in changes}
 
     def describe(self) -> str:
-        return _changed("the cluster", self._changes())
+        return _describe_changes("the cluster", self._changes())
 
     def _changes(self) -> Iterator[str]:
         if self.election_timeout_ms is not UNSET:
-            yield f"gets an election timeout of {_span(self.election_timeout_ms)}"
+            yield f"gets an election timeout of {_format_range(self.election_timeout_ms)}"
         if self.heartbeat_ms is not UNSET:
-            yield f"gets a heartbeat interval of {_number(self.heartbeat_ms)} ms"
+            yield f"gets a heartbeat interval of {_format_number(self.heartbeat_ms)} ms"
         yield from _delay_and_loss(self)
 
 
-TIMING = SetConfig.__struct_fields__[1:]
+TIMING = SetConfig.__struct_fields__[1:]  # all except at_ms
 """The fields of Config that can change during a run."""
 
 
@@ -510,7 +514,7 @@ class Submit(TimedAction, frozen=True, tag=True):
     through: ServerId | None = None
 
     def __post_init__(self) -> None:
-        if self.through is not None:  # a shortcut for the most frequent action
+        if self.through is not None:  # Submit is frequent, so skip the call if possible
             store_plain_names(self)
 
     def checked_fields(self) -> dict[str, Any]:
@@ -634,7 +638,7 @@ class SetClockRate(ServerAction, frozen=True, tag=True):
         return {"rate": rate}
 
     def describe(self) -> str:
-        return f"the clock of {self.server} now runs at {_number(self.rate * 100)} % speed"
+        return f"the clock of {self.server} now runs at {_format_number(self.rate * 100)} % speed"
 
     def label(self) -> str:
         return f"set the clock of {self.server} to {self.rate:g}×"
@@ -655,11 +659,11 @@ class SetDisk(ServerAction, frozen=True, tag=True):
         return {name: getattr(state, name) for name in changes}
 
     def describe(self) -> str:
-        return _changed(f"the disk of {self.server}", self._changes())
+        return _describe_changes(f"the disk of {self.server}", self._changes())
 
     def _changes(self) -> Iterator[str]:
         if self.sync_ms is not UNSET:
-            yield f"takes {_number(self.sync_ms)} ms to sync"
+            yield f"takes {_format_number(self.sync_ms)} ms to sync"
         if self.sync_fails is not UNSET:
             yield "can't sync" if self.sync_fails else "can sync"
         if self.capacity_bytes is None:
@@ -703,10 +707,10 @@ class SwapRules(TimedAction, frozen=True, tag=True):
     server: ServerId | None = None
 
     def checked_fields(self) -> dict[str, Any]:
-        given: object = self.rules
-        if not isinstance(given, tuple) or not all(isinstance(rule, CustomRule) for rule in given):
+        rules: object = self.rules
+        if not isinstance(rules, tuple) or not all(isinstance(rule, CustomRule) for rule in rules):
             raise ConfigError(
-                f"rules={short_repr(given)} must be a tuple of CustomRule; "
+                f"rules={short_repr(rules)} must be a tuple of CustomRule; "
                 "cluster.swap_rules(Rules(…)) creates them"
             )
         for rule in self.rules:
@@ -722,10 +726,10 @@ class SwapRules(TimedAction, frozen=True, tag=True):
             yield "server", self.server
 
     def describe(self) -> str:
-        who = f"{self.server} switches" if self.server else "all servers switch"
+        subject = f"{self.server} switches" if self.server else "all servers switch"
         if not self.rules:
-            return f"{who} to Raft's own rules"
-        return f"{who} to custom code for {join_with_and(rule.rule for rule in self.rules)}"
+            return f"{subject} to Raft's own rules"
+        return f"{subject} to custom code for {join_with_and(rule.rule for rule in self.rules)}"
 
     def label(self) -> str:
         rules = ", ".join(map(_rule_text, self.rules)) or "Raft's own rules"
@@ -745,7 +749,7 @@ def _rule_text(rule: CustomRule) -> str:
 
 
 FIRST_WORKLOAD_CLIENT = 101
-"""C1, C2 … stay free, so that a person's command does not wait behind the workload's."""
+"""A workload's clients start at C101, so that a user's commands don't queue behind theirs."""
 
 MAX_WORKLOAD_CLIENTS = 9_000
 """The names of clients end at C9999."""
@@ -754,7 +758,7 @@ MAX_WORKLOAD_CLIENTS = 9_000
 class StartWorkload(TimedAction, frozen=True, tag=True):
     """Have clients send `rate` commands a second in total, in place of any earlier workload.
 
-    With `programs`, the clients run the client programs of these names instead, dealt in turn.
+    With `programs`, the clients run the named client programs instead, assigned in rotation.
     """
 
     clients: int = 10
@@ -773,10 +777,10 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
             "read_share": check_probability("read_share", self.read_share),
             "keys": check_count("keys", self.keys),
             "requests": UNSET if self.requests is UNSET else _check_requests(self.requests),
-            "programs": UNSET if self.programs is UNSET else self._checked_programs(),
+            "programs": UNSET if self.programs is UNSET else self._check_programs(),
         }
 
-    def _checked_programs(self) -> tuple[str, ...]:
+    def _check_programs(self) -> tuple[str, ...]:
         names = as_list(self.programs)
         if not names or not all(isinstance(name, str) and name.isidentifier() for name in names):
             raise ConfigError(
@@ -796,15 +800,14 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
     def describe(self) -> str:
         clients = client_names(self)
         if not self.programs:
-            return (
-                f"{_clients_start(clients)} sending commands, {_number(self.rate)} a second in all"
-            )
-        clients_of: dict[str, list[str]] = {}
+            rate = _format_number(self.rate)
+            return f"{_clients_start(clients)} sending commands, {rate} a second in all"
+        clients_by_program: dict[str, list[str]] = {}
         for client, program in zip(clients, cycle(self.programs)):
-            clients_of.setdefault(program, []).append(client)
+            clients_by_program.setdefault(program, []).append(client)
         return "; ".join(
             f"{_clients_start(names)} the program {program}"
-            for program, names in clients_of.items()
+            for program, names in clients_by_program.items()
         )
 
     def label(self) -> str:
@@ -818,10 +821,10 @@ def client_names(workload: StartWorkload) -> list[ClientId]:
     return [f"C{FIRST_WORKLOAD_CLIENT + number}" for number in range(workload.clients)]
 
 
-def _check_requests(given: object) -> tuple[Command, ...]:
-    requests = as_list(given)
+def _check_requests(value: object) -> tuple[Command, ...]:
+    requests = as_list(value)
     if not requests:
-        raise ConfigError(f"requests={short_repr(given)} must be a list of at least one command")
+        raise ConfigError(f"requests={short_repr(value)} must be a list of at least one command")
     return tuple(map(check_command, requests))
 
 
@@ -829,6 +832,7 @@ _MAX_NAMED_CLIENTS = 5
 
 
 def _clients_start(clients: Collection[str]) -> str:
+    """The beginning of a sentence: "C101 and C102 start", or "10 clients start"."""
     if len(clients) > _MAX_NAMED_CLIENTS:
         return f"{len(clients):,} clients start"
     return f"{join_with_and(clients)} {'starts' if len(clients) == 1 else 'start'}"
@@ -879,7 +883,7 @@ class StartNemesis(TimedAction, frozen=True, tag=True):
 
     def describe(self) -> str:
         kinds = ", ".join(self.kinds)
-        return f"random faults begin, one every {_number(self.every_ms)} ms ({kinds})"
+        return f"random faults begin, one every {_format_number(self.every_ms)} ms ({kinds})"
 
     def label(self) -> str:
         return f"start faults every {self.every_ms:,.0f} ms ({', '.join(self.kinds)})"
@@ -942,7 +946,7 @@ def check_action(action: Action, at_ms: float | None = None) -> Action:
 
     Raises ConfigError or CommandError if a value is never valid; names of servers are not checked.
 
-    at_ms: a valid time in place of the action's own.
+    If `at_ms` is given, it replaces the action's own time, and must already be valid.
     """
     # a shortcut for the most frequent action
     if type(action) is Submit and type(action.client) is str and action.through is None:
@@ -979,32 +983,35 @@ def method_name(kind: type) -> str:
     return re.sub("(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower()
 
 
-def _check_within(name: str, value: object, least: float, most: float, unit: str) -> float:
+def _check_within(name: str, value: object, minimum: float, maximum: float, unit: str) -> float:
     number = as_float(value)
-    if number is None or not least <= number <= most:
-        raise ConfigError(f"{name}={short_repr(value)} must be from {least:g} to {most:g} {unit}")
+    if number is None or not minimum <= number <= maximum:
+        raise ConfigError(
+            f"{name}={short_repr(value)} must be from {minimum:g} to {maximum:g} {unit}"
+        )
     return number
 
 
-def _changed(subject: str, changes: Iterator[str]) -> str:
+def _describe_changes(subject: str, changes: Iterator[str]) -> str:
     return f"{subject} {join_with_and(list(changes) or ['stays as it is'])}"
 
 
 def _delay_and_loss(action: SetLink | SetConfig) -> Iterator[str]:
     if action.delay_ms is not UNSET:
-        yield f"delays messages by {_span(action.delay_ms)}"
+        yield f"delays messages by {_format_range(action.delay_ms)}"
     if action.loss is not UNSET:
         yield f"loses {_share_of_messages(action.loss)}"
 
 
 def _share_of_messages(share: float) -> str:
-    return f"{_number(share * 100)} % of messages" if share else "no messages"
+    return f"{_format_number(share * 100)} % of messages" if share else "no messages"
 
 
-def _span(range_ms: tuple[float, float]) -> str:
-    shortest, longest = map(_number, range_ms)
+def _format_range(range_ms: tuple[float, float]) -> str:
+    shortest, longest = map(_format_number, range_ms)
     return f"{shortest} ms" if shortest == longest else f"{shortest} to {longest} ms"
 
 
-def _number(value: float) -> str:
+def _format_number(value: float) -> str:
+    """The number with at most two decimals, and without trailing zeros."""
     return f"{value:,.2f}".rstrip("0").removesuffix(".")

@@ -38,7 +38,7 @@ class Role(StrEnum):
 
 
 FOLLOWER, CANDIDATE, LEADER = Role
-"""Constants, since looking them up in the Enum is slow."""
+"""The roles as plain constants, since looking them up in the Enum is slow."""
 
 
 class FollowerState(StrEnum):

@@ -1,4 +1,4 @@
-"""What servers and clients need from a clock."""
+"""The clock that servers and clients use. It may be simulated or real."""
 
 from collections.abc import Callable
 from typing import Protocol

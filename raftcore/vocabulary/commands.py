@@ -176,7 +176,7 @@ EXAMPLES = ", ".join(kind.verb.example for kind in VERBS.values())
 """An example of each verb, for error messages."""
 
 OUTCOMES = {True: "ok", False: "failed", None: "unknown"}
-"""The outcome of a command that has ended, by the `ok` of its answer."""
+"""Maps the field `ok` of a completed command to the word for its outcome."""
 
 LARGE_BYTES = 16 << 10
 """A command is large if its values have more bytes than this. Its size then determines its cost."""
@@ -200,7 +200,7 @@ def value_argument(command: KeyCommand) -> str | None:
 
 
 def failure_reason(command: object) -> Reason | None:
-    """The reason if the store refuses an entry's command, or None if it never does."""
+    """The reason that the store gives when it refuses this command; None if it never does."""
     if isinstance(command, Call):
         return Reason.REFUSED
     return command.verb.failure if isinstance(command, KeyCommand) else None
@@ -212,7 +212,7 @@ def size_bytes(text: str) -> int:
 
 
 def value_bytes(command: object) -> int:
-    """The bytes of the values in a command, or in whatever else an entry holds.
+    """The total size of a command's values, in bytes; 0 for anything that is not a command.
 
     >>> value_bytes(Set("x", "ä")), value_bytes(Cas("x", "1", "23")), value_bytes(Get("x"))
     (2, 3, 0)

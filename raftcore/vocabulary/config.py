@@ -171,16 +171,16 @@ class Config(
 
     def __post_init__(self) -> None:
         # Each setting is stored with its declared type, so that 5 and 5.0 give the same trace.
-        for name, least in (("election_timeout_ms", 1.0), ("delay_ms", 0.0)):
-            force_setattr(self, name, check_range(name, getattr(self, name), minimum=least))
+        for name, minimum in (("election_timeout_ms", 1.0), ("delay_ms", 0.0)):
+            force_setattr(self, name, check_range(name, getattr(self, name), minimum=minimum))
         force_setattr(self, "delay_quantiles", _check_quantiles(self.delay_quantiles))
         for name in ("reply_delays_ms", "late_replies_ms"):
             force_setattr(self, name, _check_delays(name, getattr(self, name)))
         force_setattr(self, "loss", check_probability("loss", self.loss))
-        for name, least in _MINIMUM_TIMES_MS.items():
-            force_setattr(self, name, _check_duration(name, getattr(self, name), least))
-        for name, least in _MINIMUM_COUNTS.items():
-            force_setattr(self, name, _check_whole_number(name, getattr(self, name), least))
+        for name, minimum in _MINIMUM_TIMES_MS.items():
+            force_setattr(self, name, _check_duration(name, getattr(self, name), minimum))
+        for name, minimum in _MINIMUM_COUNTS.items():
+            force_setattr(self, name, _check_whole_number(name, getattr(self, name), minimum))
         for name in _SWITCHES:
             force_setattr(self, name, check_bool(name, getattr(self, name)))
         force_setattr(self, "reads", _check_reads(self.reads))
@@ -264,22 +264,22 @@ def _check_reads(value: object) -> ReadMode:
     raise ConfigError(f"reads={short_repr(value)} must be one of {modes}")
 
 
-def _check_duration(name: str, value: object, least_ms: float) -> float:
+def _check_duration(name: str, value: object, minimum_ms: float) -> float:
     duration_ms = as_float(value)
-    if duration_ms is None or not least_ms <= duration_ms <= LONGEST_MS:
+    if duration_ms is None or not minimum_ms <= duration_ms <= LONGEST_MS:
         raise ConfigError(
             f"{name}={short_repr(value)} must be a finite number of milliseconds, "
-            f"at least {least_ms:g} and at most {LONGEST_MS:g}"
+            f"at least {minimum_ms:g} and at most {LONGEST_MS:g}"
         )
     return duration_ms
 
 
-def _check_whole_number(name: str, value: object, least: int) -> int:
+def _check_whole_number(name: str, value: object, minimum: int) -> int:
     number = as_int(value)
-    if number is None or not least <= number <= MAX_COUNT:
+    if number is None or not minimum <= number <= MAX_COUNT:
         raise ConfigError(
             f"{name}={short_repr(value)} must be a whole number, "
-            f"at least {least} and at most {MAX_COUNT:,}"
+            f"at least {minimum} and at most {MAX_COUNT:,}"
         )
     return number
 
@@ -297,11 +297,11 @@ def _check_quantiles(values: object) -> tuple[float, ...]:
 def _check_delays(name: str, values: object) -> tuple[float, ...]:
     delays = _as_quantiles(values)
     if delays is None or (delays and not 0.0 <= delays[0] <= delays[-1] <= LONGEST_MS):
-        right = (
+        requirement = (
             f"two or more increasing numbers of milliseconds, from 0 to {LONGEST_MS:g}, such as "
             "(0, 50), or ()"
         )
-        raise ConfigError(f"{name}={short_repr(values)} must be {right}")
+        raise ConfigError(f"{name}={short_repr(values)} must be {requirement}")
     return delays
 
 

@@ -1,4 +1,4 @@
-"""The definition of "connected", for the status line, Why?, liveness and the table of outages.
+"""Defines when two servers are connected. Explanations, checks and tables all use this.
 
 A server is connected to a peer if its requests and the peer's replies usually arrive within an
 election timeout (§5.6). Over a slow or lossy link some messages still arrive, so an entry may be
@@ -22,7 +22,7 @@ class LinkProblem(StrEnum):
     LOSSY = "lossy"
 
 
-@lru_cache(maxsize=1024)  # every frame asks about each pair of servers
+@lru_cache(maxsize=1024)  # the lab calls this for each pair of servers in every frame
 def link_problem(
     config: Config,
     request_link: Link | None,
@@ -35,7 +35,7 @@ def link_problem(
     Args:
         config: The current settings of the cluster.
         request_link: The direction from the server to the peer, or None if it is as configured.
-        reply_link: The same for the opposite direction.
+        reply_link: The opposite direction, or None if it is as configured.
         server_clock_rate: The speed of the server's clock.
         peer_clock_rate: The speed of the peer's clock.
 
@@ -59,21 +59,21 @@ def link_problem(
 def _is_late(config: Config, delay_ms: float, receiver_clock_rate: float) -> bool:
     """Whether a message takes at least the longest election timeout of its receiver.
 
-    A slow clock lengthens that timeout. A fast clock is the server's fault, and not the link's.
+    A slow clock lengthens that timeout. A fast clock is ignored, since the link is not to blame.
     """
     return delay_ms * min(receiver_clock_rate, 1.0) >= config.election_timeout_ms[1]
 
 
 def _median_delay_ms(config: Config, link: Link) -> float:
-    """The typical delay. The shortest says little, since a message waits for those before it."""
+    """The link's typical delay. The shortest is rare, since messages wait for earlier ones."""
     shortest_ms, longest_ms = link.delay_ms
     share = median(config.delay_quantiles or (0.0, 1.0))
     return shortest_ms + (longest_ms - shortest_ms) * share
 
 
 def _reply_delay_ms(config: Config, link: Link) -> float:
-    """The typical delay of a reply, which the configuration may set apart from a request's."""
-    # a later reply overtakes a late one, and confirms its entries too
+    """The typical delay of a reply. The settings may give replies delays of their own."""
+    # Only the shortest extra delay counts: a later reply overtakes a late one, and replaces it.
     lateness_ms = min(config.late_replies_ms, default=0.0)
     if config.reply_delays_ms and link.delay_ms == config.delay_ms:
         return median(config.reply_delays_ms) + lateness_ms
@@ -82,6 +82,6 @@ def _reply_delay_ms(config: Config, link: Link) -> float:
 
 def _loses_too_much(config: Config, request_link: Link, reply_link: Link) -> bool:
     """Whether most election timeouts pass without an answered heartbeat."""
-    answered = (1 - request_link.loss) * (1 - reply_link.loss)
-    heartbeats = config.election_timeout_ms[1] / config.heartbeat_ms
-    return math.pow(1 - answered, heartbeats) > 0.5
+    answer_probability = (1 - request_link.loss) * (1 - reply_link.loss)
+    heartbeats_per_timeout = config.election_timeout_ms[1] / config.heartbeat_ms
+    return math.pow(1 - answer_probability, heartbeats_per_timeout) > 0.5

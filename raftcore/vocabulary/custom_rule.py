@@ -1,4 +1,4 @@
-"""Names of custom rules in scenarios, and where Python can import them."""
+"""How a scenario refers to a user's rules, commands and invariants: by their import names."""
 
 from keyword import iskeyword
 
@@ -12,21 +12,19 @@ COLON = ":"  # between a rule's module and its name
 LONGEST_NAME = 500
 
 SERVER_CLASS = "server"
-"""Used in place of a rule's name if the server class is custom, with its log and its
-state machine.
-"""
+"""Used in place of a rule's name if the whole server class is custom."""
 
 NODE = "node"
 """Used in place of a rule's name if the server runs another Raft."""
 
 
 class CustomRule(Struct, frozen=True):
-    """A custom rule in a scenario. Raises ConfigError if it can't name a server or a rule.
+    """A custom rule in a scenario. Raises ConfigError if `server` or `rule` is not a valid name.
 
-    server: None is every server without a rule of its own.
+    server: the server that uses it, or None for every server without a rule of its own.
     rule: its name in the table of rules, SERVER_CLASS or NODE.
-    function: "package.module:name" if it is importable, otherwise a description. A file may contain
-        anything here; see `has_valid_name`.
+    function: "package.module:name" if it is importable, otherwise a description. It may come from
+        an untrusted file, so check `has_valid_name` before importing it.
     """
 
     server: ServerId | None
@@ -80,7 +78,7 @@ class CustomCommand(Struct, frozen=True):
     """One version of a custom command in a scenario.
 
     source: its server and function. The `rule` is its verb.
-    parameters: their names, in brackets if they are optional.
+    parameters: the names of its parameters; optional ones are in brackets.
     summary: the first line of its docstring, or "".
     """
 

@@ -6,8 +6,9 @@ Each message says what was wrong and what would be right.
 from msgspec import DecodeError
 
 UNREADABLE = (DecodeError, UnicodeError, RecursionError)
-"""What msgspec raises for data that it can't decode: invalid text and deeply nested lists do not
-raise DecodeError.
+"""The exceptions that msgspec raises for data that it can't decode.
+
+Invalid text and deeply nested lists do not raise DecodeError.
 """
 
 NO_LIVE_COMMANDS = (
@@ -19,10 +20,10 @@ class RaftLabError(Exception):
     """The base class of all errors for invalid input."""
 
     __all__: tuple[str, ...] = ()
-    """An error offers users its class and its message. Its attributes are for the lab."""
+    """Only an error's class and message are public. Its attributes are for the lab."""
 
     is_mid_step = False
-    """Whether it came from the middle of a step, when it is too late to refuse an action."""
+    """Whether it was raised in the middle of a step, when it is too late to refuse an action."""
 
 
 class ServerNotFound(RaftLabError, KeyError):
@@ -120,10 +121,10 @@ class IncompleteStepError(RaftLabError, RuntimeError):
 
 
 RUNAWAY = "Endless messages"
-"""What a hunt calls the finding that servers never stop sending messages."""
+"""The fuzzer's label for a run in which the servers never stop sending messages."""
 
 NEVER_RETURNS = "does not return"
-"""The end of the finding for a rule or a node that was stopped after its timeout."""
+"""The last words of the fuzzer's label for a rule or a node that was stopped by its timeout."""
 
 
 class RuleError(RaftLabError, TypeError):
@@ -138,13 +139,13 @@ class RuleError(RaftLabError, TypeError):
     place = ""
     """The line at which the rule raised or was stopped, or "" if unknown."""
     line = ""
-    """The same, without the calls that led to it in a node."""
+    """Like `place`, but without the chain of calls that led to that line in a node."""
     field = ""
     """The field of the state to which the rule wrote an invalid value, if any."""
     servers: tuple[str, ...] = ()
     """The server whose node made the mistake, if any."""
     problem = ""
-    """A node's mistake without its server and its input, if any."""
+    """A description of a node's mistake, if any, that mentions neither the server nor the input."""
     raised = ""
     """The class name of the exception that the code raised, if any."""
     timed_out = False

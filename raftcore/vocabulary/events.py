@@ -117,7 +117,7 @@ class LogTruncated(ServerEvent, frozen=True, gc=False, tag=True):
 
 
 class AppendRefused(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server refused an AppendEntries. term: the sender's."""
+    """The server refused an AppendEntries. `term` is the term of that request."""
 
     leader: ServerId
     term: Term
@@ -233,7 +233,8 @@ class SnapshotTaken(ServerEvent, frozen=True, gc=False, tag=True):
 class SnapshotInstalled(ServerEvent, frozen=True, gc=False, tag=True):
     """The server replaced its state with a leader's snapshot.
 
-    kept: whether it kept log entries that follow the snapshot. data: a SnapshotData as MessagePack.
+    kept: whether it kept the log entries that follow the snapshot.
+    data: a SnapshotData, encoded as MessagePack.
     """
 
     last_included_index: Index
@@ -320,8 +321,9 @@ class Started(ServerEvent, frozen=True, gc=False, tag=True):
 class NodeStarted(ServerEvent, frozen=True, gc=False, tag=True, omit_defaults=True):
     """The server runs a Raft implementation other than the built-in one.
 
-    node: its name. is_opaque: whether it reports only its term and whether it leads. The events
-    about the log of such a server describe what it has applied, and it is never a candidate.
+    node: the name of that implementation.
+    is_opaque: True if it reports only its term and whether it leads. The events about the log of
+        such a server describe what it has applied, and it never appears as a candidate.
     """
 
     node: str
@@ -344,7 +346,8 @@ class LogSaved(ServerEvent, frozen=True, gc=False, tag=True):
 
     This event exists only if the lab recognises the format of the saved bytes.
 
-    base_index, base_term: the end of its snapshot. entries: all from `first_index` on.
+    base_index, base_term: the last entry that its snapshot covers.
+    entries: all its entries from `first_index` on.
     """
 
     base_index: Index
@@ -382,9 +385,11 @@ class UnsafeStep(ServerEvent, frozen=True, gc=False, tag=True):
 class Departed(ServerEvent, frozen=True, gc=False, tag=True):
     """The server's node takes a step that differs from Figure 2 or 13, as a correct Raft may.
 
-    sentence: as in UnsafeStep. term: the node's, after the step. peer: the server whose message
-    the departure concerns, or None. While a node stays in a term, it has at most one such event a
-    second for each rule and peer.
+    While a node stays in a term, it has at most one such event a second for each rule and peer.
+
+    sentence: what it did, and what the rule demands.
+    term: the node's term after the step.
+    peer: the server whose message the departure concerns, or None.
     """
 
     rule: ProgressRule
@@ -412,7 +417,7 @@ class Crashed(ServerEvent, frozen=True, gc=False, tag=True):
 class Halted(ServerEvent, frozen=True, gc=False, tag=True):
     """The server stopped on its own, or did not start, because it can't trust its disk.
 
-    reason: a sentence.
+    reason: a sentence that explains why.
     """
 
     reason: str
@@ -422,8 +427,9 @@ class Restarted(ServerEvent, frozen=True, gc=False, tag=True):
     """The server started from its disk, with this term and vote and its latest snapshot.
 
     Its log has the entries up to `kept_index` that it had when it stopped, followed by `entries`.
-    snapshot: in live mode, where a server may be killed after it saved a snapshot and before it
-    recorded that.
+
+    snapshot: set only in live mode, where a server may be killed after it has saved a snapshot but
+        before it has reported that in an event.
     """
 
     current_term: Term
@@ -449,7 +455,7 @@ class DiskChanged(ServerEvent, frozen=True, gc=False, tag=True):
 class DiskDamaged(ServerEvent, frozen=True, gc=False, tag=True):
     """Data on the server's disk was damaged.
 
-    what: a description. The server notices it when it reads the data.
+    what: a description of the damage. The server notices it when it reads the data.
     """
 
     what: str

@@ -1,4 +1,7 @@
-"""The RPCs of pre-vote, snapshots and leadership transfer. The rules in `messages` apply."""
+"""The RPCs of pre-vote, snapshots and leadership transfer.
+
+They follow the conventions that are described at the top of messages.py.
+"""
 
 from typing import TypeAlias
 

@@ -1,7 +1,7 @@
 """What the lab knows about a server, which depends on how much its Raft reports.
 
-Views carry this as `known`, and checks/needs.py says which checks each level allows. So both work
-with any Raft that reports enough, without asking which one it is.
+A view has this level in its field `known`, and checks/needs.py says which checks each level allows.
+So views and checks work with any Raft that reports enough, without knowing which one it is.
 """
 
 from enum import IntEnum, auto

@@ -19,7 +19,7 @@ An entry takes two bytes in an untrusted file but hundreds in memory, hence the 
 """
 
 LATEST_TERM = 1_000_000_000
-"""The highest initial term. It leaves room for elections below the limit of a recording."""
+"""The highest initial term. It is far below the highest term that a recording can store."""
 
 FIGURE_7: Mapping[ServerId, str] = {
     "S1": "1 1 1 4 4 5 5 6 6 6",
@@ -84,23 +84,25 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
     leader appends all entries of a term. This does not check whether each of these leaders could
     have been elected.
     """
-    terms = {str(name): _terms_of(name, log, size) for name, log in _logs_by_name(logs).items()}
-    reached = as_int(term)
-    latest = max((log[-1] for log in terms.values() if log), default=0)
-    if reached is None or not 0 <= reached <= LATEST_TERM:
+    terms_by_server = {
+        str(name): _terms_of(name, log, size) for name, log in _logs_by_name(logs).items()
+    }
+    initial_term = as_int(term)
+    latest_log_term = max((log[-1] for log in terms_by_server.values() if log), default=0)
+    if initial_term is None or not 0 <= initial_term <= LATEST_TERM:
         raise ConfigError(
             f"term={short_repr(term)} must be the latest term of all servers: a whole number, "
             f"at most {LATEST_TERM:,}"
         )
-    if 0 < reached < latest:
-        name = next(name for name, log in terms.items() if latest in log)
+    if 0 < initial_term < latest_log_term:
+        name = next(name for name, log in terms_by_server.items() if latest_log_term in log)
         raise ConfigError(
-            f"term={reached} is earlier than term {latest} in the log of {name}; "
+            f"term={initial_term} is earlier than term {latest_log_term} in the log of {name}; "
             "no server can be behind its log (§5.1)"
         )
-    _check_leaders(terms)
-    texts = {name: " ".join(map(str, log)) for name, log in sorted(terms.items())}
-    return texts, reached or latest
+    _check_leaders(terms_by_server)
+    texts = {name: " ".join(map(str, log)) for name, log in sorted(terms_by_server.items())}
+    return texts, initial_term or latest_log_term
 
 
 def _logs_by_name(logs: object) -> Mapping[ServerId, object]:
@@ -123,12 +125,14 @@ def _number_of(name: ServerId) -> int:
 
 
 def _terms_of(name: ServerId, log: object, size: int) -> list[Term]:
+    """Parse a server's log into the terms of its entries. Raises ConfigError."""
     if _number_of(name) > size:
         servers = "S1" if size == 1 else f"S1 to S{size}"
         raise ConfigError(
             f"logs has a log for {short_repr(name)}, but the cluster has {servers}; pass a larger "
             "size for more servers"
         )
+    # A log that is not a string becomes an invalid word, which is refused below.
     words = log.split(maxsplit=LONGEST_LOG) if isinstance(log, str) else [""]
     if len(words) > LONGEST_LOG:
         raise ConfigError(
@@ -136,14 +140,14 @@ def _terms_of(name: ServerId, log: object, size: int) -> list[Term]:
             "entries in each log"
         )
     if not all(map(_is_term, words)):
-        right = f'the terms of its entries, from 1 to {LATEST_TERM:,}, for example "1 1 4"'
-        raise ConfigError(f"the log of {name}, {short_repr(log)}, must be {right}")
+        requirement = f'the terms of its entries, from 1 to {LATEST_TERM:,}, for example "1 1 4"'
+        raise ConfigError(f"the log of {name}, {short_repr(log)}, must be {requirement}")
     terms = list(map(int, words))
-    for index, (before, term) in enumerate(pairwise(terms), 2):
-        if term < before:
+    for index, (previous_term, term) in enumerate(pairwise(terms), 2):
+        if term < previous_term:
             raise ConfigError(
-                f"the log of {name} goes from term {before} back to term {term} at index {index}; "
-                "terms never decrease along a log (§5.3)"
+                f"the log of {name} goes from term {previous_term} back to term {term} "
+                f"at index {index}; terms never decrease along a log (§5.3)"
             )
     return terms
 
@@ -156,21 +160,24 @@ def _is_term(word: str) -> bool:
 def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:
     """Raise ConfigError if two leaders must have appended the entries of one term.
 
-    It is enough to compare the index and the term of the entry before a term's first one, since
-    earlier terms were checked before.
+    All logs must have the same entries before the first entry of a term. It is enough to compare
+    the index and the term of the last of those, since earlier terms have already been checked.
     """
-    # by term: a server with entries of this term, and the entry before them
-    first: dict[Term, tuple[ServerId, Index, Term]] = {}
+    # For each term: the first server seen with that term, and the index and term that precede it.
+    term_starts: dict[Term, tuple[ServerId, Index, Term]] = {}
     for name, log in logs.items():
         for prev_index, (prev_term, term) in enumerate(pairwise([0, *log])):
             if term == prev_term:
                 continue
-            other, other_index, other_term = first.setdefault(term, (name, prev_index, prev_term))
+            other_name, other_index, other_term = term_starts.setdefault(
+                term, (name, prev_index, prev_term)
+            )
             if (prev_index, prev_term) != (other_index, other_term):
                 raise ConfigError(
-                    f"{other} and {name} have different logs before their first entry "
+                    f"{other_name} and {name} have different logs before their first entry "
                     f"of term {term}: "
-                    f"{_describe(logs[other][:other_index])} and {_describe(log[:prev_index])}. "
+                    f"{_describe(logs[other_name][:other_index])} "
+                    f"and {_describe(log[:prev_index])}. "
                     "One leader appends all entries of a term, after its own log (§5.2, §5.3)"
                 )
 

@@ -11,7 +11,7 @@ from raftcore._support.source_lines import drop_own_frames
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 
 ARTICLE_NAMES = {"nodes": ("servers", "size"), "state": ("role",), "StartCommand": ("submit",)}
-"""Our names for those in docs/use/article_names.md that don't resemble them."""
+"""Maps names from the article (docs/use/article_names.md) to ours, where they are not similar."""
 
 
 class KeywordsOnly(StructMeta):
@@ -19,20 +19,20 @@ class KeywordsOnly(StructMeta):
 
     Raises ConfigError for positional values and unknown names.
 
-    A metaclass, because msgspec does not let a Struct define its own `__init__`.
+    This is a metaclass because msgspec does not let a Struct define its own `__init__`.
     """
 
-    # Only without a return type does pyright see the class and the fields behind this call.
-    def __call__(self, *values: Any, **named: Any):  # type: ignore[no-untyped-def]
-        known = self.__struct_fields__
+    # There is no return type, because pyright would then no longer see the class and its fields.
+    def __call__(self, *args: Any, **kwargs: Any):  # type: ignore[no-untyped-def]
+        field_names = self.__struct_fields__
         try:
-            if values:
+            if args:
                 raise ConfigError(
                     f"{self.__name__} takes keyword arguments only; "
-                    f"write {self.__name__}({known[0]}=…)"
+                    f"write {self.__name__}({field_names[0]}=…)"
                 )
-            refuse_unknown(self.__name__, named, known)
-            return super().__call__(**named)
+            refuse_unknown(self.__name__, kwargs, field_names)
+            return super().__call__(**kwargs)
         except RaftLabError as error:
             drop_own_frames(error)
             raise
@@ -58,16 +58,18 @@ class Replaceable(Struct, frozen=True):
             raise
 
 
-def refuse_unknown(name: str, given: Iterable[str], known: Collection[str]) -> None:
+def refuse_unknown(name: str, keywords: Iterable[str], known_names: Collection[str]) -> None:
     """Raise ConfigError if the function `name` was given a keyword that it does not know."""
-    for word in given:
-        if word not in known:
-            advice = suggestion(word, known) if known else "it takes no keyword arguments"
-            raise ConfigError(f"{name} does not accept {short_repr(word)}; {advice}")
+    for keyword in keywords:
+        if keyword not in known_names:
+            advice = (
+                suggestion(keyword, known_names) if known_names else "it takes no keyword arguments"
+            )
+            raise ConfigError(f"{name} does not accept {short_repr(keyword)}; {advice}")
 
 
 def suggestion(word: str, known: Collection[str]) -> str:
-    """The known names that resemble an unknown one, or else all of them, to end a message."""
+    """Advice for an error message: the known names that resemble `word`, or else all of them."""
     similar = similar_names(word, known)
     if similar:
         return f"did you mean {' or '.join(map(repr, similar))}?"

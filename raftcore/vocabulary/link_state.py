@@ -25,8 +25,7 @@ class Link(Struct, frozen=True):
     reordering: float = 0.0
 
     def __post_init__(self) -> None:
-        # 5 and 5.0 must leave the same bytes in a trace, whether they were typed or read from a
-        # file.
+        # Numbers are stored as floats, so that 5 and 5.0 give the same trace.
         force_setattr(self, "delay_ms", check_range("delay_ms", self.delay_ms, minimum=0.0))
         for name in ("loss", "duplication", "reordering"):
             force_setattr(self, name, check_probability(name, getattr(self, name)))

@@ -1,9 +1,7 @@
 """Log entries, the RPCs of Figure 2, and the requests of clients.
 
-Fields are in the paper's order.
-
-`frozen` makes them read-only. `gc`, `array_like` and `tag` only affect speed and encoding: in
-MessagePack, arrays take half the space and time of maps with field names.
+Fields are in the paper's order, and `frozen` makes them read-only. `gc`, `array_like` and `tag`
+only affect speed and encoding: in MessagePack, arrays take half the space and time of maps.
 
 Each message names its sender and can be interpreted alone, so late, repeated and reordered messages
 do no harm.
@@ -179,20 +177,20 @@ class ClientReply(Struct, frozen=True, gc=False, array_like=True, tag=True):
     @property
     def is_answer(self) -> bool:
         """Whether the command was carried out, even if it failed."""
-        return self.reason is None or self.reason in _FAILURES
+        return self.reason is None or self.reason in _FAILURE_REASONS
 
     @property
     def is_unknown(self) -> bool:
         """Whether it can no longer be determined if the command was applied."""
-        return self.reason in _UNKNOWN
+        return self.reason in _UNKNOWN_OUTCOME_REASONS
 
 
-_FAILURES = {
+_FAILURE_REASONS = {
     Reason.REFUSED,
     Reason.RAISED,
     *(kind.verb.failure for kind in VERBS.values() if kind.verb.failure),
 }
-_UNKNOWN = frozenset({Reason.SESSION_EXPIRED, Reason.OVERTAKEN})
+_UNKNOWN_OUTCOME_REASONS = frozenset({Reason.SESSION_EXPIRED, Reason.OVERTAKEN})
 
 
 Rpc: TypeAlias = AppendEntries | AppendEntriesReply | RequestVote | RequestVoteReply | ExtensionRpc
@@ -203,7 +201,7 @@ Message: TypeAlias = Rpc | ClientRequest | ClientReply | Opaque
 Envelope: TypeAlias = tuple[Address, Message]
 """The target of a message, and the message."""
 
-_REPLIES = AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply
+_REPLY_TYPES = AppendEntriesReply, RequestVoteReply, PreVoteReply, InstallSnapshotReply, ClientReply
 
 
 def label_of(message: Message) -> str:
@@ -213,4 +211,4 @@ def label_of(message: Message) -> str:
 
 def is_reply(message: Message) -> bool:
     """Whether the message answers the request of a server or a client."""
-    return message.is_reply if type(message) is Opaque else isinstance(message, _REPLIES)
+    return message.is_reply if type(message) is Opaque else isinstance(message, _REPLY_TYPES)

@@ -1,6 +1,6 @@
 """Commands as another Raft (a node) sees them.
 
-Traces contain them, so views must be able to show them without `raftcore.nodes`.
+They are defined here because traces contain them, and views may not import `raftcore.nodes`.
 """
 
 from typing import Annotated, TypeAlias
@@ -27,6 +27,6 @@ class ClientCommand(Struct, frozen=True, forbid_unknown_fields=True, gc=False, a
 
 
 class CommandWithTerm(ClientCommand, frozen=True, array_like=True):
-    """The command that an opaque node gets and applies. term: the node's, when it got it."""
+    """An opaque node's command. `term` is the node's term when it received the command."""
 
     term: Number

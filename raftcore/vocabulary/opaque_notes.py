@@ -1,6 +1,7 @@
 """Reads the notes that say what an opaque message means.
 
-The adapter of a node may add these keys to the body of a message that it recognises:
+An opaque message has a format of another Raft's own choosing. If the adapter of that Raft
+recognises the message, it may add these keys to the body:
 
 - `_terms`: the term of each entry in a request.
 - `_commands`: the commands of its first few entries.
@@ -27,7 +28,8 @@ def read_reply(message: Opaque, sender: ServerId) -> Reply | None:
     """The reply, with the term of its request; None if it is not recognised."""
     match message.body.get("_reply"):
         case ["append", term, success, index, count]:
-            return AppendEntriesReply(term, sender, success, index + count if success else 0, index)
+            match_index = index + count if success else 0
+            return AppendEntriesReply(term, sender, success, match_index, prev_log_index=index)
         case ["vote", term, is_granted]:
             return RequestVoteReply(term, sender, is_granted)
         case ["snapshot", term]:  # the course's reply does not say whether it was installed
@@ -53,5 +55,5 @@ def first_commands(message: Opaque) -> list[CommandWithTerm | None]:
     """The commands of a message's first few entries."""
     try:
         return msgspec.convert(message.body.get("_commands", []), list[CommandWithTerm | None])
-    except msgspec.ValidationError:  # another opaque node has a key of that name
+    except msgspec.ValidationError:  # the node uses this key for something else
         return []

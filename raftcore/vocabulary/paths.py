@@ -16,6 +16,6 @@ def check_path(path: object) -> Path:
         raise ConfigError(
             f'{short_repr(path)} is not a path; give a string or a Path, for example "run.json"'
         )
-    found = Path(path)
-    # a name such as ~old.json is not a user's folder
-    return found.expanduser() if found.parts[:1] == ("~",) else found
+    plain_path = Path(path)
+    # Only a bare ~ is expanded, since a name such as ~old.json does not mean a user's folder.
+    return plain_path.expanduser() if plain_path.parts[:1] == ("~",) else plain_path

@@ -11,7 +11,7 @@ from raftcore.vocabulary.messages import Entry
 
 
 class HardState(Struct, frozen=True, gc=False, array_like=True, tag="hard_state"):
-    """Term and vote in one record, since a crash between two could allow a double vote."""
+    """The term and the vote. If they were saved separately, a crash could allow a second vote."""
 
     current_term: Term = 0
     voted_for: ServerId | None = None
@@ -48,7 +48,7 @@ class Session(Struct, frozen=True, gc=False, array_like=True):
 class SnapshotData(Struct, frozen=True, omit_defaults=True):
     """The state machine's state after some entry (§7).
 
-    sessions: by session id, the least recently active first.
+    sessions: the client sessions by id, the least recently active first.
     raised: the ids of the sessions whose latest command failed for Reason.RAISED, in order.
     """
 
@@ -60,13 +60,13 @@ class SnapshotData(Struct, frozen=True, omit_defaults=True):
 def is_snapshot_data(data: bytes) -> bool:
     """Whether snapshot data from custom code is a SnapshotData encoded as MessagePack."""
     try:
-        _SNAPSHOTS.decode(data)
+        _SNAPSHOT_DECODER.decode(data)
     except (msgspec.MsgspecError, UnicodeError, RecursionError, TypeError):
         return False
     return True
 
 
-_SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
+_SNAPSHOT_DECODER = msgspec.msgpack.Decoder(SnapshotData)
 
 
 class Snapshot(Struct, frozen=True, array_like=True):
@@ -88,7 +88,7 @@ class Checkpoint(Struct, frozen=True, array_like=True, tag="checkpoint"):
 
     A new write-ahead log starts with it, and replaces the previous one.
 
-    entries: those after the snapshot, or from index 1 on without a snapshot.
+    entries: the entries after the snapshot, or the whole log if there is no snapshot.
     """
 
     hard_state: HardState | OpaqueDisk

@@ -1,4 +1,4 @@
-"""Makes public modules, classes and functions answer a user's mistakes in the same way.
+"""Gives all public modules, classes and functions the same helpful errors for users' mistakes.
 
 They list only their public names, suggest a name for an unknown one, and leave our frames out of
 the traceback. The hooks are added at run time, so type checkers still report unknown names.
@@ -23,7 +23,7 @@ Class = TypeVar("Class", bound=type)
 Function = TypeVar("Function", bound=Callable[..., Any])
 
 EXPECTED_ERRORS = (RaftLabError, Refused)
-"""Any other error may be our bug, so it keeps its whole traceback."""
+"""The errors whose tracebacks are shortened. Any other error may be a bug of ours."""
 
 MAIN_MEMBERS = (
     "client",
@@ -38,7 +38,7 @@ MAIN_MEMBERS = (
     "set_config",
     "recording",
 )
-"""What an error lists for a cluster, which has too many members to list them all."""
+"""The members that an error suggests for a cluster, which has too many to list them all."""
 
 
 def public_module(
@@ -48,7 +48,7 @@ def public_module(
 
     Args:
         name: The module's `__name__`.
-        lazy: The names to import on first use, so that programs start faster, with their modules.
+        lazy: The module of each name that is imported on first use, so that programs start faster.
         deprecated: The old names that still work with a warning, each with its new name.
             One that is also in `lazy` keeps its own value.
     """
@@ -64,7 +64,7 @@ def public_module(
         if new_name:
             return getattr(module, new_name)
         try:
-            raise _unknown(f"module {name!r}", attribute, module.__all__)
+            raise _unknown_attribute_error(f"module {name!r}", attribute, module.__all__)
         except AttributeError as error:
             drop_own_frames(error)
             raise
@@ -73,42 +73,43 @@ def public_module(
     vars(module).update(__getattr__=find, __dir__=lambda: ["__all__", *module.__all__])
 
 
-def public_function(function: Function, others: Collection[str] = ()) -> Function:
+def public_function(function: Function, extra_keywords: Collection[str] = ()) -> Function:
     """Raise ConfigError for an unknown keyword, and end an expected error at the user's line.
 
     If the function takes names of servers, it now also takes the servers themselves.
 
     Args:
         function: A function or a method.
-        others: The names that its `**` parameter takes. By default, it takes any.
+        extra_keywords: The names that its `**` parameter takes. By default, it takes any.
     """
     title = function.__qualname__.removesuffix(".__init__").rpartition(".")[2]
-    keywords = _keywords(function, others)
+    keywords = _accepted_keywords(function, extra_keywords)
     parameters = inspect.signature(function).parameters
     takes_servers = not SERVER_PARAMETERS.isdisjoint(parameters)
-    first_argument = 1 if "self" in parameters else 0  # `self` may be a client
+    first_argument = 1 if "self" in parameters else 0  # a client's `self` must not become a name
 
     @wraps(function)
-    def call(*values: Any, **named: Any) -> Any:
+    def call(*args: Any, **kwargs: Any) -> Any:
         try:
-            if named and keywords is not None:
-                refuse_unknown(title, named, keywords)
+            if kwargs and keywords is not None:
+                refuse_unknown(title, kwargs, keywords)
             if takes_servers:
-                values = (*values[:first_argument], *map(plain_names, values[first_argument:]))
-                named = {name: plain_names(value) for name, value in named.items()}
-            return function(*values, **named)
+                args = (*args[:first_argument], *map(plain_names, args[first_argument:]))
+                kwargs = {name: plain_names(value) for name, value in kwargs.items()}
+            return function(*args, **kwargs)
         except EXPECTED_ERRORS as error:
             drop_own_frames(error)
             raise
         except TypeError as error:
-            if error.__traceback__ and not error.__traceback__.tb_next:  # the arguments don't fit
+            # Without a deeper frame, the call itself failed: the arguments don't fit.
+            if error.__traceback__ and not error.__traceback__.tb_next:
                 drop_own_frames(error)
             raise
 
     @wraps(function)
-    async def call_and_await(*values: Any, **named: Any) -> Any:
+    async def call_and_await(*args: Any, **kwargs: Any) -> Any:
         try:
-            return await call(*values, **named)
+            return await call(*args, **kwargs)
         except EXPECTED_ERRORS as error:
             drop_own_frames(error)
             raise
@@ -124,7 +125,7 @@ def public_class(owner: Class) -> Class:
     an underscore in their body, as in `title: str`.
     """
     names = ["__call__", "__contains__", "__getitem__", *public_members(owner)]
-    # Users don't create read-only objects, and a condition needs new ones after every event.
+    # Users don't create read-only objects, and the lab creates too many to wrap their `__init__`.
     if not issubclass(owner, ReadOnly):
         names.append("__init__")
     for name in names:
@@ -134,7 +135,7 @@ def public_class(owner: Class) -> Class:
         elif isinstance(member, classmethod | staticmethod):
             setattr(owner, name, type(member)(public_function(member.__func__)))
 
-    if not hasattr(owner, "__getattr__"):  # or else a base class has the hooks
+    if not hasattr(owner, "__getattr__"):  # otherwise a base class already has the hooks
         hooks: dict[str, object] = {"__dir__": public_members, "__getattr__": _refuse_attribute}
         if owner.__dictoffset__:  # slots refuse unknown names by themselves
             hooks["__setattr__"] = _assign
@@ -150,32 +151,34 @@ def public_members(value: object) -> list[str]:
     return sorted(name for name in getattr(kind, "__all__", names) if not name.startswith("_"))
 
 
-def _keywords(function: Callable[..., Any], others: Collection[str]) -> list[str] | None:
+def _accepted_keywords(
+    function: Callable[..., Any], extra_keywords: Collection[str]
+) -> list[str] | None:
     """The keywords that a function accepts, or None if it accepts any."""
     keywords: list[str] = []
     for name, parameter in inspect.signature(function).parameters.items():
         if parameter.kind is parameter.VAR_KEYWORD:
-            return list(dict.fromkeys([*keywords, *others])) if others else None
+            return list(dict.fromkeys([*keywords, *extra_keywords])) if extra_keywords else None
         is_positional = parameter.kind in (parameter.POSITIONAL_ONLY, parameter.VAR_POSITIONAL)
         if not is_positional and name not in ("self", "cls"):
             keywords.append(name)
     return keywords
 
 
-def _unknown(owner: str, name: str, known: Collection[str]) -> AttributeError:
+def _unknown_attribute_error(owner: str, name: str, known: Collection[str]) -> AttributeError:
     message = f"{owner} has no attribute {name!r}"
-    if not name.startswith("_"):  # libraries probe for many of those
+    if not name.startswith("_"):  # libraries often probe for private names, and need no advice
         message += f"; {_advice(name, known)}"
     # With a name and no object, Python adds no suggestion of its own.
     return AttributeError(message, name=name)
 
 
-def _advice(name: str, known: Collection[str]) -> str:
-    main = [member for member in MAIN_MEMBERS if member in known]
-    is_cluster = "crash" in main
-    if is_cluster and not similar_names(name, known):
-        return f"the main ones are {', '.join(main)}; dir(cluster) lists all"
-    return suggestion(name, known)
+def _advice(name: str, known_names: Collection[str]) -> str:
+    main_members = [member for member in MAIN_MEMBERS if member in known_names]
+    is_cluster = "crash" in main_members
+    if is_cluster and not similar_names(name, known_names):
+        return f"the main ones are {', '.join(main_members)}; dir(cluster) lists all"
+    return suggestion(name, known_names)
 
 
 def _refuse_attribute(instance: object, name: str) -> object:
@@ -184,16 +187,16 @@ def _refuse_attribute(instance: object, name: str) -> object:
         # If a property raised AttributeError, Python has discarded that error. This repeats it.
         return object.__getattribute__(instance, name)
     try:
-        raise _not_readable(instance, name)
+        raise _read_error(instance, name)
     except AttributeError as error:
         drop_own_frames(error)
         raise
 
 
-def _not_readable(instance: object, name: str) -> AttributeError:
+def _read_error(instance: object, name: str) -> AttributeError:
     if name in WRITING_METHODS and isinstance(instance, ReadOnly):
         return AttributeError(f"can't call {name}: {USE_A_CLIENT}", name=name)
-    return _unknown(type(instance).__name__, name, public_members(instance))
+    return _unknown_attribute_error(type(instance).__name__, name, public_members(instance))
 
 
 def _assign(instance: object, name: str, value: object) -> None:
@@ -203,7 +206,7 @@ def _assign(instance: object, name: str, value: object) -> None:
         return
     try:
         if not _is_assignable(type(instance), name, value):
-            raise _not_assignable(instance, name)
+            raise _assignment_error(instance, name)
         object.__setattr__(instance, name, value)
     except (AttributeError, RaftLabError) as error:
         drop_own_frames(error)
@@ -230,10 +233,10 @@ def _declares(kind: type, name: str) -> bool:
     return any(name in inspect.get_annotations(base) for base in kind.__mro__ if _is_ours(base))
 
 
-def _not_assignable(instance: object, name: str) -> AttributeError:
+def _assignment_error(instance: object, name: str) -> AttributeError:
     owner = type(instance).__name__
     if not hasattr(type(instance), name):
-        return _unknown(owner, name, public_members(instance))
+        return _unknown_attribute_error(owner, name, public_members(instance))
     if not isinstance(getattr(type(instance), name), property):
         return AttributeError(f"{owner}.{name} is a method; call it instead of assigning to it")
     if name == "servers":

@@ -35,10 +35,10 @@ def has_majority(voters: Collection[ServerId], agreeing: Container[ServerId]) ->
 
 
 def groups_without_majority(
-    configuration: Configuration, agreeing: Container[ServerId]
+    configuration: Configuration, supporters: Container[ServerId]
 ) -> list[tuple[ServerId, ...]]:
-    """The groups of voters in which the agreeing servers are not a majority; at most two."""
-    return [voters for voters in configuration.voter_groups if not has_majority(voters, agreeing)]
+    """The groups of voters in which the supporters are not a majority; at most two."""
+    return [voters for voters in configuration.voter_groups if not has_majority(voters, supporters)]
 
 
 def is_quorum(configuration: Configuration, agreeing: Container[ServerId]) -> bool:
@@ -56,7 +56,7 @@ def is_quorum(configuration: Configuration, agreeing: Container[ServerId]) -> bo
     return bool(configuration.voter_groups) and not groups_without_majority(configuration, agreeing)
 
 
-def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Index]) -> float:
+def majority_index(voters: Collection[ServerId], indexes: Mapping[ServerId, Index]) -> float:
     """The highest index that a majority of the voters has reached (§5.3).
 
     It is infinity for an empty group, so that the group does not limit `quorum_index`.
@@ -68,7 +68,7 @@ def majority_index(voters: Collection[ServerId], reached: Mapping[ServerId, Inde
     """
     if not voters:
         return inf
-    return sorted([reached.get(voter, 0) for voter in voters])[-majority(len(voters))]
+    return sorted([indexes.get(voter, 0) for voter in voters])[-majority(len(voters))]
 
 
 def quorum_index(configuration: Configuration, reached: Mapping[ServerId, Index]) -> Index:

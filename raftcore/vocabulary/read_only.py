@@ -1,4 +1,4 @@
-"""Objects that show a server's state, and answer every write by pointing to a client.
+"""Read-only objects for a server's state. A write raises an error that suggests using a client.
 
 The lists and dicts are subclasses of Python's own, so that `==`, json and pandas work. Functions
 that bypass a list's methods, such as `heapq.heappop`, are not refused. They change only that copy.
@@ -17,7 +17,7 @@ WRITING_METHODS = frozenset(
     {"append", "clear", "extend", "insert", "pop", "popitem", "remove", "setdefault", "update"}
     | {"cas", "delete", "set"}
 )
-"""What users may try to call in order to write: the methods of lists, dicts and clients."""
+"""The methods of lists, dicts and clients that users may try to call in order to write."""
 
 _CONTAINERS = frozenset({list, dict})
 
@@ -40,7 +40,7 @@ class ReadOnly:
         raise WrongTypeError(USE_A_CLIENT)
 
 
-def _refuse(*_values: object, **_named: object) -> NoReturn:
+def _refuse(*_args: object, **_kwargs: object) -> NoReturn:
     raise WrongTypeError(f"{USE_A_CLIENT}. To get a copy that you can change, use copy.deepcopy")
 
 

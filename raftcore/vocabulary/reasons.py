@@ -31,4 +31,4 @@ class Reason(StrEnum):
 
 
 STALE_TERM = Reason.STALE_TERM
-"""A constant, since looking it up in the Enum for each reply is slow."""
+"""This reason is also a plain constant, since looking it up in the Enum for each reply is slow."""

@@ -12,9 +12,10 @@ from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
 
 LONGEST_MS = 1e12
-"""The longest duration and the end of every run: about 32 years. Up to this value, a float
-distinguishes a hundredth of a millisecond, the shortest heartbeat of the fastest clock. If now +
-duration == now, time would never advance.
+"""The longest duration, and the latest time in any run: about 32 years.
+
+Up to this value, a float can still resolve 0.01 ms, which is the shortest heartbeat interval on the
+fastest clock. If adding that interval made no difference, time would never advance.
 """
 
 
@@ -87,7 +88,7 @@ def check_probability(name: str, value: object) -> float:
 
 
 def check_positive(**numbers: object) -> None:
-    """Raise ConfigError unless each is a finite number above 0."""
+    """Raise ConfigError unless each keyword argument is a finite number above 0."""
     for name, number in numbers.items():
         if not 0.0 < (as_float(number) or 0.0) < inf:
             raise ConfigError(f"{name}={short_repr(number)} must be a finite number above 0")

@@ -39,8 +39,8 @@ from raftcore.vocabulary.times import is_same_time
 from raftcore.vocabulary.validation import is_valid_name
 
 MAX_SERVERS = 9
-LONGEST_SEED = 256  # bits
-LARGEST_FILE = 1 << 28  # bytes; a command has up to two megabytes
+MAX_SEED_BITS = 256
+LARGEST_FILE = 1 << 28  # in bytes; a single command may take two megabytes
 LIVE_RUN_IS_UNIQUE = "a live run can't be repeated, so it can't be forked or turned into code"
 
 
@@ -124,13 +124,16 @@ class Scenario(
     def programs(self) -> tuple[str, ...]:
         """The names of the client programs that the actions start, each once."""
         workloads = [action for action in self.actions if isinstance(action, StartWorkload)]
-        return tuple(dict.fromkeys(name for one in workloads for name in one.programs or ()))
+        return tuple(
+            dict.fromkeys(name for workload in workloads for name in workload.programs or ())
+        )
 
     @property
     def has_fates(self) -> bool:
-        """Whether the lab can tell the fates of entries when the run starts.
+        """Whether the run starts in a state in which the lab can tell which entries will survive.
 
-        That needs Raft's own rules and all events. A killed live server loses its last ones.
+        That needs Raft's own rules and a complete trace. A live run may lack events, because a
+        server that is killed loses its last ones.
         """
         return not self.rules and not self.live
 
@@ -143,10 +146,10 @@ class Scenario(
                 f"a cluster can't have {short_repr(self.size)} servers; choose 1 to "
                 f"{MAX_SERVERS}, preferably an odd number"
             )
-        if seed is None or seed.bit_length() > LONGEST_SEED:
+        if seed is None or seed.bit_length() > MAX_SEED_BITS:
             raise ConfigError(
                 f"seed={short_repr(self.seed)} must be a whole number of at most "
-                f"{LONGEST_SEED} bits"
+                f"{MAX_SEED_BITS} bits"
             )
         force_setattr(self, "size", size)
         force_setattr(self, "seed", seed)
@@ -198,11 +201,11 @@ class Scenario(
     @property
     def latest_config(self) -> Config:
         """The Config after all actions."""
-        latest = {}
+        changes = {}
         for action in self.actions:
             if isinstance(action, SetConfig):
-                latest.update(given_fields(action, TIMING))
-        return replace(self.config, **latest) if latest else self.config
+                changes.update(given_fields(action, TIMING))
+        return replace(self.config, **changes) if changes else self.config
 
     # ---- files
 
@@ -213,9 +216,9 @@ class Scenario(
             ConfigError: An action is invalid, is out of order, or names an unknown server.
             CommandError: A command is invalid or too large.
         """
-        checked = replace(self, actions=check_scenario(self))
-        compact = msgspec.json.encode(ScenarioFile(scenario=checked))
-        return msgspec.json.format(compact, indent=2).decode() + "\n"
+        scenario = replace(self, actions=check_scenario(self))
+        compact_json = msgspec.json.encode(ScenarioFile(scenario=scenario))
+        return msgspec.json.format(compact_json, indent=2).decode() + "\n"
 
     @classmethod
     def from_json(cls, text: str | bytes, name: str = "this text") -> "Scenario":
@@ -277,7 +280,10 @@ class Scenario(
 
 
 def number_gestures(gestures: Iterable[object]) -> tuple[int, ...] | UnsetType:
-    """`Scenario.gestures` for actions with these gestures.
+    """The value of `Scenario.gestures`, given the call or click behind each action.
+
+    A gesture's number is the position of its first action. If no two actions share a gesture, the
+    result is UNSET.
 
     >>> number_gestures("aabca"), number_gestures("abc")
     ((0, 0, 2, 3, 0), UNSET)
@@ -323,38 +329,39 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
     Actions must be in chronological order and name only servers that exist by then.
     """
     servers = {f"S{number}" for number in range(1, scenario.size + 1)}
-    at_ms = 0.0
-    checked = []
+    previous_ms = 0.0
+    actions = []
     # The quantiles are left out, since each SetConfig would check these long lists again.
     config = replace(scenario.config, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=())
-    for number, asked in enumerate(scenario.actions, 1):
+    for number, raw_action in enumerate(scenario.actions, 1):
         try:
-            action = check_action(asked)
+            action = check_action(raw_action)
             if isinstance(action, SetConfig):
                 config = changed_config(config, action)
         except (ConfigError, CommandError) as error:
             raise type(error)(
-                f"action {number} ({type(asked).__name__} at {short_repr(asked.at_ms)} ms): {error}"
+                f"action {number} ({type(raw_action).__name__} "
+                f"at {short_repr(raw_action.at_ms)} ms): {error}"
             ) from None
-        if action.at_ms < at_ms:
+        if action.at_ms < previous_ms:
             raise ConfigError(
-                f"{_describe_action(number, action)} comes after one at {at_ms:g} ms; "
+                f"{_describe_action(number, action)} comes after one at {previous_ms:g} ms; "
                 "actions must be in chronological order"
             )
-        at_ms = action.at_ms
+        previous_ms = action.at_ms
         if isinstance(action, CreateServer):
             _add_server(servers, action.server, _describe_action(number, action))
         for kind, name in action.names():
             if not is_valid_name(kind, name) or (is_server_name(name) and name not in servers):
-                known = (
+                hint = (
                     f"at that point the servers are {', '.join(sorted(servers))}, and clients are "
                     "named C1, C2 …"
                 )
                 raise ConfigError(
-                    f"{_describe_action(number, action)} names {short_repr(name)}; {known}"
+                    f"{_describe_action(number, action)} names {short_repr(name)}; {hint}"
                 )
-        checked.append(action)
-    return tuple(checked)
+        actions.append(action)
+    return tuple(actions)
 
 
 def _describe_action(number: int, action: Action) -> str:
@@ -371,7 +378,7 @@ def _add_server(servers: set[str], name: str, description: str) -> None:
 
 def _read(text: bytes, name: str) -> Scenario:
     try:
-        kind = msgspec.json.decode(text, type=_FileKind)
+        header = msgspec.json.decode(text, type=_FileHeader)
     except msgspec.ValidationError:
         raise FileError(
             f"{name} is JSON, but not a scenario from this lab: a scenario begins with the format "
@@ -379,23 +386,23 @@ def _read(text: bytes, name: str) -> Scenario:
         ) from None
     except msgspec.DecodeError as error:
         raise FileError(f"{name} is not a scenario, or is incomplete: {shortened(error)}") from None
-    if kind.format != FORMAT:
+    if header.format != FORMAT:
         raise FileError(
-            f"{name} has the format {short_repr(kind.format)}, but a scenario has {FORMAT!r}"
+            f"{name} has the format {short_repr(header.format)}, but a scenario has {FORMAT!r}"
         )
-    if kind.version > VERSION:
+    if header.version > VERSION:
         raise FileError(
-            f"{name} is a scenario of version {short_repr(kind.version)}, but this lab reads only "
-            f"up to version {VERSION}; load it with a newer lab"
+            f"{name} is a scenario of version {short_repr(header.version)}, but this lab reads "
+            f"only up to version {VERSION}; load it with a newer lab"
         )
-    if kind.version < 1:
+    if header.version < 1:
         raise FileError(
-            f"{name} is a damaged scenario: there is no version {short_repr(kind.version)}; "
+            f"{name} is a damaged scenario: there is no version {short_repr(header.version)}; "
             "versions start at 1"
         )
-    if kind.version < _RANDOM_CLIENT_VERSION:
+    if header.version < _RANDOM_CLIENT_VERSION:
         raise FileError(
-            f"{name} is a scenario of version {kind.version}, which this lab no longer reads; "
+            f"{name} is a scenario of version {header.version}, which this lab no longer reads; "
             "load it with release 0.3.0, and save it again"
         )
     try:
@@ -403,7 +410,7 @@ def _read(text: bytes, name: str) -> Scenario:
         check_scenario(scenario)
     except (msgspec.ValidationError, ConfigError, CommandError) as error:
         raise FileError(f"{name} is a damaged scenario: {shortened(error)}") from None
-    if kind.version == _RANDOM_CLIENT_VERSION:
+    if header.version == _RANDOM_CLIENT_VERSION:
         warn_of_changed_workload(scenario, name)
     return scenario
 
@@ -427,7 +434,7 @@ _RANDOM_CLIENT_VERSION = 2
 """This version has the same layout, but its workloads also chose clients that were busy."""
 
 
-class _FileKind(Struct):
+class _FileHeader(Struct):
     """The fields that files of every version have."""
 
     format: str

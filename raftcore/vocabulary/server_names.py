@@ -1,4 +1,4 @@
-"""Lets a server or a client stand for its name. The engine, traces and scenarios get only names."""
+"""Lets users pass a server or a client in place of its name. The engine only ever sees names."""
 
 from typing import Any, TypeAlias
 
@@ -38,9 +38,10 @@ class Named:
 
 
 AnyServer: TypeAlias = ServerId | Named | None
-"""A name, or what stands for it. `plain_name` turns it into the name, also for type checkers.
+"""A server's name, or the server itself. `plain_name` converts either to the name.
 
-None is listed so that `cluster.crash(cluster.leader)` needs no check. It raises ServerNotFound.
+None is included so that type checkers accept `cluster.crash(cluster.leader)`. Passing None raises
+ServerNotFound.
 """
 
 
@@ -54,7 +55,8 @@ def plain_name(value: Any) -> Any:
 def plain_names(value: Any, depth: int = 2) -> Any:
     """The argument with names in place of servers, also in groups and among the keys of a dict.
 
-    The deepest argument is a partition's groups. The limit protects from a list that holds itself.
+    `depth` limits the recursion, in case a list contains itself. Two levels are enough for the most
+    deeply nested argument, the groups of a partition.
     """
     if isinstance(value, Named):
         return value.id

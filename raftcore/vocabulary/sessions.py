@@ -1,4 +1,4 @@
-"""Client sessions: how a repeated command is recognized (§8, thesis 6.3)."""
+"""Client sessions: how a repeated command is recognised (§8, thesis 6.3)."""
 
 from raftcore.vocabulary.commands import Result
 from raftcore.vocabulary.messages import Entry
@@ -11,7 +11,7 @@ def answer_repeated_command(session: Session | None, entry: Entry) -> Result | N
 
     A new command must be applied (thesis, Figure 6.1).
 
-    session: the client's session; None if it has expired. Sequence numbers increase within a
+    `session` is None if the client's session has expired. Sequence numbers increase within a
     session, and a client waits only for its latest command, so earlier results are not kept.
 
     >>> session = Session("C1", sequence_num=2, ok=True, value="1", active_at_ms=0.0)

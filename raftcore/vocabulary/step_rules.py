@@ -5,7 +5,7 @@ from enum import StrEnum
 
 
 class SafetyRule(StrEnum):
-    """What every safe Raft does. The value is the `property` of the violation."""
+    """The rules that every safe Raft follows. Each value is the `property` of its violation."""
 
     ADOPT_TERM = "Adopt a Later Term"
     REFUSE_EARLIER_TERM = "Refuse an Earlier Term"
@@ -35,18 +35,19 @@ OBSERVABLE_RULES = (
 """The rules that can be checked in an opaque node, if its messages and its log are recognised."""
 
 
-def observed_rules_text(checked: Sequence[str]) -> str:
+def observed_rules_text(checked_rules: Sequence[str]) -> str:
     """Say which of OBSERVABLE_RULES are checked in an opaque node."""
-    if not checked:
+    if not checked_rules:
         return "Steps are not checked, so only outcomes are judged."
-    text = f"Steps are checked for: {', '.join(checked)}."
-    if others := [rule for rule in OBSERVABLE_RULES if rule not in checked]:
-        text += f" They are not checked for: {', '.join(others)}."
+    text = f"Steps are checked for: {', '.join(checked_rules)}."
+    unchecked_rules = [rule for rule in OBSERVABLE_RULES if rule not in checked_rules]
+    if unchecked_rules:
+        text += f" They are not checked for: {', '.join(unchecked_rules)}."
     return text
 
 
 class ProgressRule(StrEnum):
-    """What Figure 2 does in a step, and a correct Raft may do later or in another way."""
+    """The steps of Figure 2 that a correct Raft may take later, or in another way."""
 
     # all servers
     ADOPT_TERM = "adopt a later term"

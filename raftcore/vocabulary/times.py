@@ -26,7 +26,7 @@ def is_later(first_ms: float, second_ms: float) -> bool:
 
 
 def time_after(start_ms: float, duration_ms: float) -> float:
-    """The sum, as a whole microsecond if only the rounding of a fraction makes it miss one.
+    """The sum, rounded to a whole microsecond if it misses one only by a rounding error.
 
     >>> time_after(0.1, 0.2), time_after(0.0, 1 / 3)
     (0.3, 0.3333333333333333)
@@ -34,8 +34,8 @@ def time_after(start_ms: float, duration_ms: float) -> float:
     sum_ms = start_ms + duration_ms
     if duration_ms.is_integer():
         return sum_ms
-    round_ms = round(sum_ms * 1_000) / 1_000
-    return round_ms if round_ms > start_ms and is_same_time(round_ms, sum_ms) else sum_ms
+    rounded_ms = round(sum_ms * 1_000) / 1_000
+    return rounded_ms if rounded_ms > start_ms and is_same_time(rounded_ms, sum_ms) else sum_ms
 
 
 def precise_time(at_ms: float) -> str:

@@ -64,10 +64,10 @@ def check_command(command: Command) -> Command:
             f"{short_repr(command)} is not a command; give one such as Set('x', '1'), or pass "
             f"its text to a client's run: {EXAMPLES}"
         )
-    checked = type(command)(*map(_check_field, command.__struct_fields__, astuple(command)))
-    if not checked.key:
+    plain_command = type(command)(*map(_check_field, command.__struct_fields__, astuple(command)))
+    if not plain_command.key:
         raise CommandError(f"the key is empty; write one: {command.verb.example}")
-    return checked
+    return plain_command
 
 
 def _check_call(call: Call) -> Call:
@@ -95,6 +95,7 @@ def _check_mode(mode: object) -> ReadMode | None:
 
 
 def _check_field(field: str, text: object) -> Any:
+    """The value of a command's field, as a plain string if it is text. Raises CommandError."""
     if field == "mode":
         return _check_mode(text)
     if field == "expected" and text is None:
@@ -121,15 +122,15 @@ def _check_field(field: str, text: object) -> Any:
 # ---- times, seeds and names
 
 
-def check_time(doing: str, ms: object) -> float:
+def check_time(verb_phrase: str, ms: object) -> float:
     """The simulated time in milliseconds. Raises ConfigError.
 
-    doing: the words that follow "can't" in the error, such as "act at".
+    `verb_phrase` has the words that follow "can't" in the error, such as "act at".
     """
     time_ms = as_float(ms)
     if time_ms is None or not 0 <= time_ms <= LONGEST_MS:
         raise ConfigError(
-            f"can't {doing} {short_repr(ms)} ms; give a finite number that is not negative, "
+            f"can't {verb_phrase} {short_repr(ms)} ms; give a finite number that is not negative, "
             f"at most {LONGEST_MS:g}"
         )
     return time_ms
@@ -147,7 +148,7 @@ def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
         numbers = iter(seeds)
     else:
         numbers = iter(())
-    first = next(numbers, None)  # without any seeds, `check` refuses the None
+    first = next(numbers, None)  # None if there are no seeds, which `check` then refuses
 
     def check(number: object) -> int:
         seed = as_int(number)
@@ -162,14 +163,14 @@ def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
 
 
 def as_group(names: object) -> tuple[Address, ...]:
-    """The names of a group; those of a set are sorted. Raises ConfigError."""
-    found = as_list(names)
-    if found is None:
+    """The names in a group, sorted if the group is a set. Raises ConfigError."""
+    members_as_given = as_list(names)
+    if members_as_given is None:
         raise ConfigError(
             f'{short_repr(names)} is not a group of servers; write their names in braces: {{"S1", '
             f'"S2"}}'
         )
-    members = tuple(map(plain_name, found))
+    members = tuple(map(plain_name, members_as_given))
     return tuple(sorted(members, key=str)) if isinstance(names, AbstractSet) else members
 
 

@@ -1,4 +1,4 @@
-"""How a value becomes the text that the engine, files and tables hold, and back.
+"""Converts values to and from the text that the engine, files and tables hold.
 
 The text of a value is its compact JSON. A string has no quotes, unless it would then be the text of
 another value. So each value has one text, and each text is one value: 12 is a number, "12" is a
@@ -28,7 +28,7 @@ MAX_DIGITS = 4_000
 """The longest whole number. Python does not convert much longer ones to text."""
 
 BRACKETS = ("[", "{")
-"""What the text of a list or dict begins with."""
+"""The characters with which the text of a list or dict begins."""
 
 _TOO_LARGE = 10**MAX_DIGITS
 _JSON_TYPES = frozenset({str, int, float, bool, NoneType, list, dict})
@@ -41,9 +41,9 @@ def encode_value(value: object) -> str:
     >>> encode_value("Oslo"), encode_value(1), encode_value("1"), encode_value([1, "a"])
     ('Oslo', '1', '"1"', '[1,"a"]')
     """
-    plain = as_json_value(value)
+    json_value = as_json_value(value)
     try:
-        text = encode_unchecked(plain)
+        text = encode_unchecked(json_value)
         length_bytes = size_bytes(text)
     except UnicodeEncodeError as error:
         raise CommandError(
@@ -102,33 +102,33 @@ def as_string(text: str) -> str:
     return decode_value(text) if text.startswith('"') else text
 
 
-def is_same_value(one: str | None, other: str | None) -> bool:
+def is_same_value(first: str | None, second: str | None) -> bool:
     """Whether two texts differ at most in the order of keys in dicts. None means absent.
 
     >>> is_same_value('{"a":1,"b":2}', '{"b":2,"a":1}'), is_same_value("1", "1.0")
     (True, False)
     """
-    if one == other:
+    if first == second:
         return True
-    if one is None or other is None:
+    if first is None or second is None:
         return False
-    if len(one) != len(other) or not one.startswith(BRACKETS):
+    if len(first) != len(second) or not first.startswith(BRACKETS):
         return False
-    return with_sorted_keys(one) == with_sorted_keys(other)
+    return with_sorted_keys(first) == with_sorted_keys(second)
 
 
 def as_json_value(value: object) -> object:
-    """The value, with Python's scalars for NumPy's.
+    """The value, with NumPy's scalars converted to Python's.
 
     Raises CommandError if JSON would not give it back with the same type.
     """
     if type(value) in (list, dict) and _is_plain(value):
         return value
-    return _converted(value)
+    return _convert_value(value)
 
 
 def _is_plain(value: object) -> bool:
-    """Whether `_converted` has nothing to convert or refuse.
+    """Whether `_convert_value` has nothing to convert or refuse.
 
     This checks all items of one depth together, which is much faster than a call for each.
     """
@@ -152,6 +152,7 @@ def _is_plain(value: object) -> bool:
 
 
 def _are_numbers_valid(items: list[Any], types: set[type]) -> bool:
+    """Whether all floats among the items are finite, and no integer is too long."""
     largest = max(map(abs, _of_type(int, items, types)), default=0)
     return all(map(isfinite, _of_type(float, items, types))) and bool(largest < _TOO_LARGE)
 
@@ -163,7 +164,8 @@ def _of_type(kind: type, items: list[Any], types: set[type]) -> list[Any]:
     return items if len(types) == 1 else [item for item in items if type(item) is kind]
 
 
-def _converted(value: object, depth: int = 0) -> object:
+def _convert_value(value: object, depth: int = 0) -> object:
+    """Convert a value and all its items to the types of JSON. Raises CommandError."""
     if depth > MAX_DEPTH:
         raise CommandError(f"a value contains itself, or is nested more than {MAX_DEPTH} deep")
     if type(value) is str:
@@ -179,15 +181,16 @@ def _converted(value: object, depth: int = 0) -> object:
             raise CommandError(f"the number {value} can't be stored; use a finite number or None")
         return value
     if type(value) is list or type(value) is ReadOnlyList:
-        return [_converted(item, depth + 1) for item in value]
+        return [_convert_value(item, depth + 1) for item in value]
     if type(value) is dict or type(value) is ReadOnlyDict:
-        return {text_key(key): _converted(item, depth + 1) for key, item in value.items()}
+        return {text_key(key): _convert_value(item, depth + 1) for key, item in value.items()}
     if type(value).__module__ == "numpy":
         if isinstance(value, str):
             return str(value)
         for convert in (as_bool, as_int, as_float):
-            if (scalar := convert(value)) is not None:
-                return _converted(scalar)
+            scalar = convert(value)
+            if scalar is not None:
+                return _convert_value(scalar)
     raise CommandError(
         f"a value of type {type(value).__name__} can't be stored or sent; {_advice(value)}"
     )
@@ -203,6 +206,7 @@ def text_key(key: object) -> str:
 
 
 def _advice(value: object) -> str:
+    """How to turn a value of an unsupported type into one that can be stored."""
     match value:
         case tuple() | list() | range():
             return "use a list"

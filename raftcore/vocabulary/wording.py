@@ -12,12 +12,12 @@ def join_with_and(names: Iterable[str]) -> str:
     >>> join_with_and(["S1"]), join_with_and(["S1", "S2", "S3"]), join_with_and([])
     ('S1', 'S1, S2 and S3', 'nobody')
     """
-    *most, last = list(names) or ["nobody"]
-    return f"{', '.join(most)} and {last}" if most else last
+    *first_names, last_name = list(names) or ["nobody"]
+    return f"{', '.join(first_names)} and {last_name}" if first_names else last_name
 
 
 def counted(count: int, thing: str, plural: str = "") -> str:
-    """A number of things. plural: needed if it is not the singular with an "s".
+    """A count with its noun. Give `plural` if it is not the singular with an "s".
 
     >>> counted(1, "key"), counted(2_000, "key"), counted(0, "entry", "entries")
     ('1 key', '2,000 keys', '0 entries')
@@ -27,7 +27,7 @@ def counted(count: int, thing: str, plural: str = "") -> str:
 
 
 def entries_text(first: Index, last: Index) -> str:
-    """The entries with these indexes.
+    """The words for the entries from index `first` to `last`.
 
     >>> entries_text(4, 4), entries_text(4, 6)
     ('entry 4', 'entries 4–6')

@@ -39,7 +39,7 @@ from raftcore.vocabulary.validation import as_list, check_command
 from raftcore.vocabulary.values import BRACKETS, as_string, encode_value, is_string
 
 ABSENT = "ABSENT"
-"""In place of an expected value: the key must be absent."""
+"""The word that CAS takes in place of an expected value, if the key must be absent."""
 
 
 _ABBREVIATIONS = {"DEL": "DELETE"}
@@ -105,8 +105,8 @@ def parse_shell_value(argument: str) -> str:
     """
     if not argument.startswith(('"', *BRACKETS)):
         return argument
-    value, *others = _Reader(argument).read_values()
-    if others:
+    value, *extra_values = _Reader(argument).read_values()
+    if extra_values:
         raise CommandError(
             f"{short_repr(argument)} is more than one value; for a string, put double quotes "
             "around all of it"
@@ -115,17 +115,21 @@ def parse_shell_value(argument: str) -> str:
 
 
 def parse_commands(
-    argument: str, given: object, custom: Collection[CustomCommand]
+    parameter_name: str, commands: object, custom: Collection[CustomCommand]
 ) -> tuple[Command, ...]:
-    """The commands in a list of texts or commands. Raises ConfigError or CommandError."""
-    items = as_list(given)
-    if items is None:
+    """Parse the texts in a list of commands, and check its other members.
+
+    Raises ConfigError, which mentions `parameter_name`, or CommandError.
+    """
+    members = as_list(commands)
+    if members is None:
         raise ConfigError(
-            f'{argument}={short_repr(given)} must be a list of commands, such as ["SET x 1"]'
+            f"{parameter_name}={short_repr(commands)} must be a list of commands, "
+            'such as ["SET x 1"]'
         )
     return tuple(
-        parse_command(item, custom) if isinstance(item, str) else check_command(item)
-        for item in items
+        parse_command(member, custom) if isinstance(member, str) else check_command(member)
+        for member in members
     )
 
 
@@ -189,12 +193,12 @@ def format_command(
 
 
 def _check_argument_count(kind: type[KeyCommand], count: int) -> None:
-    most = len(kind.__struct_fields__)
-    least = most - len(kind.__struct_defaults__)
-    if least <= count <= most:
+    maximum = len(kind.__struct_fields__)
+    minimum = maximum - len(kind.__struct_defaults__)
+    if minimum <= count <= maximum:
         return
     message = f"{kind.verb.name} needs {kind.verb.needs}: {_usage(kind)}"
-    if count > most:
+    if count > maximum:
         message += (
             f'; got {count} words; put quotes around text that contains spaces, as in "New York"'
         )
@@ -222,23 +226,23 @@ def _read_mode(word: str) -> ReadMode:
 class _Reader:
     """Reads the words of a command from left to right.
 
-    Takes linear time: the search for a closing apostrophe stops at the last one.
+    To take linear time, it stops looking for '…' once it has passed the last closing apostrophe.
     """
 
     def __init__(self, text: str) -> None:
         self._text = text.lstrip()
-        self._at = 0
-        closing = (found.start() for found in _CLOSING_QUOTE.finditer(self._text))
-        self._last_closing = max(closing, default=-1)
+        self._position = 0
+        quote_positions = (match.start() for match in _CLOSING_QUOTE.finditer(self._text))
+        self._last_closing_quote = max(quote_positions, default=-1)
 
     def is_at_end(self) -> bool:
-        return self._at == len(self._text)
+        return self._position == len(self._text)
 
     def read(self, pattern: re.Pattern[str]) -> re.Match[str] | None:
         """Move past the pattern, if it comes next."""
-        match = pattern.match(self._text, self._at)
+        match = pattern.match(self._text, self._position)
         if match:
-            self._at = match.end()
+            self._position = match.end()
         return match
 
     def read_word(self) -> str:
@@ -248,14 +252,15 @@ class _Reader:
     def read_values(self) -> Iterator[str]:
         """The text of each remaining value."""
         while not self.is_at_end():
-            if self._text.startswith(BRACKETS, self._at):
+            if self._text.startswith(BRACKETS, self._position):
                 yield encode_value(self._read_list_or_dict())
             else:
                 match = self._match_word()
                 yield match["bare"] or encode_value(_unquoted(match))
 
     def _match_word(self) -> re.Match[str]:
-        match = self.read(_WORD if self._at < self._last_closing else _WORD_WITHOUT_SINGLE_QUOTES)
+        can_close_quote = self._position < self._last_closing_quote
+        match = self.read(_WORD if can_close_quote else _WORD_WITHOUT_SINGLE_QUOTES)
         if match is None:
             raise CommandError(
                 f"the quotes must close at the end of a word: {self._excerpt()}; "
@@ -266,7 +271,7 @@ class _Reader:
     def _read_list_or_dict(self) -> object:
         excerpt = self._excerpt()
         with suppress(ValueError, RecursionError):
-            value, self._at = _FROM_JSON(self._text, self._at)
+            value, self._position = _FROM_JSON(self._text, self._position)
             if self.read(_END_OF_WORD):
                 return value
         raise CommandError(
@@ -275,7 +280,7 @@ class _Reader:
         )
 
     def _excerpt(self) -> str:
-        return self._text[self._at : self._at + 30]
+        return self._text[self._position : self._position + 30]
 
 
 def _unquoted(match: re.Match[str]) -> str:

@@ -1,4 +1,4 @@
-"""The text of a key, a value or a command in every view.
+"""Formats keys, values and commands for display, in the same way for every view.
 
 A value is written as you would type it. Whatever a browser would hide, merge or reorder becomes a
 JSON escape, so a view only has to escape its own markup. Traces and tables don't use these texts.
@@ -18,7 +18,7 @@ from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.values import as_string, is_string
 
 LONGEST_KEY = 80
-"""Sentences have whole keys. This limit is only for absurd ones, which would fill the screen."""
+"""Keys are normally shown in full. This limit keeps a very long key from filling the screen."""
 
 # An excerpt keeps this many characters at the start, and this many before each difference.
 _HEAD_LENGTH = 8
@@ -74,7 +74,9 @@ def whole_command_text(command: Command) -> str:
 
 @lru_cache(maxsize=128)
 def excerpts(texts: tuple[str, ...], visible: int) -> tuple[str, ...]:
-    """The texts, with "…" for what they share if two agree in their first `visible` characters.
+    """Shorten texts that agree in their first `visible` characters, to show where they differ.
+
+    The shared parts become "…". If no two texts begin alike, all are returned unchanged.
 
     >>> excerpts(("v" * 99 + "1", "v" * 99 + "2"), 40)
     ('vvvvvvvv…vvvvvvvv1', 'vvvvvvvv…vvvvvvvv2')
@@ -96,6 +98,7 @@ def _first_difference(text: str, other: str) -> int:
 
 
 def _excerpt(text: str, differences: list[int]) -> str:
+    """The text's beginning and the parts around these positions, joined by "…"."""
     parts = []
     start = 0
     end = _HEAD_LENGTH
@@ -117,6 +120,7 @@ def _quote(string: str) -> str:
 
 
 def _escape_hidden(text: str) -> str:
+    """Escape repeated spaces, invisible characters, and letters that look like others."""
     text = _REPEATED_SPACE.sub(r"\\u0020", text)
     if text.isascii() and text.isprintable():
         return text
@@ -142,7 +146,7 @@ def _escape(character: str) -> str:
 
 
 def _cut(text: str, limit: int | None) -> str:
-    """A string keeps both of its quotes, which don't count towards the limit."""
+    """Shorten the text to `limit` characters. A string keeps both quotes, which don't count."""
     quote = '"' if text.startswith('"') else ""
     if limit is None or len(text) <= limit + 2 * len(quote):
         return text
@@ -150,7 +154,7 @@ def _cut(text: str, limit: int | None) -> str:
 
 
 def _keep_order(text: str) -> str:
-    """Without a mark between them, a browser would swap a Hebrew key and its value."""
+    """Add a mark after right-to-left text, or a browser would swap a Hebrew key and its value."""
     if text.isascii():
         return text
     return _RIGHT_TO_LEFT.sub("\\g<0>\N{LEFT-TO-RIGHT MARK}", text)

@@ -12,7 +12,7 @@ from raftcore.vocabulary.read_only import ReadOnlyDict, ReadOnlyList, read_only
 from raftcore.vocabulary.values import decode_value
 
 Decode: TypeAlias = Callable[[str | None], Any]
-"""`read_only_value`, or a cached version with which rows share their values."""
+"""A function that decodes a value: `read_only_value`, or a cached version of it."""
 
 
 def read_only_value(text: str | None) -> Any:
@@ -21,7 +21,7 @@ def read_only_value(text: str | None) -> Any:
 
 
 class EntryFields(NamedTuple):
-    """The columns that are the same on all servers."""
+    """The columns of a log entry that are the same on all servers."""
 
     term: Term
     command: str | None
@@ -40,25 +40,31 @@ def entry_fields(entry: Entry, decode: Decode = read_only_value) -> EntryFields:
     """The entry as a row of a table."""
     command = entry.command
     if command is None:
-        return EntryFields(entry.term, None, None, None, None, entry.at_ms, "no-op")
+        return _fields_without_client(entry, "no-op")
     if isinstance(command, Configuration):
-        return EntryFields(
-            entry.term,
-            None,
-            compact_configuration(command),
-            None,
-            None,
-            entry.at_ms,
-            "configuration",
-        )
+        return _fields_without_client(entry, "configuration", compact_configuration(command))
     return EntryFields(
-        entry.term,
-        format_command(command),
-        None,
-        entry.client_id or None,
-        entry.sequence_num,
-        entry.at_ms,
+        term=entry.term,
+        command=format_command(command),
+        configuration=None,
+        client=entry.client_id or None,
+        sequence_num=entry.sequence_num,
+        proposed_at_ms=entry.at_ms,
         **command_columns(command, decode),
+    )
+
+
+def _fields_without_client(
+    entry: Entry, operation: str, configuration: str | None = None
+) -> EntryFields:
+    return EntryFields(
+        term=entry.term,
+        command=None,
+        configuration=configuration,
+        client=None,
+        sequence_num=None,
+        proposed_at_ms=entry.at_ms,
+        operation=operation,
     )
 
 

@@ -63,9 +63,9 @@ def _append(store: dict[str, str], command: Append) -> Result:
 
 def _cas(store: dict[str, str], command: Cas) -> Result:
     key = command.key
-    value = command.value
-    held = store.get(key)
-    if not is_same_value(held, command.expected):
-        return Result(False, held, reason=command.verb.failure)
-    store[key] = value
-    return Result(True, value, key, value)
+    new_value = command.value
+    current_value = store.get(key)
+    if not is_same_value(current_value, command.expected):
+        return Result(False, current_value, reason=command.verb.failure)
+    store[key] = new_value
+    return Result(True, new_value, key, new_value)

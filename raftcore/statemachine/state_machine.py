@@ -36,22 +36,26 @@ _ENCODER = msgspec.msgpack.Encoder()
 _DECODER = msgspec.msgpack.Decoder(SnapshotData)
 
 Commands: TypeAlias = Mapping[str, Callable[[Store, Call], CallOutcome]]
-"""What runs each custom command, by its verb."""
+"""Maps the verb of each custom command to the function that runs it."""
 
 CheckStore: TypeAlias = Callable[
     [Mapping[str, str], Index, float, set[str]], list[InvariantVerdict]
 ]
-"""Takes a store and an entry's index, time and changed keys; returns the new verdicts."""
+"""A function that checks the user's invariants, and returns the verdicts that are new.
+
+It takes the store, and an entry's index, time and changed keys.
+"""
 
 
 class StateMachine:
     """The key-value store, and the sessions by id, the least recently active first.
 
     session_timeout_ms: inactivity, in log time, after which a session expires.
-    answer_repeated: the rule that recognizes repeated commands.
+    answer_repeated: the rule that recognises repeated commands.
     commands: the custom commands.
     check_store: checks the user's invariants; None if there are none.
-    outcomes, verdicts: what these two returned during the latest `apply_all`, by index.
+    outcomes: what the custom commands returned during the latest `apply_all`, by index.
+    verdicts: what `check_store` returned during the latest `apply_all`, by index.
     """
 
     __slots__ = (
@@ -83,8 +87,8 @@ class StateMachine:
         self._session_timeout_ms = session_timeout_ms
         # No session expires before this time, so the sessions are not checked earlier.
         self._none_expires_before_ms = inf
-        # When a session was last active. A new leader's clock may be behind the old leader's. Then
-        # a session that is used gets this time, so that the sessions stay in chronological order.
+        # The latest time at which any session was active. A new leader's clock may be behind it.
+        # A session is never stamped with an earlier time, so they stay in chronological order.
         self._latest_ms = -inf
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
@@ -116,7 +120,9 @@ class StateMachine:
     def _open_session(self, index: Index, entry: Entry) -> Result:
         at_ms = max(entry.at_ms, self._latest_ms)
         self._latest_ms = at_ms
-        self.sessions[index] = Session(entry.client_id, 0, True, None, at_ms)
+        self.sessions[index] = Session(
+            entry.client_id, sequence_num=0, ok=True, value=None, active_at_ms=at_ms
+        )
         self._none_expires_before_ms = min(
             self._none_expires_before_ms, at_ms + self._session_timeout_ms
         )
@@ -166,12 +172,12 @@ class StateMachine:
             else:
                 reason = None if outcome.ok else Reason.REFUSED
             result = Result(outcome.ok, outcome.value, reason=reason)
-            changed = {key for key, _ in outcome.changes}
+            changed_keys = {key for key, _ in outcome.changes}
         else:
             result = execute(self.kv_store, command)
-            changed = set() if result.changed_key is None else {result.changed_key}
-        if self.check_store and changed:
-            self.verdicts[index] = self.check_store(self.kv_store, index, entry.at_ms, changed)
+            changed_keys = set() if result.changed_key is None else {result.changed_key}
+        if self.check_store and changed_keys:
+            self.verdicts[index] = self.check_store(self.kv_store, index, entry.at_ms, changed_keys)
         return result
 
     def _call(self, index: Index, entry: Entry, call: Call) -> CallOutcome:
@@ -198,7 +204,7 @@ class StateMachine:
             del self.sessions[session_id]
             self._raised.discard(session_id)
             expired.append((session.client_id, session_id))
-        # No session is left. A server that restores this state has the same two values.
+        # No session is left. Use the values that `restore` would give, so that all servers agree.
         self._none_expires_before_ms = inf
         self._latest_ms = -inf
         return tuple(expired)
@@ -221,15 +227,15 @@ class StateMachine:
         Raises CorruptSnapshotError, and changes nothing, if the data is invalid.
         """
         try:
-            saved = _DECODER.decode(data)
+            state = _DECODER.decode(data)
         except UNREADABLE as error:
             raise CorruptSnapshotError(
                 f"a snapshot's data is not a store with its sessions ({shortened(error)}); "
                 "take a new one from a healthy server"
             ) from None
-        self.kv_store = saved.kv_store
-        self.sessions = OrderedDict(saved.sessions)
-        self._raised = set(saved.raised)
+        self.kv_store = state.kv_store
+        self.sessions = OrderedDict(state.sessions)
+        self._raised = set(state.raised)
         times_ms = [session.active_at_ms for session in self.sessions.values()]
         self._none_expires_before_ms = min(times_ms, default=inf) + self._session_timeout_ms
         self._latest_ms = max(times_ms, default=-inf)

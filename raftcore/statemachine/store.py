@@ -78,8 +78,8 @@ class Store(MutableMapping[str, Any]):
         return iter(sorted({*self._stored, *self._values} - self._removed))
 
     def __len__(self) -> int:
-        added = sum(key not in self._stored for key in self._values)
-        return len(self._stored) + added - len(self._removed)
+        added_count = sum(key not in self._stored for key in self._values)
+        return len(self._stored) + added_count - len(self._removed)
 
     def copy(self) -> dict[str, Any]:
         """Return the keys and values as a dict. Like `dict.copy`, it shares lists and dicts."""

@@ -15,8 +15,8 @@ class Disk(Protocol):
 
     A file that was never appended to does not exist, and reads as empty.
 
-    owner: which server of which cluster uses the disk. Each log file names it, since somebody may
-    copy files. It is "" in a simulation, where nobody can.
+    owner: which server of which cluster uses the disk. It is written into each log file, so that a
+        file copied from another server is recognised. It is "" in a simulation.
     """
 
     owner: str

@@ -23,15 +23,15 @@ The write-ahead log has its own constant, since it must not depend on this disk.
 """
 
 
-MOST_UNSYNCED_NAMES = 8
-"""Directory changes that may be unsynced.
+MAX_UNSYNCED_NAMES = 8
+"""The maximum number of directory changes that a power failure can undo.
 
-Older ones are kept, because a file system writes its journal after some time.
+Older ones survive, because a file system writes its journal after some time.
 """
 
 
 class _Append(Struct, gc=False):
-    """An append that made its file `end` bytes long. change: its number, from `SimDisk.changes`."""
+    """An append that made its file `end` bytes long. `change` numbers it in `SimDisk.changes`."""
 
     change: int
     end: int
@@ -45,7 +45,7 @@ class _Rewrite(Struct, gc=False):
 
 
 class _NameChange(Struct):
-    """The creation or removal of a file. removed: the file, or None for a creation."""
+    """The creation or removal of a file. `removed` is the file, or None for a creation."""
 
     change: int
     name: str
@@ -80,16 +80,16 @@ class _File:
         self.unsynced: deque[_Append] = deque()
         self.rewritten: _Rewrite | None = None
 
-    def mark_synced(self, last_change: int, kept: bool) -> None:
-        """Record that a sync covered all changes up to this one, and whether it kept them."""
+    def mark_synced(self, last_change: int, is_stored: bool) -> None:
+        """Record that a sync covered all changes up to this one, and whether it stored them."""
         if self.rewritten and self.rewritten.change <= last_change:
-            if kept:
+            if is_stored:
                 self._forget_lost_from(self.rewritten.offset)
             self.rewritten = None
         begin = self.synced_end
         while self.unsynced and self.unsynced[0].change <= last_change:
             self.synced_end = self.unsynced.popleft().end
-        if not kept and self.synced_end > begin:
+        if not is_stored and self.synced_end > begin:
             if self.lost and self.lost[-1][1] == begin:
                 begin, _ = self.lost.pop()
             self.lost.append((begin, self.synced_end))
@@ -124,7 +124,7 @@ class _File:
         end = random.choice(
             [self.synced_end, len(self.content), random.randint(self.synced_end, len(self.content))]
         )
-        if random.random() < 0.5:  # written in order
+        if random.random() < 0.5:  # the sectors were written in order, so there are no holes
             return end
         new_length = self.synced_end
         for begin, sector_end in _sectors(self.synced_end, end):
@@ -134,7 +134,7 @@ class _File:
                 self.content[begin:sector_end] = bytes(sector_end - begin)
         return random.choice([new_length, end])
 
-    def kept(self) -> Iterator[range]:
+    def durable_ranges(self) -> Iterator[range]:
         """The ranges of bytes that would survive a power failure unchanged."""
         begin = 0
         for lost_begin, lost_end in self.lost:
@@ -144,6 +144,7 @@ class _File:
 
 
 def _sectors(begin: int, end: int) -> Iterator[tuple[int, int]]:
+    """Split a range of bytes at the sector boundaries, and yield each part's begin and end."""
     while begin < end:
         sector_end = min(end, (begin // SECTOR_BYTES + 1) * SECTOR_BYTES)
         yield begin, sector_end
@@ -184,7 +185,7 @@ class SimDisk:
         self.unsynced_names: list[_NameChange] = []
         """The directory changes that a power failure may still undo, oldest first."""
         self.changes = 0
-        """The number of writes and removals so far. Each is known by its number in this count."""
+        """The number of writes and removals so far. This count also numbers each change."""
         self.failures = 0
         """The number of syncs that have failed."""
         self._syncs: dict[int, _Sync] = {}
@@ -206,7 +207,7 @@ class SimDisk:
     @property
     def keeps_all(self) -> bool:
         """Whether every write is synced, so that a power failure now would lose nothing."""
-        # called after each step, and a generator is slower
+        # This runs after each step, and a loop is faster than `all` with a generator.
         for file in self.files.values():
             if file.unsynced or file.lost or file.rewritten:
                 return False
@@ -238,7 +239,8 @@ class SimDisk:
         file = self.files.get(name)
         if file is None:
             self._change_names(name, None)
-            file = self.files[name] = _File()
+            file = _File()
+            self.files[name] = file
         file.content += data
         file.unsynced.append(_Append(self.changes, len(file.content)))
 
@@ -270,7 +272,7 @@ class SimDisk:
 
     def _change_names(self, name: str, removed: _File | None) -> None:
         self.unsynced_names.append(_NameChange(self.changes, name, removed))
-        del self.unsynced_names[:-MOST_UNSYNCED_NAMES]
+        del self.unsynced_names[:-MAX_UNSYNCED_NAMES]
 
     def sync(self, done: Callable[[bool], None]) -> None:
         """Call `done` with whether the data was kept, unless the server crashes first."""
@@ -290,11 +292,15 @@ class SimDisk:
         succeeds = sync.failures == self.failures and not self.state.sync_fails
         if not succeeds:
             self.failures += 1
-        kept = succeeds and not self.state.loses_writes
+        is_stored = succeeds and not self.state.loses_writes
         for file in self.files.values():
-            file.mark_synced(sync.changes, kept)
+            file.mark_synced(sync.changes, is_stored)
         if succeeds and self.unsynced_names:
-            self.unsynced_names = [it for it in self.unsynced_names if it.change > sync.changes]
+            self.unsynced_names = [
+                name_change
+                for name_change in self.unsynced_names
+                if name_change.change > sync.changes
+            ]
         sync.done(succeeds)
 
     def process_crash(self) -> None:
@@ -309,14 +315,14 @@ class SimDisk:
         for file in self.files.values():
             file.lose_power(random)
 
-    def _undo_names(self, kept: int) -> None:
-        """Undo directory changes, latest first, except for the first `kept`."""
-        while len(self.unsynced_names) > kept:
-            undone = self.unsynced_names.pop()
-            if undone.removed:
-                self.files[undone.name] = undone.removed
+    def _undo_names(self, kept_count: int) -> None:
+        """Undo directory changes, latest first, except for the first `kept_count`."""
+        while len(self.unsynced_names) > kept_count:
+            change = self.unsynced_names.pop()
+            if change.removed:
+                self.files[change.name] = change.removed
             else:
-                del self.files[undone.name]
+                del self.files[change.name]
         self.unsynced_names.clear()
 
     def flip_bit(self, random: Random) -> str:
@@ -324,13 +330,17 @@ class SimDisk:
 
         Raises ControlError if there is none.
         """
-        kept = [
-            (name, place) for name, file in self.files.items() for place in file.kept() if place
+        candidates = [
+            (name, offsets)
+            for name, file in self.files.items()
+            for offsets in file.durable_ranges()
+            if offsets
         ]
-        if not kept:
+        if not candidates:
             raise ControlError("the disk keeps nothing yet: there is no bit to flip")
-        name, place = random.choices(kept, [len(place) for _, place in kept])[0]
-        offset = random.choice(place)
+        lengths = [len(offsets) for _, offsets in candidates]
+        name, offsets = random.choices(candidates, weights=lengths)[0]
+        offset = random.choice(offsets)
         bit = random.randrange(8)
         self.files[name].content[offset] ^= 1 << bit
         return f"bit {bit} of byte {offset} of {name}"

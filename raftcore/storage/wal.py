@@ -4,10 +4,10 @@ The files are `wal.1`, `wal.2`, …, and the number in a file's name is its gene
 
 - Each file starts with a checkpoint of everything before it, so only the newest file is needed.
   Older files are removed once a sync has confirmed that checkpoint.
-- Recovery rewrites, in place, every record that no later record proves was synced, and nothing may
-  be acknowledged before the next sync. These records may exist only in the operating system's
-  cache: after a process crash, or after a failed sync, which a mere second sync does not repair. So
-  recovery needs no free space, and never writes what is known to be safe.
+- After a process crash or a failed sync, the last records may exist only in the operating system's
+  cache, and a second sync does not repair a failed one. So recovery rewrites every record unless a
+  later record proves that it was synced, and nothing may be acknowledged before the next sync. It
+  rewrites them in place, and so needs no free space.
 - If a power failure left only part of a record that was never synced, that record and everything
   after it are dropped. Any other damage may hide acknowledged data: the log then raises an error
   and changes nothing.
@@ -88,19 +88,19 @@ class WriteAheadLog:
         self.disk.sync(partial(self._finish_sync, self._generation, self._end, done))
 
     def _finish_sync(
-        self, generation: int, end: int, done: Callable[[bool], None], kept: bool
+        self, generation: int, end: int, done: Callable[[bool], None], succeeded: bool
     ) -> None:
-        if kept:
+        if succeeded:
             if self._oldest < generation:
                 self._remove_before(generation)
             if generation == self._generation and end > self._synced_bytes:
                 self._synced_bytes = end
-        done(kept)
+        done(succeeded)
 
     def _remove_before(self, generation: int) -> None:
         """Remove older files, newest first, so that recovery can never fall back to one of them."""
-        for older in range(generation - 1, self._oldest - 1, -1):
-            self.disk.remove(file_name(older))
+        for old_generation in range(generation - 1, self._oldest - 1, -1):
+            self.disk.remove(file_name(old_generation))
         self._oldest = generation
 
     def recover(self) -> Recovered:
@@ -108,27 +108,29 @@ class WriteAheadLog:
 
         An empty disk is left as it is.
 
-        None of it may be acknowledged before a `sync`. Raises CorruptLogError if the file is
-        damaged or has another owner, and DiskReadError if it can't be read. The disk is then
-        unchanged.
+        The recovered state must not be acknowledged before a `sync`. Raises CorruptLogError if the
+        file is damaged or has another owner, and DiskReadError if it can't be read. The disk is
+        then unchanged.
         """
-        present = generations(self.disk.names())
-        if not present:
+        file_generations = generations(self.disk.names())
+        if not file_generations:
             return Recovered(HardState(), None, [])
-        generation, contents = newest_complete_file(present, self._content, self.disk.owner)
+        generation, contents = newest_complete_file(
+            file_generations, self._content, self.disk.owner
+        )
         damage = contents.damage
         recovered = contents.recovered
         if damage and not damage.torn:
             raise CorruptLogError(describe_damage(file_name(generation), damage))
-        self._oldest = present[0]
+        self._oldest = file_generations[0]
         self._generation = generation
         self._name = file_name(generation)
         self._synced_bytes = contents.synced_bytes
         self._end = contents.synced_bytes + len(contents.unproven)
-        # New records will take the places of torn ones, whose fragments would be valid there.
-        for newer in range(present[-1], generation, -1):
-            self.disk.truncate(file_name(newer), 0)
-            self.disk.remove(file_name(newer))
+        # Erase torn records, or their fragments could look valid among the new records there.
+        for torn_generation in range(file_generations[-1], generation, -1):
+            self.disk.truncate(file_name(torn_generation), 0)
+            self.disk.remove(file_name(torn_generation))
         if damage:
             self.disk.truncate(self._name, self._end)
         self.disk.rewrite(self._name, contents.synced_bytes, contents.unproven)

@@ -18,10 +18,9 @@ with blocks of one sector):
                         2      length of the payload
                         2      whether the fragment is the first one of its record (1), the last one
                                (2), both (3), or neither (0)
-                        4      checksum of the payload and the padding, continued from the other one
+                        4      checksum of the payload and the padding, seeded with the first one
                         length payload: a part of a Record, as MessagePack
-                        …      zeros up to the end of the sector where no further fragment would fit
-                               there
+                        …      zeros up to the end of the sector, if no further fragment would fit
 
 Numbers are little-endian, checksums are CRC-32. A fragment is valid only at its own place, so
 missing, repeated, displaced and foreign fragments are found, as well as flipped bits. `wal.1` may
@@ -46,12 +45,13 @@ forged a fragment for exactly that place. Skipping such a value by its length wo
 length hide real proofs.
 
 Flipped bits leave the tag recognisable, and are refused. So are wrong bytes from the middle of a
-fragment on. One fault can't be noticed:
-a tag and all later proofs of its sync are gone, because the disk reported a sync that it had not
-done, or lost or overwrote them later. This looks exactly like a legal power failure, as in every
-log on a single disk. A separate record of the synced length, as in "Protocol-Aware Recovery for
-Consensus-Based Storage" (FAST 2018, 3.3.2), helps if one of two places on a disk fails, but a lying
-disk loses that record too. Here each later record serves that purpose.
+fragment on.
+
+One fault can't be noticed: a tag and all later proofs of its sync are gone, because the disk
+reported a sync that it had not done, or lost or overwrote them later. This looks exactly like a
+legal power failure, as in every log on a single disk. A separate record of the synced length, as in
+"Protocol-Aware Recovery for Consensus-Based Storage" (FAST 2018, 3.3.2), helps if one of two places
+on a disk fails, but a lying disk loses that record too. Here each later record serves that purpose.
 
 A proof counts only at its own place. So if a program inserts or removes bytes, which no disk does,
 and the first place that can't be read is left without a tag, the rest of the file counts as torn
@@ -100,7 +100,7 @@ _DECODER: msgspec.msgpack.Decoder[Record] = msgspec.msgpack.Decoder(Record)
 class Recovered(Struct):
     """The persistent state read from a log.
 
-    entries: those after the snapshot, or from index 1 on without one.
+    entries: the entries after the snapshot, or the whole log if there is no snapshot.
     """
 
     hard_state: HardState
@@ -151,7 +151,11 @@ class _Flaw(Struct):
 
 
 class _Fragment(Struct):
-    """A part of a record, up to offset `end`. synced_bytes: the third field of the format."""
+    """A part of a record, which ends at the offset `end`.
+
+    synced_bytes: how much of the file was synced when the fragment was written.
+    kind: a combination of the flags _FIRST and _LAST.
+    """
 
     payload: bytes
     end: int
@@ -265,28 +269,28 @@ def read_records(data: bytes, generation: int, owner: str = "") -> FileContents:
             )
         return contents
     seed = _seed(generation)
-    number = 1
+    record_number = 1
     flaw = _header_flaw(data, owner)
     offset = len(_file_header(owner.encode()))
     while not flaw and offset < len(data):
-        found = _record(data, offset, seed)
-        if isinstance(found, _Flaw):
-            flaw = found
+        record_or_flaw = _read_record(data, offset, seed)
+        if isinstance(record_or_flaw, _Flaw):
+            flaw = record_or_flaw
             break
-        payload, end, contents.synced_bytes = found
-        reason = _apply_record(contents.recovered, payload, number, generation)
+        payload, end, contents.synced_bytes = record_or_flaw
+        reason = _apply_record(contents.recovered, payload, record_number, generation)
         if reason:
             flaw = _Flaw(offset, was_written=True, reason=reason)
             break
         offset = end
-        number += 1
+        record_number += 1
     is_header_intact = flaw is None or flaw.offset > 0
     if is_header_intact:
         contents.unproven = data[contents.synced_bytes : offset]
     if flaw:
         torn = not flaw.was_written and not _is_proven_synced(data, flaw.offset, seed)
-        contents.damage = Damage(flaw.offset, number, torn, flaw.reason)
-    elif number == 1 and generation > 1:
+        contents.damage = Damage(flaw.offset, record_number, torn, flaw.reason)
+    elif record_number == 1 and generation > 1:
         contents.damage = Damage(
             offset, 1, torn=True, reason="it should begin with a checkpoint, and ends before it"
         )
@@ -294,8 +298,9 @@ def read_records(data: bytes, generation: int, owner: str = "") -> FileContents:
 
 
 def _header_flaw(data: bytes, owner: str) -> _Flaw | None:
-    right = _file_header(owner.encode())
-    if data.startswith(right):
+    """Why the file does not begin with this owner's header; None if it does."""
+    expected_header = _file_header(owner.encode())
+    if data.startswith(expected_header):
         return None
     start = data[: _HEADER_START.size].ljust(_HEADER_START.size, b"\0")
     name, version, length = _HEADER_START.unpack(start)
@@ -306,22 +311,27 @@ def _header_flaw(data: bytes, owner: str) -> _Flaw | None:
             return _Flaw(
                 0, was_written=True, reason=f"{reason}, and this program reads version {VERSION}"
             )
-        found = writer.decode(errors="replace") or "an unnamed server"
-        own = owner or "an unnamed server"
-        return _Flaw(0, was_written=True, reason=f"it is the log of {found}, and not that of {own}")
-    if len(data) < len(right):
-        reason = f"a file's header takes {len(right)} bytes, and there are {len(data)}"
+        actual_owner = writer.decode(errors="replace") or "an unnamed server"
+        expected_owner = owner or "an unnamed server"
+        return _Flaw(
+            0,
+            was_written=True,
+            reason=f"it is the log of {actual_owner}, and not that of {expected_owner}",
+        )
+    if len(data) < len(expected_header):
+        reason = f"a file's header takes {len(expected_header)} bytes, and there are {len(data)}"
         return _Flaw(0, was_written=False, reason=reason)
-    flipped = _flipped_bits(int.from_bytes(name, "little"), int.from_bytes(_NAME, "little"))
-    reason = f"the file's header should be {right.hex()}, and is {data[: len(right)].hex()}"
-    return _Flaw(0, flipped <= MOST_FLIPPED_BITS, reason)
+    flipped_count = _flipped_bits(int.from_bytes(name, "little"), int.from_bytes(_NAME, "little"))
+    actual_header = data[: len(expected_header)]
+    reason = f"the file's header should be {expected_header.hex()}, and is {actual_header.hex()}"
+    return _Flaw(0, flipped_count <= MOST_FLIPPED_BITS, reason)
 
 
-def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int, int] | _Flaw:
+def _read_record(data: bytes, offset: int, seed: int) -> tuple[bytes, int, int] | _Flaw:
     """The payload and the end of the record at `offset`, and how many bytes were synced then."""
     parts: list[bytes] = []
     while True:
-        fragment = _fragment(data, offset, seed)
+        fragment = _read_fragment(data, offset, seed)
         if isinstance(fragment, _Flaw):
             return fragment
         is_first = bool(fragment.kind & _FIRST)
@@ -338,7 +348,8 @@ def _record(data: bytes, offset: int, seed: int) -> tuple[bytes, int, int] | _Fl
             return b"".join(parts), offset, fragment.synced_bytes
 
 
-def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
+def _read_fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
+    """The fragment at `offset`, or why it can't be read."""
     begin = offset + _FRAGMENT_BYTES
     if begin > len(data):
         return _Flaw(
@@ -355,11 +366,11 @@ def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
             was_written,
             f"a record should begin with {TAG:#010x}, and begins with {tag:#010x}",
         )
-    found_crc = crc32(_PLACE.pack(offset, synced_bytes, length, kind), seed)
-    if found_crc != place_crc:
+    actual_crc = crc32(_PLACE.pack(offset, synced_bytes, length, kind), seed)
+    if actual_crc != place_crc:
         flaw = (
             f"the head of the record should have the checksum {place_crc:#010x}, "
-            f"and has {found_crc:#010x}"
+            f"and has {actual_crc:#010x}"
         )
         return _Flaw(
             offset,
@@ -373,19 +384,19 @@ def _fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
             was_written=False,
             reason=f"the payload takes {end - begin} bytes, and {len(data) - begin} are left",
         )
-    found_crc = crc32(memoryview(data)[begin:end], place_crc)
-    if found_crc != payload_crc:
+    actual_crc = crc32(memoryview(data)[begin:end], place_crc)
+    if actual_crc != payload_crc:
         return _Flaw(
             offset,
             was_written=True,
             reason=f"the payload should have the checksum {payload_crc:#010x}, "
-            f"and has {found_crc:#010x}",
+            f"and has {actual_crc:#010x}",
         )
     return _Fragment(data[begin : begin + length], end, synced_bytes, kind)
 
 
-def _flipped_bits(one: int, other: int) -> int:
-    return (one ^ other).bit_count()
+def _flipped_bits(actual: int, expected: int) -> int:
+    return (actual ^ expected).bit_count()
 
 
 def _is_proven_synced(data: bytes, offset: int, seed: int) -> bool:
@@ -399,7 +410,7 @@ def _fragments_behind(data: bytes, offset: int, seed: int) -> Iterator[_Fragment
     Their payloads are skipped, since a client may have put a fragment into a value.
     """
     while (offset := data.find(_TAG_BYTES, offset)) >= 0:
-        fragment = _fragment(data, offset, seed)
+        fragment = _read_fragment(data, offset, seed)
         if isinstance(fragment, _Fragment):
             yield fragment
             offset = fragment.end
@@ -407,7 +418,7 @@ def _fragments_behind(data: bytes, offset: int, seed: int) -> Iterator[_Fragment
             offset += 1
 
 
-def _apply_record(recovered: Recovered, payload: bytes, number: int, generation: int) -> str:
+def _apply_record(recovered: Recovered, payload: bytes, record_number: int, generation: int) -> str:
     """Apply a record to the recovered state; return why that is impossible, or ""."""
     try:
         record = _DECODER.decode(payload)
@@ -415,9 +426,9 @@ def _apply_record(recovered: Recovered, payload: bytes, number: int, generation:
         return f"the payload should be a record, and is none ({error})"
 
     is_checkpoint = isinstance(record, Checkpoint)
-    if is_checkpoint and number > 1:
+    if is_checkpoint and record_number > 1:
         return "a checkpoint should begin a file, and follows other records"
-    if not is_checkpoint and number == 1 and generation > 1:
+    if not is_checkpoint and record_number == 1 and generation > 1:
         return (
             f"{file_name(generation)} should begin with a checkpoint, "
             "and begins with another record"
@@ -431,12 +442,12 @@ def _apply_record(recovered: Recovered, payload: bytes, number: int, generation:
     if isinstance(record, HardState):
         recovered.hard_state = record
         return ""
-    before_index = recovered.snapshot.last_included_index if recovered.snapshot else 0
-    last_index = before_index + len(recovered.entries)
-    if not before_index < record.first_index <= last_index + 1:
+    base_index = recovered.snapshot.last_included_index if recovered.snapshot else 0
+    last_index = base_index + len(recovered.entries)
+    if not base_index < record.first_index <= last_index + 1:
         return (
-            f"its entries should begin at an index from {before_index + 1} to {last_index + 1}, "
+            f"its entries should begin at an index from {base_index + 1} to {last_index + 1}, "
             f"and begin at {record.first_index}"
         )
-    recovered.entries[record.first_index - before_index - 1 :] = record.entries
+    recovered.entries[record.first_index - base_index - 1 :] = record.entries
     return ""

@@ -49,21 +49,21 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
     """
     require_run(run_a)
     require_run(run_b)
-    first = as_int(since)
-    if first is None or first < 0:
+    start = as_int(since)
+    if start is None or start < 0:
         raise ConfigError(
             f"since={short_repr(since)} is not a number of events; give a whole number, 0 or more"
         )
-    cursor_a = Cursor(run_a.trace, first)
+    cursor_a = Cursor(run_a.trace, start)
     cursor_b = Cursor(run_b.trace, 0)
-    skipped_events = islice(run_a.trace, min(first, len(run_a.trace)))
+    skipped_events = islice(run_a.trace, min(start, len(run_a.trace)))
     printed_count = sum(not is_behaviour(event) for event in skipped_events)
-    cursor_b.skip(first - printed_count)
+    cursor_b.skip(start - printed_count)
     return advance_to_difference(cursor_a, cursor_b)
 
 
 class Cursor:
-    """A position in one of two compared traces. Printed lines make their positions drift apart."""
+    """A position in one trace. Each trace needs its own, since only one may have printed lines."""
 
     def __init__(self, trace: Trace, position: int) -> None:
         self._trace = trace

@@ -1,7 +1,8 @@
 """What the past of a run says about its entries: which are safe, committed or skipped.
 
 No server knows all of this, and the logs of one moment don't show it (Figure 8). `explain/fates.py`
-reads it. It holds only for Raft's own rules and honest disks; otherwise a view has no history.
+reads this history. It is valid only with Raft's own rules and disks that keep what they have
+synced; in other runs, `ClusterView.entry_history` is None.
 """
 
 from collections.abc import Mapping
@@ -49,8 +50,8 @@ class EntryHistory(Struct, frozen=True, kw_only=True):
         return self.safe_ends.get(self.safe_term, 0)
 
     def index_of(self, client: ClientId, sequence_num: int) -> Index | None:
-        """Where a command took effect; None if it has not, or if that is no longer known."""
-        latest = self.latest_commands.get(client)
-        if latest and latest[0] == sequence_num:
-            return latest[1]
+        """The index at which a command took effect; None if it has not, or if that is forgotten."""
+        latest_sequence_num, index = self.latest_commands.get(client, (None, None))
+        if latest_sequence_num == sequence_num:
+            return index
         return self.retried.get((client, sequence_num))

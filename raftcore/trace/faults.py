@@ -22,10 +22,10 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
 
 Part: TypeAlias = tuple[str, ...]
-"""What is affected, followed by its server or by the ends of its link.
+"""A part of the cluster that a fault can affect.
 
-For a server that is "process", "clock", "disk" or "data", as in ("clock", "S1"). For one direction
-of a link it is a field of `Link`, as in ("up", "S1", "S2").
+A part of a server is "process", "clock", "disk" or "data" and the server, as in ("clock", "S1").
+A part of a link is a field of `Link`, the source and the target, as in ("up", "S1", "S2").
 """
 
 FAULT_EVENTS: EventTypes = frozenset(
@@ -46,8 +46,8 @@ FAULT_EVENTS: EventTypes = frozenset(
 )
 """The types of events that begin or end a fault.
 
-Acted only gives a name to the cuts of a partition or an isolation. Without it, they are found as
-faults of the kind "cut", and the same parts are affected at the same times.
+Acted is needed only to label cut links as a partition or an isolation. Without it, they become
+faults of the kind "cut", which affect the same parts at the same times.
 """
 
 _LINK_FAULTS = {
@@ -56,6 +56,7 @@ _LINK_FAULTS = {
     "duplication": "duplication",
     "reordering": "reordering",
 }
+"""Maps a field of `Link` to the kind of fault that an unhealthy value in it is."""
 
 
 class Fault(Struct):
@@ -85,15 +86,15 @@ class Fault(Struct):
 class FaultTracker:
     """Finds the faults in a run's events, which it must absorb in order.
 
-    It keeps only the active ones, so its size does not depend on the length of the run. A reader
-    keeps those that it needs, and the tracker fills in their ends.
+    It keeps only the active ones, so its size does not depend on the length of the run. The caller
+    keeps the faults that it needs, and the tracker updates them when they end.
 
     Attributes:
         config: The current configuration, which says what is healthy.
         active: The faults of each part that has any. Only cuts can overlap.
     """
 
-    __slots__ = ("_at_ms", "_begun", "_position", "_servers", "active", "config")
+    __slots__ = ("_at_ms", "_new_faults", "_position", "_servers", "active", "config")
 
     def __init__(self, servers: Iterable[ServerId], config: Config) -> None:
         self.config = config
@@ -101,16 +102,16 @@ class FaultTracker:
         self._servers = set(servers)
         self._position = 0
         self._at_ms = 0.0
-        self._begun: list[Fault] = []
+        self._new_faults: list[Fault] = []
 
     def absorb(self, event: ev.Event, position: int = 0) -> list[Fault]:
         """Read the next event, and return the faults that it begins.
 
-        `position` is the event's place in the trace, for readers of `began` and `ended`.
+        `position` is the event's place in the trace. It is needed only for `began` and `ended`.
         """
         self._position = position
         self._at_ms = event.at_ms
-        self._begun = []
+        self._new_faults = []
         match event:
             case ev.Acted(action=act.Partition(groups=groups)):
                 self._partition([set(group) for group in groups])
@@ -122,7 +123,7 @@ class FaultTracker:
                 self._change_link(event)
             case ev.ServerEvent():
                 self._change_server(event, event.server)
-        return self._begun
+        return self._new_faults
 
     def faulty_links(self) -> dict[tuple[Address, Address], Link]:
         """The state of each direction of a link that has a fault, by source and target."""
@@ -138,11 +139,11 @@ class FaultTracker:
     def _change_server(self, event: ev.ServerEvent, server: ServerId) -> None:
         match event:
             case ev.Crashed():
-                self._set(("process", server), "crash", f"power_loss={event.power_loss}")
+                self._set_fault(("process", server), "crash", f"power_loss={event.power_loss}")
             case ev.Halted():
-                self._set(("process", server), "halt", event.reason)
+                self._set_fault(("process", server), "halt", event.reason)
             case ev.Paused():
-                self._set(("process", server), "pause")
+                self._set_fault(("process", server), "pause")
             case ev.Restarted() | ev.Resumed():
                 self._repair(("process", server))
             case ev.Created():
@@ -151,18 +152,18 @@ class FaultTracker:
             case ev.ClockRateChanged(rate=1):
                 self._repair(("clock", server))
             case ev.ClockRateChanged(rate=rate):
-                self._set(("clock", server), "clock", f"rate={rate}", rate)
+                self._set_fault(("clock", server), "clock", f"rate={rate}", rate)
             case ev.DiskChanged():
                 self._change_disk(server, event.disk)
             case ev.DiskDamaged():
-                self._set(("data", server), "bit flip", event.what)
+                self._set_fault(("data", server), "bit flip", event.what)
                 self._repair(("data", server))
 
     def _change_disk(self, server: ServerId, disk: DiskState) -> None:
-        changed = asdict(disk).items() - asdict(DiskState(self.config.sync_ms)).items()
-        if changed:
-            detail = ", ".join(f"{name}={value}" for name, value in sorted(changed))
-            self._set(("disk", server), "disk", detail, disk)
+        faulty_settings = asdict(disk).items() - asdict(DiskState(self.config.sync_ms)).items()
+        if faulty_settings:
+            detail = ", ".join(f"{name}={value}" for name, value in sorted(faulty_settings))
+            self._set_fault(("disk", server), "disk", detail, disk)
         else:
             self._repair(("disk", server))
 
@@ -171,39 +172,41 @@ class FaultTracker:
         if event.link.up:
             self._repair(("up", *ends))
         elif ("up", *ends) not in self.active:
-            self._set(("up", *ends), "cut")
+            self._set_fault(("up", *ends), "cut")
         healthy = self.config.healthy_link
         for field, kind in _LINK_FAULTS.items():
             value = getattr(event.link, field)
             if value == getattr(healthy, field):
                 self._repair((field, *ends))
             else:
-                self._set((field, *ends), kind, f"{field}={value}", value)
+                self._set_fault((field, *ends), kind, f"{field}={value}", value)
 
     def _partition(self, groups: list[set[Address]]) -> None:
         """A partition connects or cuts every link, so it replaces all earlier cuts."""
         self._repair(*(part for part in self.active if part[0] == "up"))
-        unnamed = self._servers.difference(*groups)
-        groups = [group for group in (*groups, unnamed) if group]
-        # The fault affects the servers outside the largest group; of equal ones, the last counts.
-        largest = max(reversed(groups), key=lambda group: len(group & self._servers))
+        other_servers = self._servers.difference(*groups)
+        groups = [group for group in (*groups, other_servers) if group]
+        # The fault affects the servers outside the largest group; in a tie, the last group wins.
+        largest_group = max(reversed(groups), key=lambda group: len(group & self._servers))
         detail = " | ".join(map(join_names, groups))
-        self._split("partition", detail, self._servers - largest, groups)
+        self._split("partition", detail, self._servers - largest_group, groups)
 
     def _split(
         self, kind: str, detail: str | None, names: set[Address], groups: list[set[Address]]
     ) -> None:
         """Start a fault for the links between these groups, unless all of them are already cut."""
-        everyone: set[Address] = set().union(*groups)
+        addresses: set[Address] = set().union(*groups)
         parts: set[Part] = set()
         for group in groups:
-            for source, target in product(group, everyone - group):
+            for source, target in product(group, addresses - group):
                 if source in self._servers or target in self._servers:
                     parts.add(("up", source, target))
         if parts - self.active.keys():
             self._affect(self._begin(kind, detail), parts, names)
 
-    def _set(self, part: Part, kind: str, detail: str | None = None, setting: Any = None) -> None:
+    def _set_fault(
+        self, part: Part, kind: str, detail: str | None = None, setting: Any = None
+    ) -> None:
         """Give a part this fault instead of its earlier one, unless they are the same."""
         if any((fault.kind, fault.detail) == (kind, detail) for fault in self.active.get(part, ())):
             return
@@ -213,11 +216,14 @@ class FaultTracker:
 
     def _begin(self, kind: str, detail: str | None, setting: Any = None) -> Fault:
         fault = Fault(kind, detail, setting, self._at_ms, self._position)
-        self._begun.append(fault)
+        self._new_faults.append(fault)
         return fault
 
     def _affect(self, fault: Fault, parts: set[Part], names: set[Address]) -> None:
-        """Add parts to a fault. `names` defaults to those that its parts share, or else all."""
+        """Add parts to a fault, and set the servers and clients that it affects.
+
+        If `names` is empty, they are those that occur in every part, or else those in any part.
+        """
         fault.parts |= parts
         ends = [set(part[1:]) for part in fault.parts]
         fault.names = names or set.intersection(*ends) or set.union(*ends)
@@ -225,7 +231,7 @@ class FaultTracker:
             self.active.setdefault(part, []).append(fault)
 
     def _simultaneous_link_fault(self, kind: str, detail: str | None) -> Fault | None:
-        """Equal changes of several links at one moment, as in both directions, are one fault."""
+        """An equal link fault that began at this moment. Such changes count as one fault."""
         if kind not in ("cut", *_LINK_FAULTS.values()):
             return None
         for faults in self.active.values():

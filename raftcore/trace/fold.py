@@ -1,7 +1,7 @@
 """Computes views from events, with one pure function for each event type: (view, event) -> view.
 
-server_fold.py has the functions for a single server, and history_fold.py those for the fates of
-entries.
+Such a function is called a fold. server_fold.py has the folds for a single server, and
+history_fold.py has those that track which entries are safe.
 
 A view shares everything that did not change with the previous one, so keeping many of them is
 cheap.
@@ -58,7 +58,7 @@ def empty_view(
     has_fates: bool = True,
     rules: Iterable[CustomRule] = (),
 ) -> ClusterView:
-    """The cluster before the first event. has_fates: see `Scenario.has_fates`."""
+    """The view before the first event. `Scenario.has_fates` explains `has_fates`."""
     return ClusterView(
         at_ms=0.0,
         servers={name: ServerView(id=name) for name in server_ids},
@@ -68,8 +68,8 @@ def empty_view(
     )
 
 
-def _rule_names(rules: Iterable[CustomRule], others: Iterable[str] = ()) -> tuple[str, ...]:
-    return tuple(sorted({custom.rule for custom in rules}.union(others)))
+def _rule_names(rules: Iterable[CustomRule], other_names: Iterable[str] = ()) -> tuple[str, ...]:
+    return tuple(sorted({custom.rule for custom in rules}.union(other_names)))
 
 
 def apply_event(view: ClusterView, event: Event) -> ClusterView:
@@ -101,14 +101,15 @@ _commit = _of_server(SERVER_FOLDS[ev.Committed])
 
 
 def _committed(view: ClusterView, event: ev.Committed) -> ClusterView:
+    """Also record a new highest commit index in `recent_commits`, and drop the old ones."""
     view = _commit(view, event)
     commits = view.recent_commits
     if commits and event.index <= commits[-1][0]:
         return view
     timeout_ago_ms = event.at_ms - view.config.election_timeout_ms[1]
-    older = bisect_left(commits, timeout_ago_ms, key=itemgetter(1))
-    kept = commits[max(0, older - 1) :]
-    return replace(view, recent_commits=(*kept, (event.index, event.at_ms)))
+    old_count = bisect_left(commits, timeout_ago_ms, key=itemgetter(1))
+    recent_commits = commits[max(0, old_count - 1) :]
+    return replace(view, recent_commits=(*recent_commits, (event.index, event.at_ms)))
 
 
 def _created(view: ClusterView, event: ev.Created) -> ClusterView:
@@ -170,14 +171,20 @@ def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
 def _message_rescheduled(view: ClusterView, event: ev.MessageRescheduled) -> ClusterView:
     if event.deliver_at_ms == inf:  # the message is put on hold
         return replace(view, at_ms=event.at_ms, held_ms=view.held_ms.set(event.id, event.at_ms))
-    sent = replace(view.messages[event.id], deliver_at_ms=event.deliver_at_ms)
+    message = replace(view.messages[event.id], deliver_at_ms=event.deliver_at_ms)
     return replace(
-        _without_hold(view, event.id), at_ms=event.at_ms, messages=view.messages.set(event.id, sent)
+        _without_hold(view, event.id),
+        at_ms=event.at_ms,
+        messages=view.messages.set(event.id, message),
     )
 
 
-def _without_hold(view: ClusterView, message: int) -> ClusterView:
-    return replace(view, held_ms=view.held_ms.delete(message)) if message in view.held_ms else view
+def _without_hold(view: ClusterView, message_id: int) -> ClusterView:
+    return (
+        replace(view, held_ms=view.held_ms.delete(message_id))
+        if message_id in view.held_ms
+        else view
+    )
 
 
 def _message_gone(view: ClusterView, event: ev.MessageDelivered | ev.MessageDropped) -> ClusterView:
@@ -232,8 +239,8 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
         return view
     if message.term != leader.current_term or message.reason is STALE_TERM:
         return view
-    latest = max(message.round, leader.answered.get(message.follower_id, 0))
-    leader = replace(leader, answered=leader.answered.set(message.follower_id, latest))
+    latest_round = max(message.round, leader.answered.get(message.follower_id, 0))
+    leader = replace(leader, answered=leader.answered.set(message.follower_id, latest_round))
     return replace(view, servers={**view.servers, event.target: leader})
 
 
@@ -244,12 +251,12 @@ def _with_offer(
     server = view.servers.get(target)
     if server is None or view.entry_history is None:
         return view
-    if server.offered and _reach(message) <= _reach(server.offered):
+    if server.offered and _coverage(message) <= _coverage(server.offered):
         return view
     return replace(view, servers={**view.servers, target: replace(server, offered=message)})
 
 
-def _reach(message: AppendEntries | InstallSnapshot) -> tuple[Term, Index]:
+def _coverage(message: AppendEntries | InstallSnapshot) -> tuple[Term, Index]:
     """The sender's term, and the last index that the message covers."""
     if isinstance(message, InstallSnapshot):
         return message.term, message.last_included_index
@@ -298,8 +305,8 @@ def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
         case StopNemesis():
             return replace(view, nemesis=None)
         case SwapRules(rules=rules, server=server):
-            elsewhere = view.replaced_rules if server else ()
-            return replace(view, replaced_rules=_rule_names(rules, elsewhere))
+            other_servers_rules = view.replaced_rules if server else ()
+            return replace(view, replaced_rules=_rule_names(rules, other_servers_rules))
     return view
 
 
@@ -329,23 +336,26 @@ def _invoked(view: ClusterView, event: ev.Invoked) -> ClusterView:
 def _completed(view: ClusterView, event: ev.Completed) -> ClusterView:
     pending = view.pending.delete(event.client) if event.client in view.pending else view.pending
     completed = _latest_results(view, event)
-    others = {done.client for done in completed} - {event.client}
-    routes = {client: route for client, route in view.routes.items() if client in others}
-    if route := _route(view, event):
+    other_clients = {completion.client for completion in completed} - {event.client}
+    routes = {client: route for client, route in view.routes.items() if client in other_clients}
+    route = _route(view, event)
+    if route:
         routes[event.client] = route
     return replace(view, at_ms=event.at_ms, pending=pending, completed=completed, routes=routes)
 
 
-def _route(view: ClusterView, done: ev.Completed) -> RouteView | None:
-    """Who answered the command that ends now; None if the trace has no answer to it."""
-    operation = view.pending.get(done.client)
-    if done.ok is None or operation is None:
+def _route(view: ClusterView, event: ev.Completed) -> RouteView | None:
+    """The servers that the completed command went through; None if it got no answer."""
+    operation = view.pending.get(event.client)
+    if event.ok is None or operation is None:
         return None
-    last = operation.latest
-    if type(last) is not ev.MessageDelivered or type(last.message) is not ClientReply:
+    last_event = operation.latest
+    if type(last_event) is not ev.MessageDelivered or type(last_event.message) is not ClientReply:
         return None
-    silent = [name for name in operation.unanswered if not _is_in_flight(view, name, done.client)]
-    return RouteView(last.source, tuple(silent))
+    silent_servers = [
+        name for name in operation.unanswered if not _is_in_flight(view, name, event.client)
+    ]
+    return RouteView(last_event.source, tuple(silent_servers))
 
 
 def _is_in_flight(view: ClusterView, source: Address, target: Address) -> bool:
@@ -353,25 +363,31 @@ def _is_in_flight(view: ClusterView, source: Address, target: Address) -> bool:
 
 
 def _latest_results(view: ClusterView, event: ev.Completed) -> tuple[ev.Completed, ...]:
-    """Add a result and drop the oldest, unless that is the last one of the user's own clients."""
+    """Add a result to the latest ones, and drop the oldest if there are too many.
+
+    If the oldest is the only result that does not come from the workload, the second oldest is
+    dropped instead, so that users can still see the result of their own command.
+    """
     results = (*view.completed, event)
     if len(results) <= COMPLETED_KEPT:
         return results
     oldest = results[0]
-    later = results[1:]
+    newer_results = results[1:]
     is_from_user = not view.is_in_workload(oldest.client)
-    if is_from_user and all(view.is_in_workload(done.client) for done in later):
-        return (oldest, *later[1:])
-    return later
+    if is_from_user and all(view.is_in_workload(completion.client) for completion in newer_results):
+        return (oldest, *newer_results[1:])
+    return newer_results
 
 
 def _with_history(fold: ClusterFold, fold_history: HistoryFold) -> ClusterFold:
     """Extend a fold so that it also updates `entry_history`, if the view has one."""
 
     def fold_both(view: ClusterView, event: Event) -> ClusterView:
-        before = view.entry_history
-        after = None if before is None else fold_history(before, view, event)
-        return fold(view if after is before else replace(view, entry_history=after), event)
+        old_history = view.entry_history
+        new_history = None if old_history is None else fold_history(old_history, view, event)
+        return fold(
+            view if new_history is old_history else replace(view, entry_history=new_history), event
+        )
 
     return fold_both
 

@@ -1,7 +1,8 @@
-"""The events of a fork of a long run: chunks that it shares with other runs, and then its own.
+"""The events of a forked run: first chunks that it shares with its parent, and then its own.
 
-Copying the parent's list would take 60 MB for each Undo after an hour, and a reference to that list
-would keep the parent's future alive. Other traces have a plain list, which is 5 to 10 % faster.
+Copying the parent's list would take 60 MB for each Undo in a run of an hour. Referring to that list
+would keep the parent's later events in memory. Traces without shared chunks use a plain list, which
+is 5 to 10 % faster.
 """
 
 from collections.abc import Iterator, Sequence
@@ -17,14 +18,14 @@ EventChunk: TypeAlias = tuple[Event, ...]
 
 
 class ForkEvents(Sequence[Event]):
-    """The events in these chunks, followed by those in the list `own`, which may grow."""
+    """The events in these chunks, followed by those in the list `own_events`, which may grow."""
 
-    def __init__(self, chunks: Sequence[EventChunk], own: list[Event]) -> None:
-        self._parts: list[Sequence[Event]] = [*chunks, own]
-        self._shared = len(chunks) * CHUNK_LENGTH
+    def __init__(self, chunks: Sequence[EventChunk], own_events: list[Event]) -> None:
+        self._parts: list[Sequence[Event]] = [*chunks, own_events]
+        self._shared_count = len(chunks) * CHUNK_LENGTH
 
     def __len__(self) -> int:
-        return self._shared + len(self._parts[-1])
+        return self._shared_count + len(self._parts[-1])
 
     def __iter__(self) -> Iterator[Event]:
         return chain.from_iterable(self._parts)
@@ -42,14 +43,15 @@ class ForkEvents(Sequence[Event]):
 
     def _locate(self, position: int) -> tuple[Sequence[Event], int]:
         """The part that has this event, and its place there."""
-        number = min(position, self._shared) // CHUNK_LENGTH
-        return self._parts[number], position - number * CHUNK_LENGTH
+        part_number = min(position, self._shared_count) // CHUNK_LENGTH
+        return self._parts[part_number], position - part_number * CHUNK_LENGTH
 
     def _slice(self, positions: range) -> list[Event]:
         if positions.step != 1:
             return [self[position] for position in positions]
         events: list[Event] = []
-        while missing := len(positions) - len(events):
+        while len(events) < len(positions):
+            missing_count = len(positions) - len(events)
             part, offset = self._locate(positions.start + len(events))
-            events += part[offset : offset + missing]
+            events += part[offset : offset + missing_count]
         return events

@@ -1,4 +1,7 @@
-"""Handles: objects such as a user's cluster, which a lab can point at another run."""
+"""Handles: objects that refer to a run, and can be switched to another one.
+
+A user's `Cluster` is a handle. After Undo in a lab, the same object refers to a fork of the run.
+"""
 
 from abc import ABC, abstractmethod
 from typing import Any, TypeVar, cast
@@ -9,7 +12,7 @@ T = TypeVar("T")
 
 
 class RunHandle(ABC):
-    """Stands for one run at a time."""
+    """An object that refers to one run at a time."""
 
     @abstractmethod
     def _fixed(self) -> Any:
@@ -17,22 +20,22 @@ class RunHandle(ABC):
 
 
 def fixed_run(run: T) -> T:
-    """An object of the same kind that stays with the run which this one stands for now.
+    """An object like `run` that keeps referring to the current run, even if `run` is switched.
 
-    All handles of a run give the same object. Whatever keeps positions in a trace needs it.
-    Never give it to users, who might open a lab on it.
+    All handles of a run give the same object. Use it in code that stores positions in a trace.
+    Never give it to users, since a lab that they open on it could switch it.
     """
     return cast("T", run._fixed()) if isinstance(run, RunHandle) else run  # noqa: SLF001
 
 
-def is_same_run(one: object, other: object) -> bool:
-    """Whether both stand for the same run now."""
-    return fixed_run(one) is fixed_run(other)
+def is_same_run(first: object, second: object) -> bool:
+    """Whether both objects currently refer to the same run."""
+    return fixed_run(first) is fixed_run(second)
 
 
-def require_same_run(before: object, now: object) -> None:
+def require_same_run(earlier_run: object, current_run: object) -> None:
     """Raise ControlError if a lab has switched runs during a call that lets time pass."""
-    if now is not before:
+    if current_run is not earlier_run:
         raise ControlError(
             "the lab switched to another run during this call, so its outcome belongs to the run "
             "that was left; repeat the call to make it in the current run"

@@ -24,27 +24,30 @@ HistoryFold = Callable[[EntryHistory, ClusterView, Any], EntryHistory | None]
 
 
 def _started(history: EntryHistory, view: ClusterView, event: ev.Started) -> EntryHistory | None:
-    """Find the safe entries of the given logs, once the last server has its log."""
+    """Find the safe entries of the initial logs, once the last server has its log."""
     history = replace(history, given_term=event.current_term)
-    others = [server for server in view.servers.values() if server.id != event.server]
-    if any(server.current_term < event.current_term for server in others):
+    other_servers = [server for server in view.servers.values() if server.id != event.server]
+    if any(server.current_term < event.current_term for server in other_servers):
         return history
-    logs = [view.servers[event.server].log.append(event.entries), *(it.log for it in others)]
-    latest = max(logs, key=lambda log: log.end)
-    for index in range(latest.last_index, history.safe_index, -1):
-        if _is_safe_from_the_start(logs, index, latest.term_at(index)):
-            return _safe_up_to(history, latest, index)
+    new_log = view.servers[event.server].log.append(event.entries)
+    logs = [new_log, *(server.log for server in other_servers)]
+    most_up_to_date = max(logs, key=lambda log: log.end)
+    for index in range(most_up_to_date.last_index, history.safe_index, -1):
+        if _is_safe_from_the_start(logs, index, most_up_to_date.term_at(index)):
+            return _safe_up_to(history, most_up_to_date, index)
     return history
 
 
 def _is_safe_from_the_start(logs: list[LogView], index: Index, term: Term) -> bool:
-    """Whether the logs without this entry are no majority, and all end before it (§5.4.1).
+    """Whether the logs without this entry are not a majority, and all end before it (§5.4.1).
 
-    Then their servers need the vote of one that has the entry, and never get it. It is not enough
-    that they can't win now: a half-finished repair can make a voter's log less up to date.
+    Their servers then need the vote of a server that has the entry, and never get it. It is not
+    enough that they can't win now: a half-finished repair can make a voter's log less up to date.
     """
-    lacking = [log for log in logs if index > log.last_index or log.term_at(index) != term]
-    return len(lacking) < majority(len(logs)) and all(log.end < (term, index) for log in lacking)
+    logs_without = [log for log in logs if index > log.last_index or log.term_at(index) != term]
+    return len(logs_without) < majority(len(logs)) and all(
+        log.end < (term, index) for log in logs_without
+    )
 
 
 def _created(history: EntryHistory, _view: ClusterView, event: ev.Created) -> EntryHistory:
@@ -64,8 +67,10 @@ def _synced(history: EntryHistory, view: ClusterView, event: ev.Synced) -> Entry
     if term != event.current_term or last_index <= history.safe_index:
         return history
     saved = {**history.saved, server.id: (term, last_index)}
-    reached = {name: index for name, (saved_term, index) in saved.items() if saved_term == term}
-    index = min(quorum_index(server.configuration, reached), last_index)
+    saved_indexes = {
+        name: index for name, (saved_term, index) in saved.items() if saved_term == term
+    }
+    index = min(quorum_index(server.configuration, saved_indexes), last_index)
     return _safe_up_to(replace(history, saved=saved), server.log, index)
 
 
@@ -108,8 +113,8 @@ def _applied(history: EntryHistory, view: ClusterView, event: ev.Applied) -> Ent
         history = _with_retry(history, entry.client_id, entry.sequence_num)
         return replace(history, last_applied=event.index, skipped=skipped)
     commands = history.latest_commands
-    latest = commands.get(entry.client_id)
-    is_new = latest is None or latest[0] < entry.sequence_num
+    latest_command = commands.get(entry.client_id)
+    is_new = latest_command is None or latest_command[0] < entry.sequence_num
     if is_new and _is_carried_out(view, server, entry):
         commands = commands.set(entry.client_id, (entry.sequence_num, event.index))
     return replace(history, last_applied=event.index, latest_commands=commands)
@@ -128,6 +133,7 @@ def _is_carried_out(view: ClusterView, server: ServerView, entry: Entry) -> bool
 
 
 def _completed(history: EntryHistory, _view: ClusterView, event: ev.Completed) -> EntryHistory:
+    """Remember where a command took effect if its client sent it more than once."""
     if event.attempts <= 1:
         return history
     return _with_retry(history, event.client, event.sequence_num)
@@ -142,6 +148,7 @@ def _with_retry(history: EntryHistory, client: ClientId, sequence_num: int) -> E
 
 
 def _acted(history: EntryHistory, _view: ClusterView, event: ev.Acted) -> EntryHistory | None:
+    """Drop the history when custom rules are swapped in, since they may break Raft's guarantees."""
     is_custom = type(event.action) is SwapRules and event.action.rules
     return None if is_custom else history
 

@@ -38,8 +38,8 @@ class Leadership(Struct):
 class LeadershipTracker(Struct):
     """Finds the leaderships in a run's events, which it must absorb in order.
 
-    It keeps only the current ones, so its size does not depend on the length of the run. A reader
-    keeps those that it needs, and the tracker fills in their ends.
+    It keeps only the current ones, so its size does not depend on the length of the run. The caller
+    keeps the leaderships that it needs, and the tracker updates them when they end.
 
     Attributes:
         current: The leadership of each server that considers itself the leader.
@@ -50,15 +50,15 @@ class LeadershipTracker(Struct):
     def absorb(self, event: Event, position: int = 0) -> Leadership | None:
         """Read the next event, and return the leadership that it begins, if any.
 
-        `position` is the event's place in the trace, for readers of `began` and `ended`.
+        `position` is the event's place in the trace. It is needed only for `began` and `ended`.
         """
         if not isinstance(event, RoleChanged | Crashed | Halted):
             return None
-        ended = self.current.pop(event.server, None)
-        if ended is not None:
-            ended.to_ms = event.at_ms
-            ended.ended = position
-            ended.ended_by = _ending(event, ended.term)
+        leadership = self.current.pop(event.server, None)
+        if leadership is not None:
+            leadership.to_ms = event.at_ms
+            leadership.ended = position
+            leadership.ended_by = _ending(event, leadership.term)
         if isinstance(event, RoleChanged) and event.role is LEADER:
             self.current[event.server] = Leadership(event.server, event.term, event.at_ms, position)
         return self.current.get(event.server)

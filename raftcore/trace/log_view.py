@@ -1,8 +1,9 @@
 """An immutable view of a log, cheap to create and to keep.
 
-Entries are stored in chunks that views share. Appending extends the last chunk, which earlier views
-do not read beyond their end. If that place is taken, by a truncated tail that an earlier view still
-shows, the chunk is copied first. So the cost of a view does not depend on the length of the log.
+Entries are stored in chunks that views share, so the cost of a view does not depend on the length
+of the log. Appending extends the last chunk in place. That does not affect earlier views, which
+never read beyond their own last index. After a truncation, an earlier view may still show the
+removed entries, so the chunk is copied first.
 """
 
 from collections.abc import Iterator
@@ -87,8 +88,8 @@ class LogView(Struct, frozen=True):
                 f"no entry at index {index}; this log holds {self.base_index + 1} … "
                 f"{self.last_index}{advice}"
             )
-        chunk, offset = divmod(index - 1, CHUNK)
-        return self.chunks[chunk][offset]
+        chunk_number, offset = divmod(index - 1, CHUNK)
+        return self.chunks[chunk_number][offset]
 
     def term_at(self, index: Index) -> Term:
         """The term of the entry at `index`; also works for `base_index`."""
@@ -106,45 +107,45 @@ class LogView(Struct, frozen=True):
         """The entries from `first` to `last`, as far as the log holds them."""
         begin = max(first - 1, self.base_index)
         end = min(last, self.last_index)
-        found: list[Entry] = []
+        entries: list[Entry] = []
         while begin < end:
-            chunk, offset = divmod(begin, CHUNK)
-            found += self.chunks[chunk][offset : offset + end - begin]
-            begin = (chunk + 1) * CHUNK
-        return tuple(found)
+            chunk_number, offset = divmod(begin, CHUNK)
+            entries += self.chunks[chunk_number][offset : offset + end - begin]
+            begin = (chunk_number + 1) * CHUNK
+        return tuple(entries)
 
     def truncate(self, last_index: Index) -> "LogView":
         """This log without the entries after `last_index`."""
-        chunks_kept = (last_index + CHUNK - 1) // CHUNK
-        chunks_before = (self.last_index + CHUNK - 1) // CHUNK
+        new_chunk_count = (last_index + CHUNK - 1) // CHUNK
+        old_chunk_count = (self.last_index + CHUNK - 1) // CHUNK
         chunks = self.chunks
-        for chunk in range(chunks_kept, chunks_before):
-            if chunk in chunks:
-                chunks = chunks.delete(chunk)
+        for chunk_number in range(new_chunk_count, old_chunk_count):
+            if chunk_number in chunks:
+                chunks = chunks.delete(chunk_number)
         return LogView(last_index, chunks, self.base_index, self.base_term)
 
     def compact(self, index: Index, term: Term) -> "LogView":
         """The log without the entries up to `index`, the last of which has this term."""
         chunks = self.chunks
-        for chunk in range(self.base_index // CHUNK, index // CHUNK):
-            if chunk in chunks:
-                chunks = chunks.delete(chunk)
+        for chunk_number in range(self.base_index // CHUNK, index // CHUNK):
+            if chunk_number in chunks:
+                chunks = chunks.delete(chunk_number)
         return LogView(max(self.last_index, index), chunks, index, term)
 
     def append(self, entries: tuple[Entry, ...]) -> "LogView":
         """The log with these entries appended."""
         chunks = self.chunks
         last_index = self.last_index
-        done = 0
-        while done < len(entries):
-            chunk, filled = divmod(last_index, CHUNK)
-            storage = chunks.get(chunk)
-            if storage is None or len(storage) != filled:
+        appended_count = 0
+        while appended_count < len(entries):
+            chunk_number, offset = divmod(last_index, CHUNK)
+            chunk = chunks.get(chunk_number)
+            if chunk is None or len(chunk) != offset:
                 # the chunk is new, or another view has entries after ours and must keep them
-                storage = storage[:filled] if storage else []
-                storage += [_COMPACTED] * (filled - len(storage))
-                chunks = chunks.set(chunk, storage)
-            storage.extend(entries[done : done + CHUNK - filled])
-            done += len(storage) - filled
-            last_index = self.last_index + done
+                chunk = chunk[:offset] if chunk else []
+                chunk += [_COMPACTED] * (offset - len(chunk))
+                chunks = chunks.set(chunk_number, chunk)
+            chunk.extend(entries[appended_count : appended_count + CHUNK - offset])
+            appended_count += len(chunk) - offset
+            last_index = self.last_index + appended_count
         return LogView(last_index, chunks, self.base_index, self.base_term)

@@ -50,16 +50,16 @@ def known_in(run: Run) -> Facts:
 
 def observed_rules_in(run: Run) -> tuple[str, ...]:
     """The rules for which the steps of all opaque nodes are checked; () without such nodes."""
-    rules_of: dict[ServerId, tuple[str, ...]] = {}
+    rules_by_server: dict[ServerId, tuple[str, ...]] = {}
     for event in run.trace[: run.trace.position_at(0)]:
         if type(event) is NodeStarted and event.known is Facts.OUTCOMES:
-            rules_of[event.server] = ()
+            rules_by_server[event.server] = ()
         elif type(event) is RecognitionStarted:
-            rules_of[event.server] = event.rules
-    if not rules_of:
+            rules_by_server[event.server] = event.rules
+    if not rules_by_server:
         return ()
-    common = set(OBSERVABLE_RULES).intersection(*rules_of.values())
-    return tuple(rule for rule in OBSERVABLE_RULES if rule in common)
+    common_rules = set(OBSERVABLE_RULES).intersection(*rules_by_server.values())
+    return tuple(rule for rule in OBSERVABLE_RULES if rule in common_rules)
 
 
 _RUN_PROPERTIES = [name for name in vars(Run) if not name.startswith("_")]
@@ -67,6 +67,6 @@ _RUN_PROPERTIES = [name for name in vars(Run) if not name.startswith("_")]
 
 def require_run(value: object) -> None:
     """Raise ConfigError unless the value is a cluster or a recording."""
-    # on the type, so that no view is computed
+    # Look at the type, since reading the value's properties would compute a view.
     if not all(hasattr(type(value), name) for name in _RUN_PROPERTIES):
         raise ConfigError(f"{short_repr(value)} is not a run; give a cluster or a recording")

@@ -15,8 +15,9 @@ from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.persistent_state import Snapshot, SnapshotData
 
-_SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
+_SNAPSHOT_DECODER = msgspec.msgpack.Decoder(SnapshotData)
 MAX_CHANGED_KEYS = 16
+"""The maximum length of `ServerView.changed_keys`."""
 
 
 def _started(server: ServerView, event: ev.Started) -> ServerView:
@@ -87,7 +88,7 @@ def _log_truncated(server: ServerView, event: ev.LogTruncated) -> ServerView:
 
 
 def _progress_changed(server: ServerView, event: ev.ProgressChanged) -> ServerView:
-    # a removed server that receives its last message
+    # A leader still sends to a removed server for a while, but the view no longer shows that.
     if event.follower not in server.configuration.members:
         return server
     progress = ProgressView(event.next_index, event.match_index, event.state)
@@ -104,6 +105,7 @@ def _timer_set(server: ServerView, event: ev.TimerSet) -> ServerView:
 
 
 def _synced(server: ServerView, event: ev.Synced) -> ServerView:
+    """Mark the latest snapshot as synced. Of the older ones, keep only the last synced one."""
     snapshots = server.snapshots
     if snapshots and not snapshots[-1].synced:
         last_synced = [snapshot for snapshot in snapshots if snapshot.synced][-1:]
@@ -142,15 +144,16 @@ def _called(server: ServerView, event: ev.Called) -> ServerView:
 
 
 def _moved_to_front(key: str | None, keys: tuple[str, ...]) -> tuple[str, ...]:
+    """The keys with this one first, at most MAX_CHANGED_KEYS of them."""
     if key is None:
         return keys
-    dropped = keys.index(key) if key in keys else MAX_CHANGED_KEYS - 1
-    return (key, *keys[:dropped], *keys[dropped + 1 :])
+    drop_position = keys.index(key) if key in keys else MAX_CHANGED_KEYS - 1
+    return (key, *keys[:drop_position], *keys[drop_position + 1 :])
 
 
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:
     """The sessions after an entry was applied. A missing session has expired."""
-    # a faulty node may delete an entry that waits for the disk to be applied
+    # A faulty node may delete a committed entry during the sync that precedes applying it.
     if event.index > server.log.last_index:
         return server.sessions
     entry = server.log[event.index]
@@ -159,12 +162,12 @@ def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionVi
         return sessions.set(event.index, SessionView(entry.client_id, 0, entry.at_ms))
     if not entry.session_id or entry.session_id not in sessions:
         return sessions
-    latest = max(sessions[entry.session_id].sequence_num, entry.sequence_num)
-    return sessions.set(entry.session_id, SessionView(entry.client_id, latest, entry.at_ms))
+    sequence_num = max(sessions[entry.session_id].sequence_num, entry.sequence_num)
+    return sessions.set(entry.session_id, SessionView(entry.client_id, sequence_num, entry.at_ms))
 
 
 def _session_expired(server: ServerView, event: ev.SessionExpired) -> ServerView:
-    # a live server was killed before it could record the snapshot that has it
+    # The session is unknown if a live server was killed before it reported its snapshot.
     if event.session_id not in server.sessions:
         return server
     return replace(server, sessions=server.sessions.delete(event.session_id))
@@ -183,18 +186,18 @@ def _snapshot_taken(server: ServerView, event: ev.SnapshotTaken) -> ServerView:
     )
 
 
-def _snapshot_view(saved: ev.SnapshotInstalled | Snapshot) -> SnapshotView:
-    data = _SNAPSHOTS.decode(saved.data)
+def _snapshot_view(snapshot: ev.SnapshotInstalled | Snapshot) -> SnapshotView:
+    data = _SNAPSHOT_DECODER.decode(snapshot.data)
     sessions = Map(
         {
-            number: SessionView(session.client_id, session.sequence_num, session.active_at_ms)
-            for number, session in data.sessions.items()
+            session_id: SessionView(session.client_id, session.sequence_num, session.active_at_ms)
+            for session_id, session in data.sessions.items()
         }
     )
     return SnapshotView(
-        saved.last_included_index,
-        saved.last_included_term,
-        len(saved.data),
+        snapshot.last_included_index,
+        snapshot.last_included_term,
+        len(snapshot.data),
         Map(data.kv_store),
         sessions,
     )
@@ -248,8 +251,8 @@ def _transfer_started(server: ServerView, event: ev.TransferStarted) -> ServerVi
 
 
 def _transfer_ended(server: ServerView, event: ev.TransferEnded) -> ServerView:
-    ends_another = server.transfer is not None and server.transfer.target != event.target
-    return server if ends_another else replace(server, transfer=None)
+    is_other_transfer = server.transfer is not None and server.transfer.target != event.target
+    return server if is_other_transfer else replace(server, transfer=None)
 
 
 def _read_started(server: ServerView, event: ev.ReadStarted) -> ServerView:
@@ -257,10 +260,10 @@ def _read_started(server: ServerView, event: ev.ReadStarted) -> ServerView:
 
 
 def _read_served(server: ServerView, event: ev.ReadServed) -> ServerView:
-    read = event.client, event.sequence_num
-    if read not in server.reads:
+    read_id = event.client, event.sequence_num
+    if read_id not in server.reads:
         return server
-    reads = server.reads.delete(read)
+    reads = server.reads.delete(read_id)
     return replace(server, reads=reads, answered=server.answered if reads else Map())
 
 
@@ -310,43 +313,51 @@ def _halted(server: ServerView, event: ev.Halted) -> ServerView:
 
 def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
     """The server with what it has read from its disk, and with fresh volatile state."""
-    base = event.snapshot_index
+    base_index = event.snapshot_index
     # earlier snapshots stay too, since the restored one may not be synced yet
-    kept = tuple(stored for stored in server.snapshots if stored.last_included_index <= base)
-    if event.snapshot and not (kept and kept[-1].last_included_index == base):
-        kept = (*kept, _snapshot_view(event.snapshot))
-    snapshot = next((stored for stored in kept if stored.last_included_index == base), None)
+    snapshots = tuple(
+        candidate for candidate in server.snapshots if candidate.last_included_index <= base_index
+    )
+    if event.snapshot and not (snapshots and snapshots[-1].last_included_index == base_index):
+        snapshots = (*snapshots, _snapshot_view(event.snapshot))
+    snapshot = next(
+        (candidate for candidate in snapshots if candidate.last_included_index == base_index), None
+    )
     base_term = snapshot.last_included_term if snapshot else 0
-    if event.kept_index > base:
+    if event.kept_index > base_index:
         log = server.log.truncate(event.kept_index).append(event.entries)
     else:
-        log = LogView(base, base_index=base, base_term=base_term).append(event.entries)
-    started = ServerView(
+        log = LogView(base_index, base_index=base_index, base_term=base_term).append(event.entries)
+    restarted_server = ServerView(
         id=server.id,
         current_term=event.current_term,
         voted_for=event.voted_for,
         log=log,
         # unsynced entries that survived the crash are still unsynced
         synced_index=min(server.synced_index, log.last_index),
-        commit_index=base,
-        last_applied=base,
+        commit_index=base_index,
+        last_applied=base_index,
         clock_rate=server.clock_rate,
         disk=server.disk,
         node=server.node,
         known=server.known,
     )
     if snapshot is None:
-        return started
+        return restarted_server
     return replace(
-        started, encoded_store=snapshot.encoded_store, sessions=snapshot.sessions, snapshots=kept
+        restarted_server,
+        encoded_store=snapshot.encoded_store,
+        sessions=snapshot.sessions,
+        snapshots=snapshots,
     )
 
 
 def _clock_rate_changed(server: ServerView, event: ev.ClockRateChanged) -> ServerView:
     transfer = server.transfer
-    if transfer:  # it ends by the server's clock; timers and leases have events of their own
-        left_ms = (transfer.deadline_ms - event.at_ms) * (server.clock_rate / event.rate)
-        transfer = replace(transfer, deadline_ms=event.at_ms + left_ms)
+    # Only a transfer's deadline is rescaled here. Timers and leases have events of their own.
+    if transfer:
+        remaining_ms = (transfer.deadline_ms - event.at_ms) * (server.clock_rate / event.rate)
+        transfer = replace(transfer, deadline_ms=event.at_ms + remaining_ms)
     return replace(server, clock_rate=event.rate, transfer=transfer)
 
 
@@ -363,8 +374,13 @@ def _append_refused(server: ServerView, event: ev.AppendRefused) -> ServerView:
 
 
 def _departed(server: ServerView, event: ev.Departed) -> ServerView:
-    others = (old for old in server.departures if (old.rule, old.peer) != (event.rule, event.peer))
-    return replace(server, departures=(*others, event))
+    """Record the departure, in place of an earlier one for the same rule and peer."""
+    other_departures = (
+        departure
+        for departure in server.departures
+        if (departure.rule, departure.peer) != (event.rule, event.peer)
+    )
+    return replace(server, departures=(*other_departures, event))
 
 
 def _paused(server: ServerView, event: ev.Paused) -> ServerView:

@@ -72,10 +72,10 @@ class Trace:
 
         They are one tuple, so that an interrupt can't leave one updated without the other.
         """
-        self._recent = [self._keyframes[0]]
+        self._recent_views = [self._keyframes[0]]
         """The keyframe that was used last, and the views after the events that follow it.
 
-        A reader of the past usually asks for several views that are close to each other.
+        They are cached because callers usually ask for several views that are close to each other.
         """
         self._selections: dict[EventTypes, Selection] = {}
         self._lock = RLock()  # a widget and a notebook cell may ask at the same time
@@ -124,18 +124,18 @@ class Trace:
         count = position // CHUNK_LENGTH
         for number in range(len(self._chunks), count):
             start = number * CHUNK_LENGTH
-            # not append: another thread may have stored this chunk meanwhile
+            # Assign to a slice, since another thread may have stored this chunk meanwhile.
             self._chunks[number : number + 1] = [tuple(self[start : start + CHUNK_LENGTH])]
         return self._chunks[:count]
 
     def inherit(self, origin: Self, position: int) -> None:
         """Share the first `position` events of `origin`, with their keyframes and selections.
 
-        Those of the events that this trace has already must be equal to them.
+        If this trace already has some of those events, they must be equal to those of `origin`.
         """
         chunks = origin.chunks_before(position)
         own_events = [*origin[len(chunks) * CHUNK_LENGTH : position], *self[position:]]
-        self._lock = origin._lock  # the views of both now append to the same chunks of logs
+        self._lock = origin._lock  # both traces' views now share the same chunks of logs
         with self._lock, Uninterrupted():
             self._chunks = chunks
             self._own_events[:] = own_events  # in place, since `emit` appends to this list
@@ -186,8 +186,8 @@ class Trace:
     def intended_time(self, at_ms: float, end_ms: float = inf) -> float:
         """The moment that a user means by `at_ms`, in a run that ends at `end_ms`.
 
-        That is the end, or the time of an event, if only a rounding error makes `at_ms` miss it.
-        The exact time of an event stands for itself, so that the lab can step to each one.
+        If `at_ms` misses the end of the run or the next event only by a rounding error, that time
+        is returned. The exact time of an event is never changed, so the lab can step to each one.
 
         Raises:
             ConfigError: The time is invalid.
@@ -206,14 +206,14 @@ class Trace:
         position = min(max(position, 0), len(self._events))
         with self._lock:
             self._fold_up_to(position)
-            folded, latest = self._latest
-            if position == folded:
-                return latest
-            keyframe = position // self._keyframe_every
-            start = keyframe * self._keyframe_every
-            if self._recent[0] is not self._keyframes[keyframe]:
-                self._recent = [self._keyframes[keyframe]]
-            views = self._recent
+            folded_count, latest_view = self._latest
+            if position == folded_count:
+                return latest_view
+            keyframe_number = position // self._keyframe_every
+            start = keyframe_number * self._keyframe_every
+            if self._recent_views[0] is not self._keyframes[keyframe_number]:
+                self._recent_views = [self._keyframes[keyframe_number]]
+            views = self._recent_views
             for event in self._events[start + len(views) - 1 : position]:
                 views.append(apply_event(views[-1], event))
             return views[position - start]
@@ -227,16 +227,17 @@ class Trace:
         return bisect_left(self._events, at_ms, key=_time)
 
     def _fold_up_to(self, position: int) -> None:
-        folded, view = self._latest
-        every = self._keyframe_every
-        for event in self._events[folded:position]:
+        """Advance `_latest` to this position, and store the keyframes on the way."""
+        folded_count, view = self._latest
+        interval = self._keyframe_every
+        for event in self._events[folded_count:position]:
             view = FOLDS[type(event)](view, event)  # apply_event, without a call for each event
-            folded += 1
-            if folded % every == 0:
-                # not append: an interrupted call may have stored this keyframe already
-                self._keyframes[folded // every :] = [view]
-                self._latest = folded, view
-        self._latest = folded, view
+            folded_count += 1
+            if folded_count % interval == 0:
+                # Assign to a slice, since an interrupted call may already have stored it.
+                self._keyframes[folded_count // interval :] = [view]
+                self._latest = folded_count, view
+        self._latest = folded_count, view
 
     def to_bytes(self) -> bytes:
         """All events as MessagePack. Two traces are equal if and only if these bytes are equal."""

@@ -64,8 +64,9 @@ LEADERSHIP: frozenset[type[Event]] = frozenset(
         Started,
     }
 )
-"""The event types that can change which servers run, their roles and terms, whom they follow, and
-their configuration.
+"""The event types that can change which server is the leader.
+
+They change which servers run, their roles and terms, whom they follow, or their configuration.
 """
 
 
@@ -86,7 +87,7 @@ class SessionView(Struct, frozen=True):
 
 
 class SnapshotView(Struct, frozen=True):
-    """A server's snapshot and the state in it. synced: whether a sync has confirmed it."""
+    """A server's snapshot and the state in it. `synced` is True once a sync has confirmed it."""
 
     last_included_index: Index
     last_included_term: Term
@@ -116,7 +117,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
         configuration: The membership that it uses, from `configuration_index` in its log.
         timer_ms: The simulated start and end of the current timer, or None while crashed.
         votes: The servers that voted for this candidate, in order of arrival.
-        pre_votes: The same for pre-votes.
+        pre_votes: The servers that granted it a pre-vote, in order of arrival.
         granted: The servers that voted for this candidate, even if their votes have not arrived.
         denied: The voters that refused, and why.
         refusal: Its latest refusal of an AppendEntries, or None.
@@ -228,7 +229,7 @@ class _Servers(tuple[ServerView, ...]):
 
     def __contains__(self, server: object) -> bool:
         if isinstance(server, str):
-            return any(one.id == server for one in self)
+            return any(member.id == server for member in self)
         return super().__contains__(server)
 
 
@@ -351,7 +352,9 @@ class ClusterView(Struct, frozen=True, kw_only=True):
 
     def followers_of(self, leader: ServerView) -> set[ServerId]:
         """The running servers that recognise this leader in its term, including itself."""
-        return {one.id for one in self.servers.values() if one.alive and one.follows(leader)}
+        return {
+            server.id for server in self.servers.values() if server.alive and server.follows(leader)
+        }
 
     @property
     def leaders(self) -> tuple[ServerView, ...]:
@@ -419,5 +422,5 @@ def latest_leader_among(view: ClusterView, group: Iterable[ServerId]) -> ServerV
 
 
 def idle_clients(view: ClusterView, names: Iterable[ClientId]) -> Iterator[ClientId]:
-    """Those of these clients that are not waiting for an answer, in the same order."""
+    """The clients among `names` that are not waiting for an answer, in the same order."""
     return (name for name in names if name not in view.pending)

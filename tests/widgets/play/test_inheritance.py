@@ -236,7 +236,7 @@ def test_undo_does_not_simulate_check_or_fold_a_long_run_again(monkeypatch):
         return len(events)
 
     def unsearched(selection, _events, _start, end):
-        return max(0, end - selection._searched)
+        return max(0, end - selection._searched_count)
 
     with Lab(cluster, playing=False) as lab:
         lab._player.flush()

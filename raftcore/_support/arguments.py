@@ -27,5 +27,6 @@ def _accepts(function: object, *arguments: object) -> bool:
     return True
 
 
-def without_none(**named: object) -> dict[str, Any]:
-    return {name: value for name, value in named.items() if value is not None}
+def without_none(**kwargs: object) -> dict[str, Any]:
+    """The keyword arguments whose values are not None."""
+    return {name: value for name, value in kwargs.items() if value is not None}

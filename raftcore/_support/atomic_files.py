@@ -1,4 +1,4 @@
-"""Writes a user's files, so that the old ones go only when the new ones are complete."""
+"""Writes a user's files so that the old ones are replaced only when the new ones are complete."""
 
 import os
 import shutil
@@ -22,7 +22,7 @@ _SUFFIX = ".saving"
 _RANDOM_BYTES = 8
 _ANY_WRITE = stat.S_IWUSR | stat.S_IWGRP | stat.S_IWOTH
 LEFT_AFTER_S = 3_600
-"""Age after which a temporary file is considered left over by a killed process."""
+"""The age after which a temporary file counts as left behind by a killed process."""
 
 
 def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
@@ -32,7 +32,7 @@ def save_atomically(path: str | Path, write: Callable[[Path], object]) -> None:
     one. Also removes temporary files that killed processes left behind for the same `path`. Raises
     an OSError that names `path`; the old file is then unchanged.
     """
-    with _explained(Path(path)):
+    with _errors_with_advice(Path(path)):
         target = _file_to_replace(Path(path))
         temporary = _temporary_path(target)
         try:
@@ -65,26 +65,26 @@ def save_together(
         OSError: It names the file. The old files are unchanged.
     """
     scratch = folder / f"{_SUFFIX}-{os.urandom(3).hex()}"  # short, since Windows limits paths
-    new = scratch / "new"
-    old = scratch / "old"
+    new_folder = scratch / "new"
+    old_folder = scratch / "old"
     try:
-        with _explained(folder):
-            new.mkdir(parents=True)
-            old.mkdir()
+        with _errors_with_advice(folder):
+            new_folder.mkdir(parents=True)
+            old_folder.mkdir()
         names = list(obsolete)
         for name, contents in files:
-            with _explained(folder / name):
-                _write_new(new / name, contents, mode)
+            with _errors_with_advice(folder / name):
+                _write_new(new_folder / name, contents, mode)
             names.append(Path(name).parts[0])
         with Uninterrupted():
-            _exchange(folder, dict.fromkeys(names), new, old)
+            _exchange(folder, dict.fromkeys(names), new_folder, old_folder)
             sync_directory(folder)
-            shutil.rmtree(old, ignore_errors=True)
+            shutil.rmtree(old_folder, ignore_errors=True)
     finally:
-        shutil.rmtree(new, ignore_errors=True)
-        for empty in (old, scratch):
+        shutil.rmtree(new_folder, ignore_errors=True)
+        for empty_folder in (old_folder, scratch):
             with suppress(OSError):  # an old file that could not be moved back stays there
-                empty.rmdir()
+                empty_folder.rmdir()
 
 
 def _write_new(path: Path, contents: bytes, mode: int) -> None:
@@ -94,18 +94,21 @@ def _write_new(path: Path, contents: bytes, mode: int) -> None:
     _sync_file(path)
 
 
-def _exchange(folder: Path, names: Iterable[str], new: Path, old: Path) -> None:
-    """Move these entries from `folder` to `old`, and from `new` to `folder`, or undo all moves."""
+def _exchange(folder: Path, names: Iterable[str], new_folder: Path, old_folder: Path) -> None:
+    """Move these entries to `old_folder`, and replace them from `new_folder`; undo on error."""
     with ExitStack() as undo:
         for name in names:
             target = folder / name
-            with _explained(target):
-                if (new / name).is_file():
+            with _errors_with_advice(target):
+                if (new_folder / name).is_file():
                     target = _file_to_replace(target)
                 elif target.is_symlink():
                     raise FileExistsError(EEXIST, "A symbolic link is in the way")
-                _copy_permissions(target, new / name)
-                for source, destination in ((target, old / name), (new / name, target)):
+                _copy_permissions(target, new_folder / name)
+                for source, destination in (
+                    (target, old_folder / name),
+                    (new_folder / name, target),
+                ):
                     if source.exists():
                         source.replace(destination)
                         undo.callback(destination.replace, source)
@@ -113,8 +116,8 @@ def _exchange(folder: Path, names: Iterable[str], new: Path, old: Path) -> None:
 
 
 @contextmanager
-def _explained(path: Path) -> Iterator[None]:
-    """Add advice to an OSError, and let it name this path instead of a temporary one, or none."""
+def _errors_with_advice(path: Path) -> Iterator[None]:
+    """Add advice to an OSError, and make it name `path` rather than a temporary file."""
     try:
         yield
     except OSError as error:
@@ -146,7 +149,7 @@ def _save(target: Path, temporary: Path, write: Callable[[Path], object]) -> Non
 
 def _copy_permissions(target: Path, temporary: Path) -> None:
     """Copy the target's permissions to its replacement, before others could read any data."""
-    # there is no old file, or the file system has no permissions, as on a memory stick
+    # This fails if there is no old file, or if the file system has no permissions (a memory stick).
     with suppress(OSError):
         temporary.chmod(stat.S_IMODE(target.stat().st_mode))
 
@@ -159,7 +162,7 @@ def _file_to_replace(path: Path) -> Path:
     try:
         mode = path.stat().st_mode
     except (FileNotFoundError, NotADirectoryError):
-        pass  # a new file, or an error that its creation raises
+        pass  # either the file is new, or creating it will raise a better error
     else:
         if stat.S_ISDIR(mode):
             raise IsADirectoryError(EISDIR, os.strerror(EISDIR))
@@ -183,7 +186,7 @@ def _remove(temporary: Path) -> None:
 def _remove_leftovers(target: Path, temporary: Path) -> None:
     """Remove left-over temporary files of this target.
 
-    `temporary` provides the current time of that file system.
+    The new file `temporary` gives the current time on that file system, whose clock may differ.
     """
     now_s = temporary.stat().st_mtime
     any_token = "[0-9a-f]" * (2 * _RANDOM_BYTES)

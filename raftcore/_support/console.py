@@ -20,7 +20,7 @@ from typing import Any, TypeVar
 Result = TypeVar("Result")
 
 MAX_PRINTED = 20_000
-"""How many characters are kept of what one call, or one step of a node, prints."""
+"""The maximum number of printed characters that are kept for one call, or one step of a node."""
 
 _PDB_HOOKS = ("set_trace", "break_here")
 """The methods of `Bdb` behind `set_trace()` and the command `break`, in every variant of pdb."""
@@ -63,25 +63,25 @@ def _ignore_breakpoint(*_arguments: object, **_keywords: object) -> None:
 
 def printed_lines(printed: str) -> list[str]:
     """Split a call's output into lines of valid text, of at most MAX_PRINTED characters in all."""
-    kept = printed if len(printed) <= MAX_PRINTED else f"{printed[:MAX_PRINTED]}…"
-    return kept.encode(errors="replace").decode().splitlines()
+    text = printed if len(printed) <= MAX_PRINTED else f"{printed[:MAX_PRINTED]}…"
+    return text.encode(errors="replace").decode().splitlines()
 
 
 class Capture:
-    """Collects in `printed` what the functions that it calls write to stdout and stderr."""
+    """Calls functions, and collects what they write to stdout and stderr in `printed`."""
 
     def __init__(self) -> None:
         self.printed = ""
 
     def call(self, function: Callable[..., Result], *arguments: Any) -> Result:
         """Return `function(*arguments)`."""
-        outer = _captures.get(get_ident())
+        outer_capture = _captures.get(get_ident())
         try:
             _set_capture(self)
             result = function(*arguments)
-            _set_capture(outer)  # not in `finally`, where an interrupt could prevent it
+            _set_capture(outer_capture)  # not in `finally`, where an interrupt could prevent it
         except BaseException:
-            _set_capture(outer)
+            _set_capture(outer_capture)
             raise
         return result
 
@@ -102,8 +102,8 @@ def call_unattended(function: Callable[..., Result], *arguments: Any) -> Result:
 class _StandIn:
     """Takes the place of an attribute of `sys` or `Bdb`.
 
-    Its original never changes. So it does no harm if another thread saves it and puts it back
-    later, as `redirect_stdout` does.
+    A stand-in always wraps the same original. So it does no harm if another thread saves the
+    stand-in and puts it back later, as `redirect_stdout` does.
     """
 
     def __init__(self, original: Any) -> None:
@@ -111,13 +111,15 @@ class _StandIn:
 
 
 class _Stream(_StandIn):
+    """Replaces stdout or stderr, and copies what is written to the current thread's capture."""
+
     def write(self, text: str) -> int:
         capture = _captures.get(get_ident())
         if capture:
             capture.add(text)
             if _is_unattended.get():
                 return len(text)
-        if self.original is not None:  # as under pythonw
+        if self.original is not None:  # pythonw has no standard streams
             self.original.write(text)
         return len(text)
 
@@ -126,7 +128,7 @@ class _Stream(_StandIn):
             self.write(line)
 
     def flush(self) -> None:
-        # a kernel's flush waits for another thread
+        # Skip a needless flush, because in a Jupyter kernel it waits for another thread.
         if self.original is not None and not _is_muted():
             self.original.flush()
 
@@ -137,7 +139,11 @@ class _Stream(_StandIn):
 class _BreakpointHook(_StandIn):
     @property
     def __call__(self) -> Any:
-        """The hook to call. A debugger stops in its caller, so no method of ours may call it."""
+        """The hook to call.
+
+        This is a property because a debugger stops in the hook's caller. With a method, it would
+        stop here instead of in the user's code.
+        """
         return _ignore_breakpoint if _is_muted() else self.original
 
     def __get__(self, debugger: Bdb | None, _owner: type) -> Any:
@@ -146,6 +152,7 @@ class _BreakpointHook(_StandIn):
 
 
 def _is_muted() -> bool:
+    """Whether this thread is in a captured call that is unattended."""
     return _is_unattended.get() and get_ident() in _captures
 
 
@@ -160,7 +167,7 @@ _captures: dict[int, Capture] = {}
 """The innermost capture of each thread that is in a captured call."""
 
 _recent_stand_ins: deque[_StandIn] = deque(maxlen=12)
-"""Keeps them alive: Python 3.11 crashes if a stream is freed while another thread prints to it."""
+"""Keeps stand-ins alive: Python 3.11 crashes if a stream is freed while a thread prints to it."""
 
 _lock = Lock()
 """Held only to change `_captures` and the stand-ins, so a paused call blocks no other thread."""

@@ -28,8 +28,8 @@ def copy_state(value: T, substitutes: Iterable[tuple[object, object]] = ()) -> T
     """Return a copy that can change without affecting `value`.
 
     Frozen structs and maps are shared with all that they hold. Other classes must declare their
-    fields, in `__slots__` or as a Struct. Reading an object's `__dict__` instead would slow it
-    down for good, and a run by a quarter.
+    fields, in `__slots__` or as a Struct. Reading an object's `__dict__` instead would permanently
+    slow down access to its attributes, and make a run a quarter slower.
 
     Args:
         value: What to copy.
@@ -38,8 +38,8 @@ def copy_state(value: T, substitutes: Iterable[tuple[object, object]] = ()) -> T
     Raises:
         TypeError: Some part can't be copied, such as a closure, a lock or an undeclared field.
     """
-    copied: T = _Copier(substitutes).copy(value)
-    return copied
+    duplicate: T = _Copier(substitutes).copy(value)
+    return duplicate
 
 
 @cache
@@ -50,7 +50,7 @@ def _is_immutable(kind: type) -> bool:
 
 
 def _are_immutable(values: Iterable[object]) -> bool:
-    """Judge by the types alone, which is fast even for a long log."""
+    """Whether all values are immutable. Only types are tested, so a long log is fast too."""
     return all(map(_is_immutable, set(map(type, values))))
 
 
@@ -99,28 +99,28 @@ class _Copier:
 
     def _copy_mutable(self, value: Any) -> Any:
         kind: type = type(value)
-        copied: Any
+        duplicate: Any
         if kind in _STANDARD_MUTABLE or isinstance(value, Struct):
-            copied = shallow_copy(value)
+            duplicate = shallow_copy(value)
         elif hasattr(value, "__dict__"):
             raise TypeError(
                 f"can't copy a {kind.__qualname__}; declare __slots__ in it and its base classes"
             )
         else:
-            copied = object.__new__(kind)  # raises TypeError for other built-in types
-        self._copies[id(value)] = copied
+            duplicate = object.__new__(kind)  # raises TypeError for other built-in types
+        self._copies[id(value)] = duplicate
         match value:
             case list() | deque() if not _are_immutable(value):
-                copied.clear()
-                copied.extend(map(self.copy, value))
+                duplicate.clear()
+                duplicate.extend(map(self.copy, value))
             case set() if not _are_immutable(value):
-                copied.clear()
-                copied.update(map(self.copy, value))
+                duplicate.clear()
+                duplicate.update(map(self.copy, value))
             case dict() if not _are_immutable(value) or not _are_immutable(value.values()):
-                copied.clear()
+                duplicate.clear()
                 for key, item in value.items():
-                    copied[self.copy(key)] = self.copy(item)
+                    duplicate[self.copy(key)] = self.copy(item)
         for name in declared_fields(kind):
             if hasattr(value, name):
-                setattr(copied, name, self.copy(getattr(value, name)))
-        return copied
+                setattr(duplicate, name, self.copy(getattr(value, name)))
+        return duplicate

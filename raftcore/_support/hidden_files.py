@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-FROM_A_MAC = "__MACOSX"
+MACOS_FOLDER = "__MACOSX"
 """The folder that macOS adds to an archive.
 
 It has a hidden file for each real one, such as `._01.ipynb`, which is not a notebook.
@@ -11,4 +11,4 @@ It has a hidden file for each real one, such as `._01.ipynb`, which is not a not
 
 def is_hidden(path: Path) -> bool:
     """Whether a submitted path is hidden, like Jupyter's checkpoints, or was added by macOS."""
-    return any(name.startswith(".") or name == FROM_A_MAC for name in path.parts)
+    return any(name.startswith(".") or name == MACOS_FOLDER for name in path.parts)

@@ -1,7 +1,8 @@
 """Delays an interrupt (Ctrl-C, or Kernel → Interrupt) until a step or a save is complete.
 
 Python raises KeyboardInterrupt between any two instructions of the main thread. That would leave a
-step half done, and pyarrow's writer loses it. Everything else is interrupted immediately.
+step half done, and pyarrow's writer swallows the exception. Code outside an `Uninterrupted` block
+is still interrupted immediately.
 """
 
 import _signal  # type: ignore[import-not-found]  # signal.signal takes ten times as long

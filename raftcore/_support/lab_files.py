@@ -1,7 +1,7 @@
-"""The files of a copy of the labs: notebooks, tests, starters, and the documents they link to.
+"""Collects the files for a student's copy of the labs: notebooks, tests, starters and documents.
 
-JupyterLab opens a relative link only among its own files, so what is linked is copied too. A clone
-and the wheel give the same copy.
+JupyterLab can follow a relative link only within its own folder, so linked files are copied too.
+The copy is the same whether the lab runs from a clone of the repository or from a wheel.
 """
 
 import posixpath
@@ -11,22 +11,27 @@ from functools import partial
 from pathlib import Path
 
 _PACKAGES = Path(__file__).parents[2]
-_IN_A_WHEEL = _PACKAGES / "raftcore" / "labs"
-LABS = _IN_A_WHEEL if _IN_A_WHEEL.is_dir() else _PACKAGES / "labs"
-"""The originals. The folder `docs` is beside them."""
+_LABS_IN_WHEEL = _PACKAGES / "raftcore" / "labs"
+LABS = _LABS_IN_WHEEL if _LABS_IN_WHEEL.is_dir() else _PACKAGES / "labs"
+"""The folder with the original notebooks. The folder `docs` is beside it."""
 
 TOUR = "00_tour.ipynb"
 REFERENCE = "reference"
-"""The folder for linked files. Directly beside a notebook, a copy of a module could be imported."""
+"""The folder for linked files. If they were beside a notebook, it might import a copied module."""
 
 NOT_FOR_STUDENTS = (
-    *("docs/teach/", "docs/develop/", "docs/decisions/"),
-    *("docs/pictures/grades.png", "docs/pictures/feedback.png"),
+    "docs/teach/",
+    "docs/develop/",
+    "docs/decisions/",
+    "docs/pictures/grades.png",
+    "docs/pictures/feedback.png",
 )
 _GUIDE_TO_THE_CODE = "docs/develop/reading_the_code.md"
 
 PARENTS = {"labs": LABS.parent, "docs": LABS.parent, "raftcore": _PACKAGES, "widgets": _PACKAGES}
-_COURSE = "**/*.ipynb", "test_raft.py", "pytest.ini", "project/*.py", "project/*.go"
+"""Maps each top-level folder of the repository to the folder in which it is installed."""
+
+_COURSE_PATTERNS = "**/*.ipynb", "test_raft.py", "pytest.ini", "project/*.py", "project/*.go"
 
 _LINK = re.compile(
     r"(?P<image>!?)\[(?P<text>[^][]+)\]\((?P<path>[\w-]*[./][\w./-]+)(?P<anchor>#[\w-]+)?\)"
@@ -42,24 +47,28 @@ def lab_files() -> dict[str, bytes]:
     """
     if not (LABS / TOUR).is_file():
         raise FileNotFoundError(f"the notebooks are not in {LABS}; install the lab with pip")
-    waiting = originals()
+    pending_names = originals()
     files: dict[str, bytes] = {}
 
     def follow(name: str, link: str) -> str | None:
+        """Queue the linked file, and return the link for the copy; None if it is left out."""
         target = posixpath.normpath(posixpath.join(posixpath.dirname(name), link))
         if target.partition("/")[0] not in PARENTS or not original(target).is_file():
             return None
         if not is_for_students(target):
             return None
-        waiting.append(target)
-        return posixpath.relpath(f"/{_place(target)}", posixpath.dirname(f"/{_place(name)}"))
+        pending_names.append(target)
+        return posixpath.relpath(
+            f"/{_path_in_copy(target)}", posixpath.dirname(f"/{_path_in_copy(name)}")
+        )
 
-    while waiting:
-        if _place(name := waiting.pop()) not in files:
+    while pending_names:
+        name = pending_names.pop()
+        if _path_in_copy(name) not in files:
             contents = original(name).read_bytes()
             if name.endswith((".ipynb", ".md")):
                 contents = rewrite_links(contents.decode(), partial(follow, name)).encode()
-            files[_place(name)] = contents
+            files[_path_in_copy(name)] = contents
     return dict(sorted(files.items()))
 
 
@@ -70,15 +79,17 @@ def is_for_students(name: str) -> bool:
 
 def originals() -> list[str]:
     """The notebooks, tests and starters, by their paths in the repository."""
-    course = (path.relative_to(LABS).as_posix() for kind in _COURSE for path in LABS.glob(kind))
-    return [name for path in course if "/." not in (name := f"labs/{path}")]
+    paths = [path for pattern in _COURSE_PATTERNS for path in LABS.glob(pattern)]
+    names = [f"labs/{path.relative_to(LABS).as_posix()}" for path in paths]
+    return [name for name in names if "/." not in name]  # without hidden files and folders
 
 
 def rewrite_links(text: str, new_path: Callable[[str], str | None]) -> str:
     """Change the path of each relative link. If `new_path` returns None, only its text remains."""
 
     def rewrite(link: re.Match[str]) -> str:
-        if path := new_path(link["path"]):
+        path = new_path(link["path"])
+        if path:
             return f"{link['image']}[{link['text']}]({path}{link['anchor'] or ''})"
         return link["text"]
 
@@ -90,6 +101,6 @@ def original(name: str) -> Path:
     return PARENTS[name.partition("/")[0]] / name
 
 
-def _place(name: str) -> str:
+def _path_in_copy(name: str) -> str:
     """Convert a path in the repository to the path in a student's copy."""
     return name.removeprefix("labs/") if name.startswith("labs/") else f"{REFERENCE}/{name}"

@@ -5,7 +5,7 @@ from functools import lru_cache
 
 _NUMBER = re.compile("[0-9]+")
 _DIGITS = 20
-"""Enough for any number of 64 bits."""
+"""Numbers are padded with zeros to this length, which is enough for 64 bits."""
 
 
 @lru_cache(maxsize=4096)  # binary searches ask for the same words in every frame

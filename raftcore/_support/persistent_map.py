@@ -54,7 +54,7 @@ class Map(Mapping[K, V]):
 
         What the maps share is skipped, so comparing a map with a changed copy is cheap.
         """
-        return set(_differing(self._root, other._root))  # noqa: SLF001  of the same class
+        return set(_differing_keys(self._root, other._root))  # noqa: SLF001  of the same class
 
     def __getitem__(self, key: K) -> V:
         return self._leaf(key)[key]
@@ -84,13 +84,13 @@ class Map(Mapping[K, V]):
         return self._root.items() if isinstance(self._root, dict) else super().items()
 
     def __repr__(self) -> str:
-        shown = [
+        item_texts = [
             f"{key!r}: {short_repr(value, LONGEST_VALUE, rounded_repr)}"
             for key, value in islice(self.items(), MAX_ITEMS)
         ]
         if len(self) > MAX_ITEMS:
-            shown.append(f"... {len(self) - MAX_ITEMS:,} more")
-        return "Map({" + ", ".join(shown) + "})"
+            item_texts.append(f"... {len(self) - MAX_ITEMS:,} more")
+        return "Map({" + ", ".join(item_texts) + "})"
 
     def __reduce__(self) -> tuple[type[Self], tuple[dict[K, V]]]:
         """Pickle without the branches, since hashes differ between processes."""
@@ -112,7 +112,7 @@ class Map(Mapping[K, V]):
 
 
 def _split(leaf: dict[Any, Any], shift: int) -> _Node:
-    """The leaf, or a branch if it is too large. `shift` bits of the hashes are used above it."""
+    """The leaf, or a branch if it is too large. Its ancestors use `shift` bits of each hash."""
     if len(leaf) <= _WIDTH or shift >= sys.hash_info.width:
         return leaf
     parts: list[dict[Any, Any]] = [{} for _ in range(_WIDTH)]
@@ -126,8 +126,8 @@ def _with(node: _Node, key: object, value: object, shift: int) -> _Node:
     if isinstance(node, dict):
         node[key] = value
         return node if len(node) <= _WIDTH else _split(node, shift)
-    place = (hash(key) >> shift) % _WIDTH
-    node[place] = _with(node[place], key, value, shift + _BITS)
+    slot = (hash(key) >> shift) % _WIDTH
+    node[slot] = _with(node[slot], key, value, shift + _BITS)
     return node
 
 
@@ -136,8 +136,8 @@ def _without(node: _Node, key: object, shift: int) -> _Node:
     if isinstance(node, dict):
         del node[key]
         return node
-    place = (hash(key) >> shift) % _WIDTH
-    node[place] = _without(node[place], key, shift + _BITS)
+    slot = (hash(key) >> shift) % _WIDTH
+    node[slot] = _without(node[slot], key, shift + _BITS)
     return node if any(node) else {}
 
 
@@ -149,13 +149,13 @@ def _items(node: _Node) -> Iterable[tuple[Any, Any]]:
     return node.items() if isinstance(node, dict) else chain.from_iterable(map(_items, node))
 
 
-def _differing(node: _Node, other: _Node) -> Iterator[Any]:
+def _differing_keys(node: _Node, other: _Node) -> Iterator[Any]:
     if node is other:
         return
     if isinstance(node, list) and isinstance(other, list):
-        unshared = compress(range(_WIDTH), map(is_not, node, other))
-        for place in unshared:
-            yield from _differing(node[place], other[place])
+        unshared_slots = compress(range(_WIDTH), map(is_not, node, other))
+        for slot in unshared_slots:
+            yield from _differing_keys(node[slot], other[slot])
     else:
         first = node if isinstance(node, dict) else dict(_items(node))
         second = other if isinstance(other, dict) else dict(_items(other))

@@ -1,6 +1,6 @@
 """Functions whose results are the same on every system, for numbers that end up in a trace.
 
-Those of `math`, and `**`, come from the C library, so their last bit differs between systems.
+The functions of `math` and `**` use the C library, so their last bit differs between systems.
 """
 
 import math

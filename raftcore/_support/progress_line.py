@@ -27,22 +27,22 @@ class ProgressLine:
     def __init__(self, stream: TextIO) -> None:
         self.last = "nothing is finished yet"
         self._stream = stream
-        self._logged: str | None = None
+        self._last_logged: str | None = None
         # a notebook is not a terminal, but it can replace a line too
         self._interactive = stream.isatty() or hasattr(sys, "ps1")
         self._interval_s = INTERACTIVE_INTERVAL_S if self._interactive else LOG_INTERVAL_S
-        self._watch = Stopwatch()
+        self._stopwatch = Stopwatch()
         self._due_s = 0.0 if self._interactive else LOG_INTERVAL_S
 
     def __call__(self, message: str) -> None:
         self.last = message
-        if self._watch.seconds >= self._due_s:
-            self._due_s = self._watch.seconds + self._interval_s
+        if self._stopwatch.seconds >= self._due_s:
+            self._due_s = self._stopwatch.seconds + self._interval_s
             if self._interactive:
                 first_line = message.partition("\n")[0]
                 self._write(f"\r{first_line[:LINE_WIDTH].ljust(LINE_WIDTH)}\r")
             else:
-                self._logged = message
+                self._last_logged = message
                 self._write(f"{message}\n")
 
     def clear(self) -> None:
@@ -53,9 +53,9 @@ class ProgressLine:
     def finish(self) -> None:
         """Leave the latest message on the screen, in full length.
 
-        A log gets it only if it has an earlier one, which would look like the result.
+        A log gets the message only if it ends with an older one, which would look like the result.
         """
-        if self._interactive or self._logged not in (None, self.last):
+        if self._interactive or self._last_logged not in (None, self.last):
             self.clear()
             self._write(f"{self.last}\n")
 
@@ -68,7 +68,7 @@ class ProgressLine:
 def progress_callback(
     on_progress: Callable[[str], object] | None,
 ) -> Iterator[Callable[[str], object]]:
-    """The given callback, or where there is none a progress line on the standard output."""
+    """Yield `on_progress`, or a progress line on the standard output if that is None."""
     if on_progress:
         yield on_progress
         return

@@ -19,7 +19,7 @@ LONGEST_REMARK = 300
 """How many characters of another library's message an error repeats."""
 
 MAX_ITEMS = 20
-"""A longer collection is shown in part."""
+"""The maximum length of a collection that is shown in full."""
 
 EDGE_ITEMS = 5
 """How many items are shown at each end of a long sequence."""
@@ -27,7 +27,7 @@ EDGE_ITEMS = 5
 T = TypeVar("T")
 
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]{5,}+(?=.{0,300}(?<![ -])>)|(?<=\)) at 0x[0-9A-F]{5,}")
-"""As in Python's `<object object at 0x7f3a10>` and NumPy's `Generator(PCG64) at 0x7F3A10`."""
+"""Matches the address in `<object object at 0x7f3a10>` and in `Generator(PCG64) at 0x7F3A10`."""
 
 
 def short_repr(
@@ -46,13 +46,13 @@ def short_repr(
     return text if len(text) <= limit else f"{text[: limit - 1]}…"
 
 
-def shortened(words: object) -> str:
+def shortened(message: object) -> str:
     """The beginning and the end of an error's message, which may repeat a whole invalid input.
 
     >>> shortened("no such field"), len(shortened("x" * 10_000_000))
     ('no such field', 300)
     """
-    text = short_repr(words, sys.maxsize, str)
+    text = short_repr(message, sys.maxsize, str)
     if len(text) <= LONGEST_REMARK:
         return text
     beginning = text[: LONGEST_REMARK - MAX_REPR_LENGTH - 1]
@@ -66,33 +66,35 @@ def summary(owner: object, *attributes: str, **facts: object) -> str:
     '<range start=2, length=3>'
     """
     values = {name: getattr(owner, name) for name in attributes} | facts
-    return f"<{type(owner).__name__} {_listed(_with_rounded_times(values))}".rstrip() + ">"
+    return f"<{type(owner).__name__} {_format_fields(_with_rounded_times(values))}".rstrip() + ">"
 
 
 def changed_fields(owner: Struct) -> str:
     """The call that makes this struct, without default values. Long values are cut off."""
     defaults = asdict(type(owner)())
-    changed = {name: value for name, value in asdict(owner).items() if value != defaults[name]}
-    return f"{type(owner).__name__}({_listed(changed)})"
+    changed_values = {
+        name: value for name, value in asdict(owner).items() if value != defaults[name]
+    }
+    return f"{type(owner).__name__}({_format_fields(changed_values)})"
 
 
 def rounded_repr(value: object) -> str:
     """Like `repr`, but a struct's times are rounded, and its long fields are cut off."""
     if not isinstance(value, Struct) or type(value).__repr__ is not Struct.__repr__:
         return repr(value)
-    return f"{type(value).__name__}({_listed(_with_rounded_times(asdict(value)))})"
+    return f"{type(value).__name__}({_format_fields(_with_rounded_times(asdict(value)))})"
 
 
 def _with_rounded_times(values: Mapping[str, object]) -> dict[str, object]:
-    rounded = dict(values)
+    rounded_values = dict(values)
     for name, value in values.items():
         if name.endswith("_ms") and isinstance(value, float):
-            rounded[name] = round(value, 3 if value < 1 else 1)
-    return rounded
+            rounded_values[name] = round(value, 3 if value < 1 else 1)
+    return rounded_values
 
 
 def numbered_lines(items: Sequence[object]) -> str:
-    """One line for each item, with its position. Of many items, only the first and last few."""
+    """One line for each item, with its position. A long sequence shows only its two ends."""
 
     def line(position: int) -> str:
         return f"{position}: {shortened(rounded_repr(items[position]))}"
@@ -100,9 +102,9 @@ def numbered_lines(items: Sequence[object]) -> str:
     positions = range(len(items))
     if len(positions) <= MAX_ITEMS:
         return "\n".join(map(line, positions))
-    first = map(line, positions[:EDGE_ITEMS])
-    last = map(line, positions[-EDGE_ITEMS:])
-    return "\n".join([*first, f"... {len(positions) - 2 * EDGE_ITEMS:,} more", *last])
+    first_lines = map(line, positions[:EDGE_ITEMS])
+    last_lines = map(line, positions[-EDGE_ITEMS:])
+    return "\n".join([*first_lines, f"... {len(positions) - 2 * EDGE_ITEMS:,} more", *last_lines])
 
 
 class BriefTuple(tuple[T, ...]):
@@ -119,11 +121,11 @@ def member_name(member: Enum) -> str:
     return f"{type(member).__name__}.{member.name}"
 
 
-def _listed(values: Mapping[str, object]) -> str:
-    return ", ".join(f"{name}={_shown(value)}" for name, value in values.items())
+def _format_fields(values: Mapping[str, object]) -> str:
+    return ", ".join(f"{name}={_format_value(value)}" for name, value in values.items())
 
 
-def _shown(value: object) -> str:
+def _format_value(value: object) -> str:
     if isinstance(value, Enum):
         return member_name(value)
     text = getattr(value, "__name__", "") or rounded_repr(value)

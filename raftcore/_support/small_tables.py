@@ -1,4 +1,4 @@
-"""Tables of a few rows for `__repr__` and `_repr_html_`, without the time that pandas takes."""
+"""Formats small tables for `__repr__` and `_repr_html_`, where pandas would be too slow."""
 
 from collections.abc import Iterable, Sequence
 from html import escape

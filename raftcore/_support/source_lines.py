@@ -9,19 +9,23 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType, TracebackType
 from typing import Any
 
-# On the site the file is __init__.pyc.
+# In the browser version of the lab, the file is __init__.pyc.
 PACKAGE_DIR = str(sys.modules["raftcore"].__file__).rpartition("__init__.py")[0]
 WIDGETS_DIR = "widgets".join(PACKAGE_DIR.rsplit("raftcore", 1))
 LIBRARY_DIRS = (
     "<frozen ",
     # sysconfig does not know that Pyodide has the standard library in a zip file
     str(Path(inspect.__file__).parent),
-    # wherever pip has installed something, as with --target
-    *(f"{Path(it).absolute()}{os.sep}" for it in sys.path if any(Path(it).glob("*.dist-info"))),
+    # any folder into which pip has installed something, for example with --target
+    *(
+        f"{folder.absolute()}{os.sep}"
+        for folder in map(Path, sys.path)
+        if any(folder.glob("*.dist-info"))
+    ),
 )
 
 PARENT_CELLS: dict[str, str] = {}
-"""In a worker process, the notebook cells of the parent process: cell names by file name."""
+"""In a worker process, maps the file name of each of the parent's notebook cells to its name."""
 
 
 def line_of(filename: str, line: int) -> str:
@@ -69,16 +73,16 @@ def code_of(function: Any) -> CodeType | None:
     return code if isinstance(code, CodeType) else None
 
 
-def frames_of(trace: TracebackType | None) -> Iterator[TracebackType]:
+def frames_of(traceback: TracebackType | None) -> Iterator[TracebackType]:
     """The frames of a traceback, outermost first."""
-    while trace is not None:
-        yield trace
-        trace = trace.tb_next
+    while traceback is not None:
+        yield traceback
+        traceback = traceback.tb_next
 
 
-def user_frame(trace: TracebackType) -> TracebackType:
+def user_frame(traceback: TracebackType) -> TracebackType:
     """The innermost frame of the user's code, or else the innermost frame."""
-    frames = list(frames_of(trace))
+    frames = list(frames_of(traceback))
     for frame in reversed(frames):
         if is_user_code(frame.tb_frame.f_code.co_filename):
             return frame
@@ -86,10 +90,11 @@ def user_frame(trace: TracebackType) -> TracebackType:
 
 
 def drop_own_frames(error: BaseException) -> None:
-    """If a user's code called the function that caught this error, take out the frames below it.
+    """Remove the lab's frames from a traceback, so that it ends at the user's own line.
 
-    Follow it with a bare `raise`, which adds no frame. If we called the user's code in turn, the
-    frames from there on stay. `python -X dev` keeps all frames.
+    This applies only if a user's code called the function that caught the error. Follow it with a
+    bare `raise`, which adds no frame. If the lab called the user's code in turn, the frames from
+    there on are kept. `python -X dev` keeps all frames.
 
     `__tracebackhide__` can't do this: IPython needs it in every function, and still shows the last.
     """
@@ -97,10 +102,10 @@ def drop_own_frames(error: BaseException) -> None:
     caller = error.__traceback__.tb_frame.f_back
     if sys.flags.dev_mode or caller is None or not is_user_code(caller.f_code.co_filename):
         return
-    trace: TracebackType | None = error.__traceback__
-    while trace is not None and not is_user_code(trace.tb_frame.f_code.co_filename):
-        trace = trace.tb_next
-    error.__traceback__ = trace
+    traceback: TracebackType | None = error.__traceback__
+    while traceback is not None and not is_user_code(traceback.tb_frame.f_code.co_filename):
+        traceback = traceback.tb_next
+    error.__traceback__ = traceback
 
 
 def is_user_code(filename: str) -> bool:

@@ -20,11 +20,11 @@ _BEFORE_INNER_FORMULA = re.compile(r'[,;](?=[ "]*[=+@-])')
 def rows_as_csv(rows: Iterable[Iterable[str | int]]) -> bytes:
     """The contents of a CSV file with these rows."""
     text = StringIO(newline="")
-    csv.writer(text).writerows([_harmless(cell) for cell in row] for row in rows)
+    csv.writer(text).writerows([_safe_cell(cell) for cell in row] for row in rows)
     return text.getvalue().encode(ENCODING)
 
 
-def _harmless(cell: str | int) -> str | int:
+def _safe_cell(cell: str | int) -> str | int:
     """Escape formulas, also where a spreadsheet with another separator would split the cell."""
     return escape_formula(_BEFORE_INNER_FORMULA.sub(r"\g<0>'", printable(cell)))
 

@@ -1,6 +1,6 @@
 """Measures real time and processor time, to report how fast a search is and to end it in time.
 
-No run depends on it.
+A simulated run never depends on these times.
 """
 
 import time
@@ -10,11 +10,11 @@ class Stopwatch:
     """Measures the time since it was created."""
 
     def __init__(self) -> None:
-        self._began = time.perf_counter()
+        self._start_s = time.perf_counter()
 
     @property
     def seconds(self) -> float:
-        return time.perf_counter() - self._began
+        return time.perf_counter() - self._start_s
 
 
 def processor_seconds() -> float:

@@ -23,8 +23,8 @@ def count_cores(cores: int | None) -> int:
     A quota of 1.5 cores counts as 2. Raises ConfigError.
     """
     if cores is None:
-        allowed = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
-        return min([allowed or os.cpu_count() or 1, *map(ceil, _quotas())])
+        affinity_count = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
+        return min([affinity_count or os.cpu_count() or 1, *map(ceil, _quotas())])
     count = as_int(cores)
     if count is None or count < 1:
         raise ConfigError(
@@ -39,17 +39,17 @@ def _quotas() -> Iterator[float]:
     for line in _read(OWN_CGROUPS).splitlines():
         _, controllers, name = line.split(":", 2)
         if not controllers:  # cgroup v2
-            top = CGROUPS
+            root = CGROUPS
             files = ["cpu.max"]
         elif "cpu" in controllers.split(","):  # cgroup v1
-            top = CGROUPS / "cpu"
+            root = CGROUPS / "cpu"
             files = ["cpu.cfs_quota_us", "cpu.cfs_period_us"]
         else:
             continue
-        # A container may see its own group at the top, and nothing at the group's name.
+        # Try every ancestor, since in a container the group's files may be at the root.
         group = Path(name.lstrip("/"))
         for folder in (group, *group.parents):
-            text = " ".join(_read(top / folder / file) for file in files)
+            text = " ".join(_read(root / folder / file) for file in files)
             match text.split():
                 case [quota, period] if quota.isdecimal():  # "max" and "-1" mean no limit
                     yield int(quota) / int(period)

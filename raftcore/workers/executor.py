@@ -1,8 +1,7 @@
 """Worker processes as a `concurrent.futures.Executor`.
 
-They differ from a ProcessPoolExecutor as docs/decisions/checking.md says: a process that
-ends is replaced and fails only its own call, and `shutdown` ends the others whatever they are
-doing.
+Unlike in a ProcessPoolExecutor, a process that dies fails only its own call and is replaced, and
+`shutdown` can stop processes that are still busy. docs/decisions/checking.md has the reasons.
 """
 
 from collections.abc import Callable
@@ -36,8 +35,8 @@ class LocalProcesses(Executor):
         self._threads = ThreadPoolExecutor(count_cores(cores), "raft-worker")
         self._lock = Lock()
         self._workers: list[Worker] = []
-        self._idle: list[Worker] = []
-        self._closed = False
+        self._idle_workers: list[Worker] = []
+        self._is_closed = False
 
     def __repr__(self) -> str:
         return summary(self, workers_started=len(self._workers))
@@ -50,21 +49,21 @@ class LocalProcesses(Executor):
         return self._threads.submit(self._call, partial(work, *values, **named))
 
     def _call(self, work: Callable[[], T]) -> T:
-        worker = self._take()
+        worker = self._acquire_worker()
         try:
             return worker.call(work)
         finally:
             if worker.is_alive:
-                self._idle.append(worker)
+                self._idle_workers.append(worker)
 
-    def _take(self) -> Worker:
+    def _acquire_worker(self) -> Worker:
         with self._lock:
-            if self._closed:
+            if self._is_closed:
                 raise RuntimeError("these processes were shut down")
-            if not self._idle:
+            if not self._idle_workers:
                 self._workers.append(Worker())
                 return self._workers[-1]
-            return self._idle.pop()
+            return self._idle_workers.pop()
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Stop the processes.
@@ -77,7 +76,7 @@ class LocalProcesses(Executor):
         if wait and not cancel_futures:
             self._threads.shutdown()
         with self._lock:
-            self._closed = True
+            self._is_closed = True
         self._threads.shutdown(wait=False, cancel_futures=True)
         for worker in self._workers:
             worker.terminate()

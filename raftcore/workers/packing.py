@@ -29,37 +29,44 @@ def pack(work: object) -> bytes | None:
 
     Returns None if one of them can't be pickled.
     """
-    packed = BytesIO()
-    with ExitStack() as registered:  # the user may use cloudpickle too
+    buffer = BytesIO()
+    # The modules are unregistered afterwards, because the user may use cloudpickle too.
+    with ExitStack() as cleanup:
         for module in _user_modules():
             cloudpickle.register_pickle_by_value(module)
-            registered.callback(cloudpickle.unregister_pickle_by_value, module)
+            cleanup.callback(cloudpickle.unregister_pickle_by_value, module)
         try:
-            _Pickler(packed).dump(work)
+            _Pickler(buffer).dump(work)
         except Exception:  # noqa: BLE001  any object may refuse in its own way
             return None
-    return packed.getvalue()
+    return buffer.getvalue()
 
 
 @lru_cache(maxsize=1)  # a worker gets the same bytes with each call
 def unpack(packed: bytes) -> Any:
+    """Restore the object that `pack` has pickled."""
     return pickle.loads(packed)  # noqa: S301  our own parent packed it
 
 
 def _user_modules() -> Iterator[ModuleType]:
     """The user's modules that are written in Python, and that cloudpickle does not copy yet."""
-    copied = cloudpickle.list_registry_pickle_by_value()
+    registered_names = cloudpickle.list_registry_pickle_by_value()
     for name, module in list(sys.modules.items()):
         spec = getattr(module, "__spec__", None)
         is_python = spec and isinstance(spec.loader, SourceFileLoader | NamespaceLoader)
-        if is_python and module.__name__ == name and name not in copied and is_user_module(module):
+        if (
+            is_python
+            and module.__name__ == name
+            and name not in registered_names
+            and is_user_module(module)
+        ):
             yield module
 
 
 def _reduce_code(code: CodeType) -> tuple[object, ...]:
     """Pickle a code object as cloudpickle does, together with its file name."""
-    make, details = cloudpickle.Pickler.dispatch_table[CodeType](code)
-    return _code_of_file, (code.co_filename, make, details)
+    constructor, arguments = cloudpickle.Pickler.dispatch_table[CodeType](code)
+    return _code_of_file, (code.co_filename, constructor, arguments)
 
 
 class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
@@ -81,6 +88,6 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
 
 
 def _code_of_file(
-    filename: str, make: Callable[..., CodeType], details: tuple[object, ...]
+    filename: str, constructor: Callable[..., CodeType], arguments: tuple[object, ...]
 ) -> CodeType:
-    return make(*details).replace(co_filename=filename)
+    return constructor(*arguments).replace(co_filename=filename)

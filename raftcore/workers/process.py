@@ -39,7 +39,7 @@ class Worker:
     """The parent's end of a worker process."""
 
     def __init__(self) -> None:
-        # multiprocessing reads it, and %reset in a notebook deletes it
+        # multiprocessing needs `__main__.__spec__`, but %reset in a notebook deletes it.
         vars(sys.modules["__main__"]).setdefault("__spec__", None)
         self._connection, other_end = SPAWN.Pipe()
         self._process = SPAWN.Process(
@@ -48,11 +48,11 @@ class Worker:
         self._process.start()
         self._has_started = False
         """Whether the worker has sent anything. Its start has no time limit."""
-        other_end.close()  # now the end of the worker is seen here as the end of the stream
+        other_end.close()  # so that reading raises EOFError once the worker has exited
 
     def call(self, work: Callable[[], Result]) -> Result:
         """Call `work` in the process. Raises what it raised, WorkerLostError and BrokenExecutor."""
-        with suppress(OSError):  # it has ended, which the next line reports
+        with suppress(OSError):  # if the worker has exited, `_await_outcome` reports that
             self._connection.send(work)
         result, error = self._await_outcome()
         if error:
@@ -70,7 +70,7 @@ class Worker:
                     self._has_started = True
                     if outcome is not None:
                         return outcome
-                elif had_ended:  # on Windows, the pipe stays open if it ends while it starts
+                elif had_ended:  # on Windows, the pipe stays open if the worker dies at startup
                     raise self._exit_error()
             except (EOFError, OSError):
                 self._process.join()
@@ -84,14 +84,14 @@ class Worker:
         )
 
     def _exit_error(self) -> RuntimeError:
-        ended = f"a worker process ended with exit code {self._process.exitcode}"
+        message = f"a worker process ended with exit code {self._process.exitcode}"
         if not self._has_started:
             advice = 'in a script, put the call below `if __name__ == "__main__":`'
             return BrokenExecutor(
-                f"{ended}; {advice}. If it is already there, see what the process printed when it "
-                "started"
+                f"{message}; {advice}. If it is already there, see what the process printed when "
+                "it started"
             )
-        return WorkerLostError(f"{ended}; a rule called exit, or there was not enough memory")
+        return WorkerLostError(f"{message}; a rule called exit, or there was not enough memory")
 
     @property
     def is_alive(self) -> bool:
@@ -115,33 +115,36 @@ class Worker:
 
 
 def _serve(connection: Connection, cells: dict[str, str]) -> None:
+    """The worker's main loop: receive a function, call it, and send back the outcome."""
     # Ctrl-C reaches all processes of a terminal; the parent ends its workers.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    _let_system_exit_with_parent()
+    _ask_kernel_to_kill_when_orphaned()
     disable_breakpoints()
     PARENT_CELLS.update(cells)
-    sending = Lock()
-    working = Event()
-    Thread(target=_exit_with_parent, args=(connection, sending, working), daemon=True).start()
+    send_lock = Lock()
+    is_working = Event()
+    Thread(
+        target=_heartbeat_until_orphaned, args=(connection, send_lock, is_working), daemon=True
+    ).start()
     with suppress(EOFError, OSError):  # the parent has ended
         connection.send(None)
         while True:
             connection.poll(None)
-            working.set()  # before unpickling, whose imports can take long on a slow machine
+            is_working.set()  # before unpickling, whose imports can take long on a slow machine
             work = connection.recv()
             outcome = _outcome_of(work)
-            working.clear()
-            with sending:
+            is_working.clear()
+            with send_lock:
                 connection.send(outcome)
 
 
-def _let_system_exit_with_parent() -> None:
+def _ask_kernel_to_kill_when_orphaned() -> None:
     """Have Linux end this process with its parent.
 
-    No thread can do that while a rule holds the interpreter lock.
+    The heartbeat thread can't do that while a rule holds the interpreter lock.
 
-    The end of the parent closes a pipe, which then sends SIGIO. PR_SET_PDEATHSIG would already fire
-    when the starting thread ends.
+    When the parent exits, a pipe closes and sends SIGIO to this process. PR_SET_PDEATHSIG is not
+    suitable, because it fires as soon as the thread that started this process ends.
     """
     if sys.platform == "linux":
         import fcntl  # noqa: PLC0415  Windows has no such module
@@ -152,15 +155,15 @@ def _let_system_exit_with_parent() -> None:
         fcntl.fcntl(parent.sentinel, fcntl.F_SETFL, os.O_ASYNC)
 
 
-def _exit_with_parent(connection: Connection, sending: Lock, working: Event) -> None:
+def _heartbeat_until_orphaned(connection: Connection, send_lock: Lock, is_working: Event) -> None:
     """Send heartbeats while this process works, and end it when its parent process has ended."""
     parent = parent_process()
     assert parent
     with suppress(OSError):
         while parent.is_alive():
             parent.join(HEARTBEAT_S)
-            if working.is_set():
-                with sending:
+            if is_working.is_set():
+                with send_lock:
                     connection.send(None)
     os._exit(1)
 

@@ -116,7 +116,8 @@ __all__ = [
     "diff",
 ]
 
-# a live server needs no simulated cluster, and a cluster no pandas
+# These names are imported on first use, so that a live server does not load the simulator, and a
+# cluster does not load pandas.
 public_module(
     __name__,
     lazy={

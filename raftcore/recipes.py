@@ -50,7 +50,7 @@ class Recipe(Struct, frozen=True):
 
 
 RECIPES: dict[str, Recipe] = {}
-"""All recipes by name, those of a group one after the other."""
+"""All recipes by name. The recipes of a group are next to each other."""
 
 
 def recipe(
@@ -58,9 +58,9 @@ def recipe(
 ) -> Callable[[Callable[[], Cluster]], Callable[[], Cluster]]:
     """A decorator that adds a function to RECIPES."""
 
-    def add(cluster: Callable[[], Cluster]) -> Callable[[], Cluster]:
-        RECIPES[name] = Recipe(name, group, watch, cluster)
-        return cluster
+    def add(make_cluster: Callable[[], Cluster]) -> Callable[[], Cluster]:
+        RECIPES[name] = Recipe(name, group, watch, make_cluster)
+        return make_cluster
 
     return add
 
@@ -68,15 +68,15 @@ def recipe(
 def run_to_next_election(cluster: Cluster) -> None:
     """Run until shortly before a follower's election timer runs out.
 
-    What a crashed leader has sent arrives first, and restarts timers.
+    It first lets the last messages of a crashed leader arrive, since they restart the timers.
     """
     cluster.run_for(40)
-    timers = [
+    deadlines_ms = [
         server.timer_ms[1]
         for server in cluster.view.servers.values()
         if server.timer_ms and server.role is Role.FOLLOWER
     ]
-    cluster.run_to(min(timers) - BEFORE_TIMEOUT_MS)
+    cluster.run_to(min(deadlines_ms) - BEFORE_TIMEOUT_MS)
 
 
 # ---- elections
@@ -181,8 +181,8 @@ def minority_leader() -> Cluster:
 def one_way_partition() -> Cluster:
     cluster = led_by_s1()
     cluster.client("C1").set("x", 0)
-    for other in ("S2", "S3", "S4", "S5"):
-        cluster.set_link(other, "S1", up=False)
+    for follower in ("S2", "S3", "S4", "S5"):
+        cluster.set_link(follower, "S1", up=False)
     cluster.submit("SET x 1")
     return cluster
 
@@ -227,10 +227,10 @@ def late_entries() -> Cluster:
 
 
 def entries_in_flight(view: ClusterView) -> list[int]:
-    """The messages that bring new entries."""
+    """The ids of the AppendEntries in flight that carry entries."""
     return [
-        number
-        for number, sent in view.messages.items()
+        message_id
+        for message_id, sent in view.messages.items()
         if isinstance(sent.message, AppendEntries) and sent.message.entries
     ]
 

@@ -66,7 +66,7 @@ _TIMED_OUT = DeadlineReached(forced=True)
 
 
 class Raft(Protocol):
-    """What a server needs of its node: the built-in RaftNode, or the adapter of another Raft.
+    """A server's Raft: either the built-in RaftNode, or the adapter of another implementation.
 
     emits_timers: whether it emits TimerSet. Otherwise the server does that for each new deadline.
     """
@@ -76,11 +76,11 @@ class Raft(Protocol):
 
     @property
     def state(self) -> NodeState:
-        """Its role, log and clock."""
+        """The node's role, log and clock."""
 
     @property
     def hard_state(self) -> HardState:
-        """The term and the vote that it has asked to save."""
+        """The term and the vote that the node has asked to save."""
 
     def start(self, now_ms: float) -> Ready:
         """Start. This is called once, before the first step."""
@@ -95,14 +95,14 @@ class Raft(Protocol):
 class Server:
     """A server, started from the contents of its disk.
 
-    Raises CorruptLogError if they can't be trusted, DiskReadError if they can't be read, and
+    Raises CorruptLogError if the files can't be trusted, DiskReadError if they can't be read, and
     DiskFullError if they can't be rewritten. Data that was read may not be synced, so recovery
     writes it again, and nothing is answered before that is synced.
 
     bootstrap: the configuration until the disk contains one.
     draw: returns a random number in [0, 1) for each election timeout.
     send: sends messages from this server.
-    emit: receives events, or None.
+    emit: receives the server's events; None if nobody records them.
     on_halt: called with a reason when the server stops by itself.
     make_node: makes another Raft from the arguments of RaftNode; None for the built-in one.
 
@@ -212,7 +212,7 @@ class Server:
         self.applied_index: Index = 0
         """The last entry in the store. It is behind the node's `last_applied` during a sync."""
         self.reports_applied = True
-        """Whether each applied entry gets an event, which takes as long as applying it."""
+        """Whether to emit an event for each applied entry. That doubles the cost of applying."""
         self._snapshot_due = False
         """Whether to take a snapshot as soon as the server is neither syncing nor paused."""
         self._offered_index: Index = 0
@@ -239,7 +239,8 @@ class Server:
     def stop(self) -> None:
         """Stop, as in a crash of the process.
 
-        A requested membership change is not in the log yet, so only this server knows of it.
+        A requested membership change is reported as failed. It may not be in the log yet, so no
+        other server could report it.
         """
         if not self.alive:
             return
@@ -353,7 +354,8 @@ class Server:
             self._save(ready)
             if not self.alive:  # the disk is full: this step has no effect
                 return
-        if emit := self._emit:
+        emit = self._emit
+        if emit:
             for event in ready.events:
                 emit(event)
             if ready.deadline_ms != self._deadline_ms and not self.node.emits_timers:
@@ -371,13 +373,15 @@ class Server:
         self._held.append(ready)
 
     def _save(self, ready: Ready) -> None:
+        """Write a step's records to the log, without syncing. A full disk halts the server."""
         self._unsaved = True
         if ready.install:
-            # the snapshot contains these entries; reads may wait for them (thesis 6.4)
-            for earlier in self._held:
-                earlier.apply = ()
-                ready.reads = (*earlier.reads, *ready.reads)
-                earlier.reads = ()
+            # The snapshot already contains the entries that held Readys would apply. Their reads
+            # may depend on those entries, so they move after the snapshot (thesis 6.4).
+            for held_ready in self._held:
+                held_ready.apply = ()
+                ready.reads = (*held_ready.reads, *ready.reads)
+                held_ready.reads = ()
         try:
             for record in ready.save:
                 if type(record) is Checkpoint:
@@ -396,6 +400,7 @@ class Server:
         self._on_halt(self.id, reason)
 
     def _carry_out(self, ready: Ready) -> None:
+        """Do the part of a Ready that follows saving: send, install, apply, and answer reads."""
         if ready.send:
             self._send(self.id, ready.send)
         if ready.install:
@@ -409,7 +414,8 @@ class Server:
     def _install(self, snapshot: Snapshot) -> None:
         self._machine.restore(snapshot.data)
         self.applied_index = snapshot.last_included_index
-        self._applied_bytes = self._compared_bytes = 0
+        self._applied_bytes = 0
+        self._compared_bytes = 0
 
     def _serve(self, request: ClientRequest) -> None:
         """Answer a read from the store (thesis 6.4)."""
@@ -468,7 +474,7 @@ class Server:
         if self.applied_index - snapshot_index >= max_entries:
             self._snapshot_due = True
             return
-        # measuring the store is slow, so the log must have grown a lot since the last time
+        # Measuring the store is slow, so do it only if the log has grown a lot since the last time.
         if self._applied_bytes - self._compared_bytes < max_log_bytes(store_bytes=0):
             return
         self._compared_bytes = self._applied_bytes
@@ -500,7 +506,8 @@ class Server:
     def _schedule(self) -> None:
         """Start a due snapshot or sync, and set the wake-up time.
 
-        Deadlines mostly move to a later time. Then the wake-up that is already set checks again.
+        A deadline usually moves to a later time. The wake-up that is already scheduled is then
+        kept, and `_wake` schedules the next one.
         """
         if self._snapshot_due and self.alive and self._sync_phase != "syncing" and not self.paused:
             self._take_snapshot()
@@ -523,7 +530,8 @@ class Server:
     def _take_snapshot(self) -> None:
         self._snapshot_due = False
         self._offered_index = self.applied_index
-        self._applied_bytes = self._compared_bytes = 0
+        self._applied_bytes = 0
+        self._compared_bytes = 0
         snapshot = SnapshotReady(self.applied_index, self._snapshot_data())
         self._process_ready(self.node.step(snapshot, self._clock.now_ms))
 
@@ -544,10 +552,10 @@ class Server:
             raise RuleError(f"{sentence}; {advice} (defined in {place})")
         return data
 
-    def _disk_synced(self, kept: bool) -> None:
+    def _disk_synced(self, succeeded: bool) -> None:
         if not self.alive:
             return
-        if not kept:
+        if not succeeded:
             self._halt(
                 "its disk failed to sync (fsync reported an error): what was written may be lost, "
                 "and a later sync could report success "
@@ -557,19 +565,20 @@ class Server:
             return
         self._sync_phase = "synced"
         if self._emit:
-            saved = self.node.hard_state
+            hard_state = self.node.hard_state
             self._emit(
                 Synced(
                     self._clock.now_ms,
                     self.id,
-                    saved.current_term,
-                    saved.voted_for,
+                    hard_state.current_term,
+                    hard_state.voted_for,
                     self.node.state.log.last_index,
                 )
             )
         self._process_waiting()
 
     def _wake(self, at_ms: float) -> None:
+        """Handle a wake-up that was scheduled for `at_ms`."""
         if at_ms != self._wake_ms:  # replaced by an earlier wake-up
             return
         if at_ms < self._deadline_ms < inf and not self._inbox:  # the deadline has moved
@@ -592,15 +601,15 @@ class Server:
         """Carry out the held Readys, process the inbox, and only then check the deadline."""
         if self._sync_phase == "synced":
             self._sync_phase = "idle"
-            held = self._held
+            held_readys = self._held
             self._held = []
-            for ready in held:
+            for ready in held_readys:
                 self._carry_out(ready)
             self._process_ready(self.node.step(_SAVED, now_ms))
         if len(self._inbox) > 1:
-            batched = batch_requests(self._inbox)
+            stimuli = batch_requests(self._inbox)
             self._inbox.clear()
-            self._inbox += batched
+            self._inbox += stimuli
         while self._inbox and self.alive:
             self._process_ready(self.node.step(self._inbox.popleft(), now_ms))
         if self._deadline_ms <= now_ms and self.alive:
@@ -609,10 +618,10 @@ class Server:
 
 def batch_requests(stimuli: Iterable[Stimulus]) -> list[Stimulus]:
     """Combine consecutive client requests into a ProposalBatch, preserving the order."""
-    batched: list[Stimulus] = []
-    for kind, run in groupby(stimuli, type):
+    batches: list[Stimulus] = []
+    for kind, group in groupby(stimuli, type):
         if kind is ClientRequest:
-            batched.append(ProposalBatch(tuple(run)))  # type: ignore[arg-type]  # by `kind`
+            batches.append(ProposalBatch(tuple(group)))  # type: ignore[arg-type]  # by `kind`
         else:
-            batched += run
-    return batched
+            batches += group
+    return batches

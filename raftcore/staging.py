@@ -27,7 +27,7 @@ S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8
 """
 
 NO_TIMEOUTS = replace(FIGURE_2, election_timeout_ms=(600_000.0, 600_000.0))
-"""Figure 2, and no election timer runs out within a challenge: only a person starts elections."""
+"""Figure 2 with timeouts that outlast a challenge, so that only the user starts elections."""
 
 BY_HAND = Config(election_timeout_ms=(500_000, 900_000), heartbeat_ms=400_000)
 """The paper's Raft, without a timeout or a heartbeat for several simulated minutes."""
@@ -74,11 +74,11 @@ def cluster_with_leader(
     """
     config = with_settings(config, settings)
     cluster = Cluster(size, seed, config, rules)
-    chosen = f"S{cluster.scenario.seed % size + 1}"
+    leader = f"S{cluster.scenario.seed % size + 1}"
     shortest_ms, longest_ms = config.election_timeout_ms
     cluster.set_timers(
         {
-            name: min(shortest_ms, 800.0) if name == chosen else longest_ms
+            name: min(shortest_ms, 800.0) if name == leader else longest_ms
             for name in cluster.server_ids
         }
     )
@@ -88,7 +88,7 @@ def cluster_with_leader(
     )
     for number in range(1, clients + 1):
         cluster.client(f"C{number}").set("x", 0)
-    cluster.run_for(2 * config.heartbeat_ms)  # all know what is committed
+    cluster.run_for(2 * config.heartbeat_ms)  # until all servers know what is committed
     return cluster
 
 
@@ -189,5 +189,7 @@ def lose_answer(cluster: Cluster) -> None:
         cluster, lambda view: any(sent.target == "C1" for sent in view.messages.values())
     )
     cluster.drop_message(
-        next(number for number, sent in cluster.view.messages.items() if sent.target == "C1")
+        next(
+            message_id for message_id, sent in cluster.view.messages.items() if sent.target == "C1"
+        )
     )

@@ -105,10 +105,8 @@ def _exchange(folder: Path, names: Iterable[str], new_folder: Path, old_folder: 
                 elif target.is_symlink():
                     raise FileExistsError(EEXIST, "A symbolic link is in the way")
                 _copy_permissions(target, new_folder / name)
-                for source, destination in (
-                    (target, old_folder / name),
-                    (new_folder / name, target),
-                ):
+                moves = [(target, old_folder / name), (new_folder / name, target)]
+                for source, destination in moves:
                     if source.exists():
                         source.replace(destination)
                         undo.callback(destination.replace, source)

@@ -180,11 +180,9 @@ def _message_rescheduled(view: ClusterView, event: ev.MessageRescheduled) -> Clu
 
 
 def _without_hold(view: ClusterView, message_id: int) -> ClusterView:
-    return (
-        replace(view, held_ms=view.held_ms.delete(message_id))
-        if message_id in view.held_ms
-        else view
-    )
+    if message_id not in view.held_ms:
+        return view
+    return replace(view, held_ms=view.held_ms.delete(message_id))
 
 
 def _message_gone(view: ClusterView, event: ev.MessageDelivered | ev.MessageDropped) -> ClusterView:
@@ -385,9 +383,9 @@ def _with_history(fold: ClusterFold, fold_history: HistoryFold) -> ClusterFold:
     def fold_both(view: ClusterView, event: Event) -> ClusterView:
         old_history = view.entry_history
         new_history = None if old_history is None else fold_history(old_history, view, event)
-        return fold(
-            view if new_history is old_history else replace(view, entry_history=new_history), event
-        )
+        if new_history is not old_history:
+            view = replace(view, entry_history=new_history)
+        return fold(view, event)
 
     return fold_both
 

@@ -318,7 +318,8 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
     snapshots = tuple(
         candidate for candidate in server.snapshots if candidate.last_included_index <= base_index
     )
-    if event.snapshot and not (snapshots and snapshots[-1].last_included_index == base_index):
+    is_snapshot_known = snapshots and snapshots[-1].last_included_index == base_index
+    if event.snapshot and not is_snapshot_known:
         snapshots = (*snapshots, _snapshot_view(event.snapshot))
     snapshot = next(
         (candidate for candidate in snapshots if candidate.last_included_index == base_index), None

@@ -113,10 +113,8 @@ def mark_as_transferred(me: NodeState) -> None:
     `transferred`, so that the voters do not refuse them either.
     """
     me.leader_heard_ms = -inf
-    me.outbox = [
-        (
-            target,
-            replace(message, transferred=True) if isinstance(message, RequestVote) else message,
-        )
-        for target, message in me.outbox
-    ]
+    outbox = []
+    for target, message in me.outbox:
+        is_vote_request = isinstance(message, RequestVote)
+        outbox.append((target, replace(message, transferred=True) if is_vote_request else message))
+    me.outbox = outbox

@@ -35,7 +35,7 @@ def test_a_transition_is_chosen_and_taken_back(explorer: ModelExplorer) -> None:
     assert choices["choices"][0] == "S1 times out"
     ask(explorer, type="ChooseNext", index=0)
     assert explorer.model_path.view.servers["S1"].current_term == 1
-    assert explorer._choices.state["taken"] == ["S1 times out"]
+    assert explorer._choices.state["history"] == ["S1 times out"]
     assert explorer._choices.state["path"] == "[0]"
     ring = explorer._views[0]
     assert ring._latest_frame is not None
@@ -88,7 +88,7 @@ def test_an_action_on_a_message_chooses_its_transition() -> None:
     first, second = sorted(explorer.model_path.view.messages)
     ring._on_message(None, {"type": "ReleaseMessage", "message": second}, None)
     ring._on_message(None, {"type": "DropMessage", "message": first}, None)
-    assert explorer._choices.state["taken"][1:] == [
+    assert explorer._choices.state["history"][1:] == [
         "deliver RequestVote(term 1, last entry 0 of term 0) S1 -> S3",
         "lose RequestVote(term 1, last entry 0 of term 0) S1 -> S2",
     ]
@@ -108,7 +108,7 @@ def test_a_crash_loses_what_the_disk_has_not_synced() -> None:
     assert disks(ring) == [["has not synced"], [], []]
     ask(explorer, type="ChooseNext", index=0)
     assert disks(ring) == [[], [], []]
-    assert explorer._choices.state["taken"] == ["S1 times out", "S1's disk syncs"]
+    assert explorer._choices.state["history"] == ["S1 times out", "S1's disk syncs"]
     ring._on_message(None, {"type": "TimeOut", "server": "S1"}, None)
     assert explorer.model_path.view.servers["S1"].current_term == 2
     ring._on_message(None, {"type": "Crash", "server": "S1"}, None)

@@ -163,7 +163,7 @@ def all_texts(cluster: Cluster) -> str:
         view = trace.view_at(at_ms)
         texts |= {narrate(trace, trace.position_at(at_ms)).text, cluster_status(view).text}
         texts |= {why_no_leader(view), *(why_pending(view, it) for it in view.waiting)}
-        texts |= {row["sent"] for row in log_state(view, None)["servers"]}
+        texts |= {row["progress_tooltip"] for row in log_state(view, None)["servers"]}
         ring_state(view)
         for server in view.servers.values():
             if server.log.last_index:

@@ -136,7 +136,7 @@ interface LivePlotState {
 Attributes:
     from_ms, speed: From when, and how fast, the run plays to reach this step.
     entry: The index of the log entry that the step is about, or 0.
-    link: Where the whole lab opens at this step; "" for in place. */
+    link: The URL that opens the whole lab at this step, or "" if the lab opens in place. */
 interface StepState {
   at_ms: number;
   from_ms: number;
@@ -152,8 +152,9 @@ interface StepState {
 /** A story at one of its steps.
 
 Attributes:
-    mode: "" once an introduction has ended.
-    arrived: Whether the step's moment is shown. */
+    mode: "story" shows one step, "lab" the whole lab, and "introduction" a line of text in a
+        normal lab. It is "" if there is no story, or once an introduction has ended.
+    arrived: Whether the run has reached the moment that the step describes. */
 interface CaptionState {
   title: string;
   steps: StepState[];
@@ -165,6 +166,7 @@ interface CaptionState {
 /** A property and its verdict.
 
 Attributes:
+    about: An explanation of the property.
     at_ms: When it will be violated, if its state is "ahead". */
 interface InvariantState {
   name: string;
@@ -208,7 +210,13 @@ interface FindingState {
   events: EvidenceState[];
 }
 
-/** All verdicts up to the moment shown. */
+/** All verdicts up to the moment shown.
+
+Attributes:
+    history: The verdict on the linearizability of the clients' history.
+    broken: The violations to show with their evidence.
+    overdue: A liveness problem, if there is one.
+    unchecked: The lease reads that could not be checked, if there are any. */
 interface ChecksState {
   invariants: InvariantState[];
   history: InvariantState;
@@ -217,10 +225,15 @@ interface ChecksState {
   unchecked: FindingState | null;
 }
 
-/** The successors of a state of the model, and the path to it. */
+/** The successors of a state of the model, and the path to it.
+
+Attributes:
+    choices: A description of each step that is possible now.
+    history: A description of each step that has been taken.
+    path: The steps taken, as a Python list of the choices' indexes. */
 interface ChoicesState {
   choices: string[];
-  taken: string[];
+  history: string[];
   path: string;
   violation: string;
   notice: string;
@@ -251,7 +264,7 @@ Attributes:
     outcome: Such as "ok from S5".
     shortest_command: The command with its key, but without its values.
     notes: More about the outcome, the most important first. As many are shown as fit.
-    details: All of this, in which long values are shortened less. */
+    details: The full text, with long values shortened less than in `command`. */
 interface RequestState {
   client: string;
   status: "waiting" | "ok" | "not-ok";
@@ -288,9 +301,10 @@ interface CommandBarState {
   mistake_count: number;
 }
 
-/** A server's commit index, as steps: (from this moment on, the index or None while it is down).
+/** One server's line in the plot.
 
 Attributes:
+    commits: Pairs of a time and the commit index from then on, or None while it is down.
     restarts: When it started again, and with which index: 0, or that of its snapshot. */
 interface CommitLineState {
   server: string;
@@ -298,10 +312,12 @@ interface CommitLineState {
   restarts: [number, number][];
 }
 
-/** A CommitBar.
+/** A bar above the plot, for a leader or a fault (see models/commit_bars.py).
 
 Attributes:
-    end_ms: None while it lasts. */
+    end_ms: None if the bar has not ended yet.
+    labels: Alternative labels. The first one that fits is shown.
+    term, leader: None for a fault. */
 interface CommitBarState {
   begin_ms: number;
   end_ms: number | null;
@@ -346,7 +362,8 @@ interface TabState {
 /** The tabs, in order.
 
 Attributes:
-    feedback_run: The run's number if a user's rule differs from Raft's in it. */
+    feedback_run: The run's number if a user's rule differs from Raft's in that run, which
+        opens the Checks tab. Otherwise None. */
 interface DrawerState {
   tabs: TabState[];
   feedback_run: number | null;
@@ -356,6 +373,7 @@ interface DrawerState {
 
 Attributes:
     position: The event's position in the trace.
+    who: The servers and clients that the event concerns.
     refused: Whether it is a refusal or a lost message, for which the user can ask "Why?". */
 interface EventLine {
   position: number;
@@ -374,7 +392,7 @@ interface EventFeedState {
   playing: boolean;
 }
 
-/** A run of the lab, from `at_ms` of its parent to `end_ms`. */
+/** A run of the lab. It was forked from `parent` at `at_ms`, and lasts until `end_ms`. */
 interface BranchState {
   number: number;
   name: string;
@@ -389,12 +407,12 @@ interface DifferenceState {
   text: string;
 }
 
-/** All runs, if there are several. */
+/** The lab's runs in tree order. `branches` is empty if there is only one run. */
 interface ForkTreeState {
   branches: BranchState[];
   now_ms: number;
   selected: number;
-  compared: number | null;
+  compared_run: number | null;
   first_difference: DifferenceState | null;
 }
 
@@ -418,7 +436,8 @@ interface LinkState {
 
 Attributes:
     loss: The share of messages that are lost, from 0 to 1.
-    text: Whether the timing requirement is met (§5.6). */
+    has_fixed_timeouts: Whether the dials for timeouts are disabled, as they are for nodes.
+    text: A sentence on whether the timing requirement is met (§5.6). */
 interface TimingState {
   delay_ms: number[];
   loss: number;
@@ -442,11 +461,11 @@ interface LinksState {
   timing: TimingState;
 }
 
-/** An entry, wherever it is.
+/** A log entry. It is sent once, however many servers have it.
 
 Attributes:
     cell, line: Its command in a cell and in the list, each in two parts.
-    text: All that is known of it. */
+    text: Its full description, for tooltips. */
 interface EntryState {
   term: number;
   cell: [string, string];
@@ -466,10 +485,11 @@ interface SnapshotState {
 
 Attributes:
     lacks_majority: Whether it is a leader that can't commit.
-    commit: Its commit index; of a crashed server, the one that it had.
+    commit: Its commit index. For a crashed server, the one that it had before the crash.
     end_text: What the row says while its log ends left of the columns; "" if no log is longer.
     match, next: The latest leader's matchIndex and nextIndex for it.
-    sending, sent: How the leader replicates to it, in a word and in sentences. */
+    progress_state: How the leader replicates to it, such as "probe"; "" if not applicable.
+    progress_tooltip: The leader's progress for it, in sentences. */
 interface LogRowState {
   id: string;
   alive: boolean;
@@ -485,8 +505,8 @@ interface LogRowState {
   end_text: string;
   match: number | null;
   next: number | null;
-  sending: string;
-  sent: string;
+  progress_state: string;
+  progress_tooltip: string;
 }
 
 /** How many of the voters have the entry with this index and term. */
@@ -502,15 +522,15 @@ interface CopiesState {
 Attributes:
     begin, end: The first and the last index over all logs.
     newest: The end of the most up-to-date log (§5.4.1).
-    first_conflicts: The indexes at which other logs part from that one, in ascending order.
+    first_conflicts: The indexes at which other logs diverge from that log, in ascending order.
     leader: The latest leader, or "".
-    is_figure: Whether fillers show their term alone.
-    fate: The fate that matters most, or "".
-    fate_wordings: Increasingly short sentences about it.
+    is_figure: Whether no-ops and made-up commands show only their term, as in the paper.
+    fate: The most important fate of an entry, such as "will be overwritten", or "".
+    fate_wordings: Sentences about that fate, from longest to shortest.
     source: Whether the rows show the logs that the servers report, the logs that they have
         saved, or the entries that they have applied.
     copies: The number of replicas of each index that is not known to be committed.
-    notes: Of several that cover an entry, the first one applies. */
+    notes: Remarks on unusual entries. If several cover an entry, the first one applies. */
 interface LogSummary {
   begin: number;
   end: number;
@@ -533,7 +553,10 @@ Attributes:
     cells: For each server and each index of the window, a position in `entries`, or None.
     discontinuity: Counts the jumps in time and between runs.
     returns: Counts how often the logs have returned to the newest entry by themselves.
-    violated_index: The index of the latest violation that has one, or 0. */
+    can_ask: Whether a click on an uncommitted entry asks why it is not committed.
+    violated: The servers that are involved in a violation.
+    violated_index: The index of the latest violation that has one, or 0.
+    evidence: The violated properties that each entry shows, by server and then by index. */
 interface LogState {
   begin: number;
   end: number;
@@ -591,7 +614,7 @@ interface MessagesState {
   healthy_delay_ms: number[];
 }
 
-/** What has just happened, and what that is about.
+/** A sentence on what has just happened, and the things to highlight for it.
 
 Attributes:
     text: The sentence. If it is "", the status is shown instead.
@@ -660,7 +683,7 @@ interface OverviewState {
   marks: ([number, "fault" | "violation", string])[];
 }
 
-/** A peer's vote for a candidate: held, granted and on its way, refused, or none of these. */
+/** A peer's vote for a candidate: received ("held"), on its way ("flying"), refused or none. */
 interface VoteState {
   peer: string;
   state: "held" | "flying" | "refused" | "none";
@@ -673,7 +696,7 @@ interface ProgressState {
   next: number;
 }
 
-/** A disk's faults: in words, and one by one. */
+/** A disk's faults, both as texts and as one flag for each. */
 interface DiskFaultsState {
   faults: string[];
   slow: boolean;
@@ -693,7 +716,7 @@ Attributes:
     tally: How many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it asks
         for none.
     lacks_majority: Whether it leads but can't commit.
-    followed: The leader's replication progress for it.
+    progress: The leader's replication progress for it.
     uncompacted: Whether its log has applied entries. */
 interface ServerState {
   id: string;
@@ -715,13 +738,13 @@ interface ServerState {
   lease: number[] | null;
   lacks_majority: boolean;
   transfer: string | null;
-  followed: ProgressState | null;
+  progress: ProgressState | null;
   clock_rate: number;
   disk: DiskFaultsState;
   uncompacted: boolean;
 }
 
-/** A voter, and whether it counts. */
+/** A voter, and whether it counts towards the majority now. */
 interface QuorumMember {
   id: string;
   counts: boolean;
@@ -792,7 +815,8 @@ interface DropState {
 /** A client beside the ring.
 
 Attributes:
-    labels: Complete labels, the longest first.
+    labels: Alternative labels, the longest first. The first one that fits is shown.
+    about: A description for its tooltip.
     server: The server that has received its pending request, or that gave its latest answer.
     reaches: The servers to which its link is up in at least one direction. */
 interface ClientState {
@@ -808,8 +832,8 @@ interface ClientState {
 
 Attributes:
     reports_figure_2: Whether roles, votes and the meaning of messages are known.
-    sides: The servers that links connect; one side unless there is a partition.
-    chances: The servers that are marked, each with whether it can win the next election. */
+    sides: The groups of servers that can reach each other; one unless there is a partition.
+    chances: Pairs of a server and whether it can win the next election, where that is shown. */
 interface ClusterState {
   healthy_delay_ms: number[];
   healthy_loss: number;
@@ -861,10 +885,11 @@ interface RingState {
 /** The title of a run that is shown beside another one.
 
 Attributes:
-    end: The time of the run's end, if it is shown and the run is a recording or is behind the
-        other one; otherwise "". */
+    is_comparing: Whether two runs are shown. Otherwise the title is hidden.
+    end: A remark such as "ends at 900 ms" when a recording has ended, or when this run lags
+        behind the other one; otherwise "". */
 interface RunTitleState {
-  shown: boolean;
+  is_comparing: boolean;
   run: number;
   name: string;
   end: string;
@@ -874,6 +899,8 @@ interface RunTitleState {
 /** A client's session.
 
 Attributes:
+    number: The session's number, which is the index of the entry that opened it.
+    left_ms: The time until it expires.
     differing: The servers whose copy differs from the leader's. */
 interface SessionState {
   client: string;
@@ -956,6 +983,7 @@ interface ForkProgressState {
 /** Notices, and the cluster's state in words.
 
 Attributes:
+    question: The question whether to fork the run, or "".
     past: Whether an earlier moment is shown.
     unclear: Whether the line offers "Why?". */
 interface StatusState {
@@ -1023,7 +1051,7 @@ interface KeysRequest {
   opened: string | null;
 }
 
-/** What does not depend on the scroll position.
+/** The part of the stores' state that does not depend on the scroll position.
 
 Attributes:
     latest: The key that changed last. While a lab plays, it is up to a second old.

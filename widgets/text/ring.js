@@ -171,17 +171,17 @@ function voteKind(server) {
  * How the leader replicates to a server, or how long its own lease lasts.
  * @param {ServerState} server @param {number} now_ms
  */
-export function progressText({ followed, lease, transfer }, now_ms) {
+export function progressText({ progress, lease, transfer }, now_ms) {
   if (transfer) return `Is transferring its leadership to ${transfer}.`;
   if (lease)
     return now_ms < lease[1]
       ? `Its lease lasts ${Math.round(lease[1] - now_ms)} ms more.`
       : "Its lease has ended.";
-  if (!followed) return "";
-  const sending = SENDING[/** @type {keyof typeof SENDING} */ (followed.state)];
+  if (!progress) return "";
+  const sending = SENDING[/** @type {keyof typeof SENDING} */ (progress.state)];
   return (
-    `Its log matches the leader's up to ${followed.match}; next entry to send: ` +
-    `${followed.next}${sending}.`
+    `Its log matches the leader's up to ${progress.match}; next entry to send: ` +
+    `${progress.next}${sending}.`
   );
 }
 

@@ -38,10 +38,10 @@ ViewState: TypeAlias = Mapping[str, Any]
 
 
 def json_dict() -> "traitlets.Dict[str, Any]":
-    """A dict that is sent as one JSON text (view_loader.js).
+    """A dict trait that is sent as one JSON string, which view_loader.js decodes.
 
-    In any other dict ipywidgets searches for binary data, which takes longer than making the
-    state.
+    ipywidgets searches an ordinary dict for binary data, which takes longer than computing the
+    state itself.
     """
     return traitlets.Dict().tag(
         sync=True, to_json=lambda value, _: msgspec.json.encode(value).decode()
@@ -115,7 +115,7 @@ class View(BrowserWidget, FrameObserver):
         return False
 
     def return_to_newest(self) -> None:
-        """Stop showing older data: the person has submitted a command, or changed the run."""
+        """Scroll back to the newest data, after the user submits a command or switches runs."""
 
     def player_of(self, run: Run) -> Player:
         """The player to follow when the view is alone in a cell."""
@@ -126,13 +126,18 @@ class View(BrowserWidget, FrameObserver):
     def show(self, frame: Frame) -> None:
         """Compute the state for this frame, and send it to the browser if it has changed."""
         with self._lock:
-            before = self._latest_frame
+            previous = self._latest_frame
             self._latest_frame = frame
-            if before and (before.run, before.lab.submitted) != (frame.run, frame.lab.submitted):
+            if previous and (
+                previous.run != frame.run or previous.lab.submitted != frame.lab.submitted
+            ):
                 self.return_to_newest()
                 self._inputs = None
-            why = frame.lab.why
-            self.answer = {"question": why.question, "answer": why.answer} if why else {}
+            explanation = frame.lab.why
+            if explanation:
+                self.answer = {"question": explanation.question, "answer": explanation.answer}
+            else:
+                self.answer = {}
             inputs = self.inputs(frame)
             if inputs is None or inputs != self._inputs:
                 self.state = dict(self.view_state(frame))
@@ -164,7 +169,7 @@ class View(BrowserWidget, FrameObserver):
         self._static_output.flush()
 
     def end(self, reason: str) -> None:
-        """Show the reason over the last frame."""
+        """Show why no more frames will follow, and free the run's events."""
         self.ended = reason
         self.release_trace()
 
@@ -177,7 +182,7 @@ class View(BrowserWidget, FrameObserver):
     # ---- commands
 
     def on_command(self, callback: Callable[[UiCommand], None]) -> None:
-        """Call this with each command, on whichever thread the kernel receives it."""
+        """Register a callback for commands. It runs on the thread that receives the command."""
         self._callbacks.append(callback)
 
     def _handle(self, command: UiCommand) -> None:

@@ -1,6 +1,6 @@
 """A view's connection to browsers: it loads the script, receives messages and counts open copies.
 
-Nothing here knows of runs or frames.
+Runs and frames are handled by the subclass View, in base.py.
 """
 
 from abc import abstractmethod
@@ -36,13 +36,13 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
 
     def __init__(self) -> None:
         # The shared styles come first, so that a view's own styles can override them.
-        shared = heartbeat()
+        shared_heartbeat = heartbeat()
         code = view_code(type(self), self._script)
-        self._sending = RLock()
+        self._send_lock = RLock()
         self.add_traits(
             _esm=traitlets.Unicode(LOADER).tag(sync=True), _css=traitlets.Unicode("").tag(sync=True)
         )
-        super().__init__(code=code, heartbeat=shared)
+        super().__init__(code=code, heartbeat=shared_heartbeat)
         self._watchers: list[Callable[[bool], None]] = []
         self._open_copies: Counter[PageId] | None = None
         """How many copies of the view each page has open; None until that is known.
@@ -58,13 +58,13 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
 
     def _script(self) -> str:
         """The script that all widgets of this class share."""
-        return str(type(self)._esm)  # noqa: SLF001  an instance's own is the loader
+        return str(type(self)._esm)  # noqa: SLF001  an instance's `_esm` is only the loader
 
     def send_state(self, key: str | Iterable[str] | None = None) -> None:
         """Send these traits, or all of them, to the browser."""
-        # A browser that started late asks for all of them, on another thread than the player's.
-        # That answer must not arrive after a newer frame.
-        with self._sending:
+        # A browser that started late asks for all traits, and is answered outside the player's
+        # thread. The lock keeps that answer from arriving after a newer frame.
+        with self._send_lock:
             super().send_state(key)
 
     def on_watch(self, callback: Callable[[bool], None]) -> None:

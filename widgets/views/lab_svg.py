@@ -16,9 +16,9 @@ def lab_svg(view: ClusterView, plot: str = "") -> str:
     ring = ring_svg(view)
     logs = log_svg(view, LEFT_PX)
     ring_width, ring_height = size_of(ring)
-    centred = f'<g transform="translate({(LEFT_PX - ring_width) / 2:g},0)">{ring}</g>'
+    centred_ring = f'<g transform="translate({(LEFT_PX - ring_width) / 2:g},0)">{ring}</g>'
     return column(
-        side_by_side(picture(LEFT_PX, ring_height, centred), plot),
+        side_by_side(picture(LEFT_PX, ring_height, centred_ring), plot),
         side_by_side(picture(LEFT_PX, size_of(logs)[1], logs), stores_svg(view)),
     )
 

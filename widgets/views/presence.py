@@ -1,7 +1,8 @@
 """Which pages are connected to the kernel. A page is a notebook in one browser tab, until a reload.
 
-A closed tab or a killed browser says nothing, so pages answer a roll call (js/heartbeat.js). Once
-none does, time stops and the kernel sends nothing, since a server counts any message as activity.
+A closed tab or a killed browser sends no notice, so pages must answer a roll call
+(js/heartbeat.js). Once no page answers, time stops and the kernel sends nothing, because a Jupyter
+server counts any message as activity.
 """
 
 from collections.abc import Callable
@@ -36,7 +37,7 @@ class Presence:
         self._silence_s = 0
         """The seconds since any page was heard, or a cell was running."""
         self._page_silence_s: dict[PageId, int] = {}
-        """The same for each page that has not left."""
+        """The seconds since each page was heard. Pages that have left are removed."""
         self._suspended_players: set[Player] = set()
 
     @property

@@ -10,12 +10,12 @@ TITLE_PX = 18
 COLOURS = {"ink": INK, "soft": SOFT, "bad": BAD, "line": LINE, "paper": PANEL, "none": "none"}
 
 
-def shapes_svg(drawn: Picture) -> str:
+def shapes_svg(drawing: Picture) -> str:
     """The picture below its title."""
-    title = text(MARGIN_PX, 14, drawn.title, bold=True, anchor="start")
-    shapes = [*map(_box, drawn.boxes), *map(_disc, drawn.discs), *map(_text, drawn.texts)]
+    title = text(MARGIN_PX, 14, drawing.title, bold=True, anchor="start")
+    shapes = [*map(_box, drawing.boxes), *map(_disc, drawing.discs), *map(_text, drawing.texts)]
     content = f'<g transform="translate(0,{TITLE_PX})">{"".join(shapes)}</g>'
-    return picture(drawn.width, TITLE_PX + drawn.height + 4, title, content)
+    return picture(drawing.width, TITLE_PX + drawing.height + 4, title, content)
 
 
 def _colour(colour: Colour) -> str:

@@ -2,8 +2,8 @@
 
 There is one for the kernel's heartbeat and the basic styles, and one for each view class's script.
 
-The browser keeps the script of each view that ever was in the page, so a view's own script must be
-small.
+The browser keeps the script of every view that has ever been in the page. So each view has only a
+small loader, and the real script is shared by its class.
 """
 
 import time
@@ -19,7 +19,10 @@ from widgets.jupyter.updatable_output import refresh_output
 from widgets.views.presence import can_hear_pages, presence
 
 LOADER = read_assets("js/dist/view_loader.js")
-"""The script of each view's model. With it, a model survives a slow start."""
+"""The small script that each view has itself. It loads the script of the view's class.
+
+With it, a view's model survives a slow start.
+"""
 
 ROLL_CALL_INTERVAL_S = 3
 
@@ -27,7 +30,7 @@ ROLL_CALL_INTERVAL_S = 3
 class Heartbeat(AnyWidget):
     """Shows the pages that the kernel is alive, and asks whether they are still there.
 
-    Also has the styles that all views share.
+    It also carries the styles that all views share.
 
     Attributes:
         second: Changes once a second while a view is open.
@@ -70,15 +73,15 @@ def heartbeat() -> Heartbeat:
     return _models[Heartbeat]
 
 
-def view_code(kind: type[AnyWidget], script: Callable[[], str]) -> AnyWidget:
+def view_code(widget_class: type[AnyWidget], script: Callable[[], str]) -> AnyWidget:
     """The model with the script and the styles of a view class, created on first use."""
-    if not _is_open(kind):
-        assets = {name: getattr(kind, name) for name in ("_css", "__module__")}
+    if not _is_open(widget_class):
+        assets = {name: getattr(widget_class, name) for name in ("_css", "__module__")}
         assets["_esm"] = script()
-        _models[kind] = type(kind.__name__, (AnyWidget,), assets)()
-    return _models[kind]
+        _models[widget_class] = type(widget_class.__name__, (AnyWidget,), assets)()
+    return _models[widget_class]
 
 
-def _is_open(kind: type[AnyWidget]) -> bool:
+def _is_open(widget_class: type[AnyWidget]) -> bool:
     """False before the first use, and after Widget.close_all()."""
-    return kind in _models and _models[kind].comm is not None
+    return widget_class in _models and _models[widget_class].comm is not None

@@ -1,9 +1,9 @@
 """The static picture that a notebook shows without a kernel.
 
-It is an output of its own after the widget, whose style hides it.
+It is a separate output after the widget, and the widget's style hides it.
 
 Without a kernel, a reopened notebook shows only "model not found" for a widget. The widget comes
-first, because JupyterLab shows the first line of a collapsed output, and that of an SVG is markup.
+first because JupyterLab shows the first line of a collapsed output, which for an SVG is markup.
 """
 
 from collections.abc import Callable
@@ -32,22 +32,24 @@ NO_KERNEL_TEXT = (
 class StaticOutput(FrameObserver):
     """An SVG that is updated from the latest frame, wherever it was displayed.
 
-    `name` is for its text form.
+    Args:
+        draw: Makes the SVG for a moment of the run.
+        name: The view's name, for the output's plain text.
     """
 
     def __init__(self, draw: Callable[[ClusterView], str], name: str) -> None:
         self._draw = draw
         self._name = name
         self._output = UpdatableOutput()
-        self._latest: Frame | None = None
-        self._drawn: Frame | None = None
-        self._drawn_at = 0
+        self._latest_frame: Frame | None = None
+        self._drawn_frame: Frame | None = None
+        self._drawn_at_beat = 0
         """The number of the heartbeat that last updated the picture."""
         self._svg = ""
         """The picture that the notebook has now."""
 
     def display(self, view: ClusterView) -> None:
-        """Display it in the cell that runs."""
+        """Display the picture in the running cell."""
         self._svg = self._draw(view)
         self._output.display(self._bundle(view))
         cell_outputs.call_after_cells(_flush_paused_players)
@@ -57,29 +59,30 @@ class StaticOutput(FrameObserver):
 
     def show(self, frame: Frame) -> None:
         """Draw this frame with the next heartbeat."""
-        self._latest = frame
+        self._latest_frame = frame
 
     def beat(self, count: int) -> None:
         """Draw the latest frame: at once if paused, otherwise every UPDATE_INTERVAL_S."""
-        latest = self._latest
-        is_due = count - self._drawn_at >= UPDATE_INTERVAL_S
-        if latest and (is_due or not latest.lab.playing):
+        frame = self._latest_frame
+        is_due = count - self._drawn_at_beat >= UPDATE_INTERVAL_S
+        if frame and (is_due or not frame.lab.playing):
             self.flush()
-            self._drawn_at = count
+            self._drawn_at_beat = count
 
     def end(self, _reason: str) -> None:
-        """Draw the last frame, and keep none."""
+        """Draw the last frame, and release it."""
         self.flush()
-        self._latest = self._drawn = None
+        self._latest_frame = None
+        self._drawn_frame = None
 
     def flush(self) -> None:
-        """Draw the latest frame, unless it is drawn."""
-        frame = self._latest
-        if not self._output.is_displayed or frame is None or frame is self._drawn:
+        """Draw the latest frame, unless it has already been drawn."""
+        frame = self._latest_frame
+        if not self._output.is_displayed or frame is None or frame is self._drawn_frame:
             return
-        self._drawn = frame
+        self._drawn_frame = frame
         svg = self._draw(frame.view)
-        if svg != self._svg:  # a story's picture has all its steps, and rarely changes
+        if svg != self._svg:  # A story's picture shows all its steps, so it rarely changes.
             self._svg = svg
             self._output.update(self._bundle(frame.view))
 

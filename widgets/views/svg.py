@@ -9,8 +9,6 @@ from collections.abc import Iterable
 from html import escape
 from textwrap import wrap
 
-from raftcore.trace.view import ServerView
-
 INK = "#1f2933"
 SOFT = "#67727e"
 LINE = "#dfe3e8"
@@ -50,44 +48,44 @@ Point = tuple[float, float]
 
 def picture(width: float, height: float, *shapes: str) -> str:
     """An SVG with a background. Characters that XML can't contain become U+FFFD."""
-    ground = f'<rect width="{width:g}" height="{height:g}" fill="{PANEL}"/>'
+    background = f'<rect width="{width:g}" height="{height:g}" fill="{PANEL}"/>'
     size = f'width="{width:g}" height="{height:g}" viewBox="0 0 {width:g} {height:g}"'
     content = _NOT_XML.sub("\ufffd", "".join(shapes))
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg" {size} '
-        f'font-family="{FONT}">{STYLE}{ground}{content}</svg>'
+        f'font-family="{FONT}">{STYLE}{background}{content}</svg>'
     )
 
 
 def size_of(svg: str) -> Point:
     """The width and the height of a `picture`."""
-    found = _SIZE.search(svg)
-    assert found
-    return float(found[1]), float(found[2])
+    match = _SIZE.search(svg)
+    assert match
+    return float(match[1]), float(match[2])
 
 
 def column(*pictures: str) -> str:
     """These pictures from top to bottom. Empty strings are left out."""
     width = height = 0.0
-    placed = []
-    for one in filter(None, pictures):
-        placed.append(f'<g transform="translate(0,{height:g})">{one}</g>')
-        own_width, own_height = size_of(one)
-        width = max(width, own_width)
-        height += own_height
-    return picture(width, height, *placed)
+    groups = []
+    for svg in filter(None, pictures):
+        groups.append(f'<g transform="translate(0,{height:g})">{svg}</g>')
+        svg_width, svg_height = size_of(svg)
+        width = max(width, svg_width)
+        height += svg_height
+    return picture(width, height, *groups)
 
 
 def side_by_side(*pictures: str) -> str:
     """These pictures from left to right. Empty strings are left out."""
     width = height = 0.0
-    placed = []
-    for one in filter(None, pictures):
-        placed.append(f'<g transform="translate({width:g},0)">{one}</g>')
-        own_width, own_height = size_of(one)
-        width += own_width
-        height = max(height, own_height)
-    return picture(width, height, *placed)
+    groups = []
+    for svg in filter(None, pictures):
+        groups.append(f'<g transform="translate({width:g},0)">{svg}</g>')
+        svg_width, svg_height = size_of(svg)
+        width += svg_width
+        height = max(height, svg_height)
+    return picture(width, height, *groups)
 
 
 def html_image(svg: str, description: str) -> str:
@@ -107,7 +105,7 @@ def html_image(svg: str, description: str) -> str:
 
 
 class StaticPicture:
-    """A picture that a notebook shows. data: the SVG."""
+    """A picture that a notebook can show. `data` is the SVG."""
 
     def __init__(self, data: str) -> None:
         self.data = data
@@ -162,11 +160,6 @@ def stroke(start: Point, end: Point, **paint: object) -> str:
     )
 
 
-def faded(server: ServerView, *shapes: str) -> str:
-    """These shapes, pale if the server is crashed."""
-    return "".join(shapes) if server.alive else f'<g opacity="0.55">{"".join(shapes)}</g>'
-
-
 def attributes(paint: dict[str, object]) -> str:
     """SVG attributes, each after a space. A name such as stroke_width becomes stroke-width."""
     return "".join(
@@ -176,13 +169,13 @@ def attributes(paint: dict[str, object]) -> str:
 
 def text_svg(lines: Iterable[str]) -> str:
     """Lines of text, wrapped; the first one is bold."""
-    wrapped = [
+    rows = [
         (number == 0, part)
         for number, line in enumerate(lines)
         for part in wrap(line, LINE_LENGTH) or [""]
     ]
-    drawn = [
+    texts = [
         text(8, 18 + 18 * row, part, size=13, bold=bold, anchor="start")
-        for row, (bold, part) in enumerate(wrapped)
+        for row, (bold, part) in enumerate(rows)
     ]
-    return picture(820, 10 + 18 * len(wrapped), *drawn)
+    return picture(820, 10 + 18 * len(rows), *texts)

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { noteWordings } from "../../../widgets/text/ring.js";
 import {
-  apart,
   boxAround,
+  distanceBetween,
   distanceTo,
+  insetBox,
   overlap,
-  shrunk,
 } from "../../../widgets/views/ring/geometry.js";
 import { reservedBoxes, ringLayout, sideOf } from "../../../widgets/views/ring/layout.js";
 import { placeNotes } from "../../../widgets/views/ring/notes.js";
@@ -61,11 +61,13 @@ function nothingTouches({ ring }) {
   const { positions, disc } = ring;
   const boxes = reservedBoxes(ring);
   return (
-    pairs([...positions.values()]).every(([one, other]) => apart(one, other) > 2 * disc + 6) &&
+    pairs([...positions.values()]).every(
+      ([one, other]) => distanceBetween(one, other) > 2 * disc + 6,
+    ) &&
     pairs(boxes).every(([one, other]) => overlap(one, other) === 0) &&
     [...positions].every(
       ([id, point]) =>
-        isIn(point, shrunk(sideOf(ring, id).box, ring.edge, ring.edge)) &&
+        isIn(point, insetBox(sideOf(ring, id).box, ring.edge, ring.edge)) &&
         boxes.every((box) => distanceTo(point, box) > disc),
     )
   );

@@ -159,7 +159,7 @@ def test_a_title_has_the_run_and_whether_its_end_is_shown():
     end = RunTitle().view_state(Frame(view=view, lab=lab, run=2))
     past = RunTitle().view_state(Frame(view=view, lab=lab, run=1, past=True))
     recording = RunTitle().view_state(Frame(view=view, lab=lab, run=1, can_continue=False))
-    assert not alone["shown"]
+    assert not alone["is_comparing"]
     assert (end["name"], end["end"], end["selected"]) == (
         "S1 crashed at 400 ms",
         "",

@@ -105,10 +105,11 @@ def test_the_progress_of_each_follower_is_explained():
     leader = server("S1", 2, Role.LEADER, leader="S1", progress=progress)
     rows = drawn(cluster_view(leader, *(server(f"S{place}", 2) for place in (2, 3, 4))))["servers"]
 
-    assert [row["sending"] for row in rows] == ["", "probe", "replicate", "snapshot"]
+    assert [row["progress_state"] for row in rows] == ["", "probe", "replicate", "snapshot"]
     assert [(row["match"], row["next"]) for row in rows] == [(None, None), (1, 5), (1, 5), (1, 5)]
     assert all(
-        "next entry to send: 5. S1 sends " in row["sent"] and row["sent"].endswith(").")
+        "next entry to send: 5. S1 sends " in row["progress_tooltip"]
+        and row["progress_tooltip"].endswith(").")
         for row in rows[1:]
     )
 

@@ -137,8 +137,8 @@ def test_a_leader_has_its_lease_its_followers_progress_and_its_transfer():
 
     assert servers["S1"]["lease"] == [990.0, 1_100.0]
     assert servers["S1"]["transfer"] == "S2"
-    assert servers["S3"]["followed"] == {"state": "probe", "match": 0, "next": 2}
-    assert servers["S1"]["followed"] is None
+    assert servers["S3"]["progress"] == {"state": "probe", "match": 0, "next": 2}
+    assert servers["S1"]["progress"] is None
 
 
 def test_a_leader_that_reaches_no_majority_lacks_it():

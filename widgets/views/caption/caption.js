@@ -1,5 +1,5 @@
-// A story's caption, with Back, Next and the way out. stage.css arranges the lab by the
-// attributes that this view gives it.
+// A story's caption, with buttons to go back, go on and leave the story. This view also sets
+// attributes on the lab, which stage.css uses to arrange it.
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { keepOnePane } from "../../js/one_pane.js";
@@ -11,7 +11,7 @@ import { STORY } from "../../text/views.js";
 
 const SWIPE_PX = 50;
 
-/** By how many steps a key moves. Presentation remotes send PageDown and PageUp. */
+/** How many steps each key moves. Presentation remotes send PageDown and PageUp. */
 const MOVES = new Map([
   ["ArrowRight", 1],
   ["PageDown", 1],
@@ -31,8 +31,8 @@ class Caption {
     this.root = root;
     this.send = send;
     this.isHighlighting = false;
-    this.index = 0; // ahead of the state's while the kernel has not answered
-    const act = (/** @type {string} */ name, /** @type {() => void} */ onclick) => ({
+    this.index = 0; // This is ahead of state.index until the kernel answers.
+    const actionAttributes = (/** @type {string} */ name, /** @type {() => void} */ onclick) => ({
       "data-do": `story-${name}`,
       onclick,
     });
@@ -40,20 +40,23 @@ class Caption {
     this.link = html("a", { "data-do": "story-link", target: "_top" }, STORY.leave);
     this.leave = button(
       root.closest(".replay") ? STORY.leaveForReplay : STORY.leave,
-      act("leave", () => send({ type: "LeaveStory" })),
+      actionAttributes("leave", () => send({ type: "LeaveStory" })),
     );
     this.resume = button(
       STORY.resume,
-      act("resume", () => this.go(this.index, false)),
+      actionAttributes("resume", () => this.go(this.index, false)),
     );
     this.back = button(
       STORY.back,
-      act("back", () => this.move(-1)),
+      actionAttributes("back", () => this.move(-1)),
     );
-    this.next = button(STORY.next, { class: "rl-main", ...act("next", () => this.move(1)) });
+    this.next = button(STORY.next, {
+      class: "rl-main",
+      ...actionAttributes("next", () => this.move(1)),
+    });
     this.count = html("span", { class: "rl-count" });
     this.progress = html("div", { class: "rl-progress", "aria-hidden": "true" });
-    // all captions lie on top of each other, so that the longest one sets the height
+    // All captions are stacked in one cell, so the longest one sets the height.
     this.texts = html("div", { class: "rl-texts", "aria-hidden": "true" });
     this.spoken = html("p", { class: "rl-spoken", role: "status" });
     const turn = html("div", { class: "rl-turn" }, this.back, this.count, this.next);
@@ -62,43 +65,46 @@ class Caption {
       html("div", { class: "rl-sheet" }, this.title, this.progress, this.texts, turn, out),
       this.spoken,
     );
-    this.listening = new AbortController();
-    this.listen({ capture: true, signal: this.listening.signal });
-    // the first state may come before the view is in its lab
-    this.observer = new ResizeObserver(() => requestAnimationFrame(() => this.directLab()));
+    this.listenerController = new AbortController();
+    this.listen({ capture: true, signal: this.listenerController.signal });
+    // The first state may arrive before the view has been placed in its lab.
+    this.observer = new ResizeObserver(() => requestAnimationFrame(() => this.updateLab()));
     this.observer.observe(root);
-    // a story hides the playback bar, which does this in other labs
+    // In other labs the playback bar calls keepOnePane, but a story hides that bar.
     this.leavePane = keepOnePane(model, root);
   }
 
   /** @param {AddEventListenerOptions} options */
   listen(options) {
-    /** The story's mode if the event is meant for it. An exported page has nothing else. */
+    /** The story's mode, or "" to ignore an event from another part of the notebook. */
     const modeFor = (/** @type {any} */ { target }) =>
       this.root.closest(".rl-lab")?.contains(target) || this.root.closest(".replay")
         ? this.state?.mode
         : "";
     /** @type {PointerEvent | null} */
     let touch = null;
-    const press = (/** @type {PointerEvent} */ event) => {
+    const onPointerDown = (/** @type {PointerEvent} */ event) => {
       const mode = modeFor(event);
-      // Any other click ends an introduction, even one that only selects something.
+      // Any click except on Maximise ends an introduction, even one that only selects something.
       const maximises = /** @type {Element} */ (event.target).closest("[data-do=maximise]");
       if (mode === "introduction" && !maximises) this.send({ type: "Dismiss" });
-      touch = mode === "story" && event.pointerType !== "mouse" && event.isPrimary ? event : null;
+      const isTouch = event.pointerType !== "mouse" && event.isPrimary;
+      touch = mode === "story" && isTouch ? event : null;
     };
-    const release = (/** @type {PointerEvent} */ event) => {
+    const onPointerUp = (/** @type {PointerEvent} */ event) => {
       if (modeFor(event) !== "story") return;
       this.root.focus({ preventScroll: true });
-      const [across, down] = touch ? [touch.x - event.x, touch.y - event.y] : [0, 0];
-      if (Math.abs(across) > Math.max(SWIPE_PX, Math.abs(down))) this.move(Math.sign(across));
+      const dx = touch ? touch.x - event.x : 0;
+      const dy = touch ? touch.y - event.y : 0;
+      if (Math.abs(dx) > Math.max(SWIPE_PX, Math.abs(dy))) this.move(Math.sign(dx));
       touch = null;
     };
-    const type = (/** @type {KeyboardEvent} */ event) =>
-      modeFor(event) === "story" && this.handleKey(event);
-    addEventListener("pointerdown", press, options);
-    addEventListener("pointerup", release, options);
-    addEventListener("keydown", type, options);
+    const onKeyDown = (/** @type {KeyboardEvent} */ event) => {
+      if (modeFor(event) === "story") this.handleKey(event);
+    };
+    addEventListener("pointerdown", onPointerDown, options);
+    addEventListener("pointerup", onPointerUp, options);
+    addEventListener("keydown", onKeyDown, options);
   }
 
   /** The lab's own keys do nothing in a story. @param {KeyboardEvent} event */
@@ -115,8 +121,8 @@ class Caption {
   /** @param {number} steps */
   move(steps) {
     const index = Math.max(0, Math.min(this.index + steps, this.state.steps.length - 1));
-    const mayMove = !matchMedia("(prefers-reduced-motion: reduce)").matches;
-    if (index !== this.index) this.go(index, steps === 1 && mayMove);
+    const mayAnimate = !matchMedia("(prefers-reduced-motion: reduce)").matches;
+    if (index !== this.index) this.go(index, steps === 1 && mayAnimate);
   }
 
   /** @param {number} index @param {boolean} play */
@@ -127,15 +133,16 @@ class Caption {
 
   /** @param {CaptionState} state */
   update(state) {
-    const before = this.state;
+    const previous = this.state;
     this.state = state;
     this.index = state.index;
     const { steps, index, mode, arrived } = state;
-    const hadFocus = this.root.contains(document.activeElement); // perhaps on a button that goes
+    // The button that has the focus may be about to disappear.
+    const hadFocus = this.root.contains(document.activeElement);
     setAttributes(this.root, { hidden: !mode, "data-arrived": arrived });
     for (const name of ["story", "lab", "introduction"])
       this.root.classList.toggle(`rl-mode-${name}`, name === mode);
-    this.directLab();
+    this.updateLab();
     if (!mode) return;
     const step = steps[index];
     setAttributes(this.title, { text: state.title });
@@ -143,14 +150,14 @@ class Caption {
     setAttributes(this.link, { hidden: !step.link, href: step.link || null });
     setAttributes(this.leave, { hidden: mode !== "story" || step.link !== "" });
     setAttributes(this.resume, { hidden: mode !== "lab" });
-    // not `disabled`, which would take the focus away
+    // The `disabled` attribute would take the focus away from the button.
     setAttributes(this.back, { "aria-disabled": String(index === 0) });
     setAttributes(this.next, { "aria-disabled": String(index === steps.length - 1) });
     const place = STORY.place(index + 1, steps.length);
     const text = mode === "lab" ? step.task || step.caption : `${step.caption} ${step.task}`;
     setAttributes(this.spoken, { text: `${place} ${text}` });
     this.drawSteps();
-    if (mode !== before?.mode && hadFocus) this.root.focus({ preventScroll: true });
+    if (mode !== previous?.mode && hadFocus) this.root.focus({ preventScroll: true });
   }
 
   drawSteps() {
@@ -177,7 +184,7 @@ class Caption {
   }
 
   /** Tells the lab the mode, which parts the step shows, and what it highlights. */
-  directLab() {
+  updateLab() {
     const lab = this.root.closest(".rl-lab");
     if (!lab || !this.state) return;
     const { steps, index, mode } = this.state;
@@ -188,16 +195,16 @@ class Caption {
 
   highlight() {
     const { steps, index, mode, arrived } = this.state;
-    const isTrue = mode === "introduction" || (mode === "story" && arrived);
-    const { servers = [], entry = 0 } = isTrue ? steps[index] : {};
-    // in the whole lab, the narration highlights
-    if (isTrue || this.isHighlighting)
+    const captionApplies = mode === "introduction" || (mode === "story" && arrived);
+    const { servers = [], entry = 0 } = captionApplies ? steps[index] : {};
+    // While the whole lab is shown, the narration decides what is highlighted.
+    if (captionApplies || this.isHighlighting)
       shareInLab(this.root, "rl-highlight", { servers, entry: { servers, index: entry } });
-    this.isHighlighting = isTrue;
+    this.isHighlighting = captionApplies;
   }
 
   stop() {
-    this.listening.abort();
+    this.listenerController.abort();
     this.observer.disconnect();
     this.leavePane();
   }

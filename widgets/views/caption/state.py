@@ -9,7 +9,7 @@ class StepState(TypedDict):
     Attributes:
         from_ms, speed: From when, and how fast, the run plays to reach this step.
         entry: The index of the log entry that the step is about, or 0.
-        link: Where the whole lab opens at this step; "" for in place.
+        link: The URL that opens the whole lab at this step, or "" if the lab opens in place.
     """
 
     at_ms: float
@@ -27,8 +27,9 @@ class CaptionState(TypedDict):
     """A story at one of its steps.
 
     Attributes:
-        mode: "" once an introduction has ended.
-        arrived: Whether the step's moment is shown.
+        mode: "story" shows one step, "lab" the whole lab, and "introduction" a line of text in a
+            normal lab. It is "" if there is no story, or once an introduction has ended.
+        arrived: Whether the run has reached the moment that the step describes.
     """
 
     title: str

@@ -1,5 +1,5 @@
-// The checks: violations with their evidence, what is overdue, and all properties with their
-// verdicts. A click on one explains it.
+// The checks panel: violations with their evidence, overdue progress, and every property with its
+// verdict. Clicking a property shows its explanation.
 
 import { button, clockText, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -45,19 +45,20 @@ class ChecksPanel {
 
   /** @param {ChecksState} state */
   update({ invariants, history, broken, overdue, unchecked }) {
-    const kept = invariants.map((invariant) => ({ invariant, key: invariant.name }));
+    const invariantRows = invariants.map((invariant) => ({ invariant, key: invariant.name }));
     reconcile(
       this.properties,
-      [...kept, { invariant: history, key: "history" }],
+      [...invariantRows, { invariant: history, key: "history" }],
       ({ key }) => key,
       makeInvariant,
-      (item, { invariant }) => updateInvariant(item, invariant),
+      (row, { invariant }) => updateInvariant(row, invariant),
     );
     this.refreshTabStop();
     reconcile(
       this.broken,
       broken,
-      (violation) => JSON.stringify(violation), // another try may differ at the same moment
+      // The key is the whole violation, because another attempt may differ at the same moment.
+      (violation) => JSON.stringify(violation),
       (violation) => this.makeViolation(violation),
     );
     this.updateFinding(this.overdue, "rl-overdue", overdue);
@@ -113,19 +114,19 @@ class ChecksPanel {
 }
 
 function makeInvariant() {
-  const about = html("p", { class: "rl-about", hidden: true });
+  const explanation = html("p", { class: "rl-about", hidden: true });
   const onclick = () => {
-    about.hidden = !about.hidden;
-    setAttributes(node, { "aria-expanded": String(!about.hidden) });
+    explanation.hidden = !explanation.hidden;
+    setAttributes(node, { "aria-expanded": String(!explanation.hidden) });
   };
   const sign = html("i", { "aria-hidden": "true" });
   const node = button("", { "aria-expanded": "false", onclick }, sign, html("span"));
-  return html("li", {}, node, about);
+  return html("li", {}, node, explanation);
 }
 
-/** @param {Element} item @param {InvariantState} invariant */
-function updateInvariant(item, { name, about, state, at_ms = 0 }) {
-  const [node, explanation] = item.children;
+/** @param {Element} row @param {InvariantState} invariant */
+function updateInvariant(row, { name, about, state, at_ms = 0 }) {
+  const [node, explanation] = row.children;
   setAttributes(explanation, { text: about });
   const verdict = state === "ahead" ? `is violated at ${clockText(at_ms)}` : VERDICTS[state];
   const label = `${name} ${verdict}`;
@@ -136,8 +137,8 @@ function updateInvariant(item, { name, about, state, at_ms = 0 }) {
   });
   const [sign, text] = node.children;
   setAttributes(sign, { text: SIGNS[state] });
-  const shown = state === "skipped" ? `Not checked: ${name}` : name;
-  setAttributes(text, { text: state === "ahead" ? label : shown });
+  const title = state === "skipped" ? `Not checked: ${name}` : name;
+  setAttributes(text, { text: state === "ahead" ? label : title });
 }
 
 export default defineView("checks", (root, send) => new ChecksPanel(root, send));

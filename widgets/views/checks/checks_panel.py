@@ -32,7 +32,7 @@ from widgets.views.checks.state import (
     ViolationState,
 )
 
-MAX_SHOWN = 3
+MAX_VIOLATIONS = 3
 
 MAY_STOP = "If the lab has to stop checking a server, the Events tab says so."
 STALE_READS = "STALE reads are never checked. Without the unchecked reads, the run is linearizable."
@@ -57,25 +57,28 @@ class ChecksPanel(View):
         return frame.check_report, hunted_violation(frame)
 
     def view_state(self, frame: Frame) -> ChecksState:
-        checked = frame.check_report
-        broken = {first.violation.property for first in checked.first_violations}
-        later = checked.later_violations
+        report = frame.check_report
+        violated_properties = {first.violation.property for first in report.first_violations}
+        later_violations = report.later_violations
         rows = []
-        for check in checked.application:
-            row = application_row(check, broken)
-            rows.append(with_later_violation(row, later.get(check.name)))
-        for invariant in checked_properties(checked):
-            row = invariant_row(invariant, broken, checked)
-            rows.append(with_later_violation(row, later.get(invariant.name)))
-        if checked.has_nodes:
-            rows += [steps_row(broken, checked), PRIVATE_STATE]
-        lease_reads = checked.unchecked_lease_reads
+        for check in report.application:
+            row = application_row(check, violated_properties)
+            rows.append(with_later_violation(row, later_violations.get(check.name)))
+        for invariant in checked_properties(report):
+            row = invariant_row(invariant, violated_properties, report)
+            rows.append(with_later_violation(row, later_violations.get(invariant.name)))
+        if report.has_nodes:
+            rows += [steps_row(violated_properties, report), PRIVATE_STATE]
+        lease_reads = report.unchecked_lease_reads
+        history_row = with_later_violation(
+            linearizability_row(report), later_violations.get(LINEARIZABLE)
+        )
         return {
             "invariants": rows,
-            "history": with_later_violation(linearizability_row(checked), later.get(LINEARIZABLE)),
+            "history": history_row,
             "broken": [
-                violation_state(visible, frame.view)
-                for visible in checked.visible_violations[:MAX_SHOWN]
+                violation_state(violation_report, frame.view)
+                for violation_report in report.visible_violations[:MAX_VIOLATIONS]
             ],
             "overdue": liveness_state(frame),
             "unchecked": unchecked_reads_state(lease_reads, frame.view) if lease_reads else None,
@@ -83,73 +86,79 @@ class ChecksPanel(View):
 
 
 def hunted_violation(frame: Frame) -> Violation | None:
-    """What a hunt has found up to this moment with a check that the lab does not make."""
-    checked = frame.check_report
-    if checked.failure is None:
+    """The violation that a hunt found with a check that the lab lacks, once it has happened."""
+    report = frame.check_report
+    if report.failure is None:
         return None
-    violation = checked.failure.violation
-    own = {first.violation.property for first in checked.first_violations}
-    if violation.evidence or violation.property in own or frame.view.at_ms < violation.at_ms:
+    violation = report.failure.violation
+    lab_properties = {first.violation.property for first in report.first_violations}
+    is_shown_by_lab = violation.evidence or violation.property in lab_properties
+    if is_shown_by_lab or frame.view.at_ms < violation.at_ms:
         return None
     return violation
 
 
-def checked_properties(checked: CheckReport) -> tuple[type[Invariant | StateInvariant], ...]:
+def checked_properties(report: CheckReport) -> tuple[type[Invariant | StateInvariant], ...]:
     """The invariants that are checked in this run."""
-    if not checked.has_invariants:
+    if not report.has_invariants:
         return ()
-    return (*INVARIANTS, *STATE_INVARIANTS) if checked.has_state_invariants else INVARIANTS
+    return (*INVARIANTS, *STATE_INVARIANTS) if report.has_state_invariants else INVARIANTS
 
 
-def application_row(check: ApplicationCheck, broken: set[str]) -> InvariantState:
-    about = ABOUT_APPLICATION.get(check.name, OWN_INVARIANT)
-    if check.name in broken:
-        return {"name": check.name, "about": about, "state": "broken"}
-    return {"name": check.name, "about": about, "state": "holds" if check.is_exercised else "idle"}
+def application_row(check: ApplicationCheck, violated_properties: set[str]) -> InvariantState:
+    description = ABOUT_APPLICATION.get(check.name, OWN_INVARIANT)
+    if check.name in violated_properties:
+        return {"name": check.name, "about": description, "state": "broken"}
+    return {
+        "name": check.name,
+        "about": description,
+        "state": "holds" if check.is_exercised else "idle",
+    }
 
 
 def invariant_row(
-    invariant: type[Invariant | StateInvariant], broken: set[str], checked: CheckReport
+    invariant: type[Invariant | StateInvariant], violated_properties: set[str], report: CheckReport
 ) -> InvariantState:
-    about = f"{' '.join((invariant.__doc__ or '').split())} {invariant.section}".rstrip()
-    if invariant.name in broken:
-        return {"name": invariant.name, "about": about, "state": "broken"}
-    if invariant is LeaseExcludesElection and checked.unchecked_lease_reads:
-        return {"name": invariant.name, "about": about, "state": "skipped"}
-    if invariant.name in checked.not_checked:
-        why = checked.not_checked[invariant.name]
-        if invariant.name in checked.observed_rules:
-            why = f"Only what the messages show is checked, under “{STEPS_ROW}”."
-        return {"name": invariant.name, "about": f"{about} {why}", "state": "skipped"}
+    docstring = " ".join((invariant.__doc__ or "").split())
+    description = f"{docstring} {invariant.section}".rstrip()
+    if invariant.name in violated_properties:
+        return {"name": invariant.name, "about": description, "state": "broken"}
+    if invariant is LeaseExcludesElection and report.unchecked_lease_reads:
+        return {"name": invariant.name, "about": description, "state": "skipped"}
+    if invariant.name in report.not_checked:
+        reason = report.not_checked[invariant.name]
+        if invariant.name in report.observed_rules:
+            reason = f"Only what the messages show is checked, under “{STEPS_ROW}”."
+        return {"name": invariant.name, "about": f"{description} {reason}", "state": "skipped"}
     return with_premise(
-        {"name": invariant.name, "about": about, "state": "holds"}, invariant.premise, checked
+        {"name": invariant.name, "about": description, "state": "holds"}, invariant.premise, report
     )
 
 
-def steps_row(broken: set[str], checked: CheckReport) -> InvariantState:
-    """The rules for the steps of nodes, as one row.
+def steps_row(violated_properties: set[str], report: CheckReport) -> InvariantState:
+    """One row for all the rules that each step of a user's node must obey.
 
-    `broken` includes the rules that are violated only after the moment shown.
+    `violated_properties` includes the rules that are violated only after the moment shown.
     """
-    about = f"Each step of a node obeys these rules: {', '.join(SafetyRule)}."
-    broken_rules = broken & {*SafetyRule, *checked.observed_rules}
+    description = f"Each step of a node obeys these rules: {', '.join(SafetyRule)}."
+    broken_rules = violated_properties & {*SafetyRule, *report.observed_rules}
     state: VerdictName = "broken" if broken_rules else "holds"
-    row: InvariantState = {"name": STEPS_ROW, "about": about, "state": state}
-    if checked.observed_rules:
-        row["about"] = f"{observed_rules_text(checked.observed_rules)} {MAY_STOP}"
-    elif not checks_all_step_rules(checked.known) and state != "broken":
-        return {**row, "about": f"{about} {NOT_REPORTED}", "state": "skipped"}
-    later = checked.later_violations
-    is_already_broken = any(rule not in later for rule in broken_rules)
+    row: InvariantState = {"name": STEPS_ROW, "about": description, "state": state}
+    if report.observed_rules:
+        row["about"] = f"{observed_rules_text(report.observed_rules)} {MAY_STOP}"
+    elif not checks_all_step_rules(report.known) and state != "broken":
+        return {**row, "about": f"{description} {NOT_REPORTED}", "state": "skipped"}
+    later_violations = report.later_violations
+    is_already_broken = any(rule not in later_violations for rule in broken_rules)
     if is_already_broken:
         return row
-    first_ms = min((later[rule] for rule in broken_rules), default=None)
+    first_ms = min((later_violations[rule] for rule in broken_rules), default=None)
     return with_later_violation(row, first_ms)
 
 
-def with_premise(row: InvariantState, premise: Situation, checked: CheckReport) -> InvariantState:
+def with_premise(row: InvariantState, premise: Situation, report: CheckReport) -> InvariantState:
     """An invariant that holds counts as not exercised while its premise has not occurred."""
-    if row["state"] != "holds" or premise.name in checked.situations:
+    if row["state"] != "holds" or premise.name in report.situations:
         return row
     return {
         **row,
@@ -161,34 +170,34 @@ def with_premise(row: InvariantState, premise: Situation, checked: CheckReport) 
 
 
 def with_later_violation(row: InvariantState, at_ms: float | None) -> InvariantState:
-    """An invariant that is violated later than the moment shown neither holds nor is broken yet."""
+    """Mark the row as "ahead" if its invariant is violated after the moment shown, at `at_ms`."""
     return row if at_ms is None else {**row, "state": "ahead", "at_ms": at_ms}
 
 
-def linearizability_row(checked: CheckReport) -> InvariantState:
+def linearizability_row(report: CheckReport) -> InvariantState:
     verdicts: dict[Verdict, VerdictName] = {
         Verdict.LINEARIZABLE: "holds",
         Verdict.NOT_LINEARIZABLE: "broken",
         Verdict.UNKNOWN: "unknown",
     }
-    result = checked.result
-    if result is not None and result.verdict is Verdict.LINEARIZABLE and checked.stale_read_count:
+    result = report.result
+    if result is not None and result.verdict is Verdict.LINEARIZABLE and report.stale_read_count:
         return {
-            "name": f"{LINEARIZABLE}: {counted(checked.stale_read_count, 'read')} not checked",
+            "name": f"{LINEARIZABLE}: {counted(report.stale_read_count, 'read')} not checked",
             "about": f"{LINEARIZABILITY} {STALE_READS}",
             "state": "unknown",
         }
     if result is not None:
         about = f"{LINEARIZABILITY} Now {result.sentence}."
         row: InvariantState = {
-            "name": linearizability_name(checked.operation_count, result),
+            "name": linearizability_name(report.operation_count, result),
             "about": about,
             "state": verdicts[result.verdict],
         }
-        return with_premise(row, LINEARIZABILITY_PREMISE, checked)
-    if checked.operation_count:
+        return with_premise(row, LINEARIZABILITY_PREMISE, report)
+    if report.operation_count:
         name = (
-            f"{LINEARIZABLE}: {checked.operation_count:,} operations are too many to check on pause"
+            f"{LINEARIZABLE}: {report.operation_count:,} operations are too many to check on pause"
         )
         return {
             "name": name,
@@ -206,13 +215,13 @@ def linearizability_name(operations: int, result: LinearizabilityResult) -> str:
     return f"{LINEARIZABLE} ({counted(operations, 'operation')})"
 
 
-def violation_state(broken: ViolationReport, view: ClusterView) -> ViolationState:
-    violation = broken.violation
+def violation_state(violation_report: ViolationReport, view: ClusterView) -> ViolationState:
+    violation = violation_report.violation
     state: ViolationState = {
         "property": violation.property,
         "at_ms": violation.at_ms,
         "sentence": clip(violation.sentence, 400),
-        "events": evidence_events(broken, view),
+        "events": evidence_events(violation_report, view),
     }
     if isinstance(violation, RuleDifference):
         state["sentence"] = violation_text(violation)
@@ -224,19 +233,20 @@ def violation_state(broken: ViolationReport, view: ClusterView) -> ViolationStat
     return state
 
 
-def evidence_events(broken: ViolationReport, view: ClusterView) -> list[EvidenceState]:
-    # every event is one of AnyEvent
+def evidence_events(violation_report: ViolationReport, view: ClusterView) -> list[EvidenceState]:
+    # The type is ignored because every event in a trace is an AnyEvent.
     return [
         {
             "position": position,
             "at_ms": event.at_ms,
             "text": clip(event_text(event, view)),  # type: ignore[arg-type]
         }
-        for position, event in broken.events
+        for position, event in violation_report.events
     ]
 
 
 def liveness_state(frame: Frame) -> FindingState | None:
+    """The finding of a hunt if there is one, and otherwise any overdue liveness property."""
     if violation := hunted_violation(frame):
         return {
             "title": f"The hunt found a violation of {violation.property}",
@@ -263,12 +273,11 @@ def unchecked_reads_state(unchecked: UncheckedLeaseReads, view: ClusterView) -> 
     sentence = f"{unchecked.why} (thesis 6.4.1)."
     if unchecked.contradiction is None:
         return {"title": title, "sentence": sentence, "events": []}
-    shown = (
-        f"{sentence} {'It' if unchecked.reads == 1 else 'They'} would violate {LINEARIZABLE}: "
-        f"{unchecked.contradiction.violation.sentence}."
-    )
+    subject = "It" if unchecked.reads == 1 else "They"
+    contradiction = unchecked.contradiction.violation.sentence
+    sentence += f" {subject} would violate {LINEARIZABLE}: {contradiction}."
     return {
         "title": title,
-        "sentence": clip(shown, 500),
+        "sentence": clip(sentence, 500),
         "events": evidence_events(unchecked.contradiction, view),
     }

@@ -17,6 +17,7 @@ class InvariantState(TypedDict):
     """A property and its verdict.
 
     Attributes:
+        about: An explanation of the property.
         at_ms: When it will be violated, if its state is "ahead".
     """
 
@@ -67,7 +68,14 @@ class FindingState(TypedDict):
 
 
 class ChecksState(TypedDict):
-    """All verdicts up to the moment shown."""
+    """All verdicts up to the moment shown.
+
+    Attributes:
+        history: The verdict on the linearizability of the clients' history.
+        broken: The violations to show with their evidence.
+        overdue: A liveness problem, if there is one.
+        unchecked: The lease reads that could not be checked, if there are any.
+    """
 
     invariants: list[InvariantState]
     history: InvariantState

@@ -18,7 +18,7 @@ class Choices {
     this.violation = html("p", { class: "rl-violation", role: "alert" });
     this.notice = html("p", { class: "rl-soft", role: "status" });
     this.list = html("ul", { "aria-label": "what can happen next" });
-    this.taken = html("ol", { "aria-label": "what was chosen" });
+    this.history = html("ol", { "aria-label": "what was chosen" });
     this.path = html("code");
     const title = html(
       "div",
@@ -27,24 +27,24 @@ class Choices {
       html("span", { class: "rl-grow" }),
       this.back,
     );
-    const past = html(
+    const historyColumn = html(
       "div",
       {},
       html("h4", {}, "So far"),
-      this.taken,
+      this.history,
       html("p", { class: "rl-soft" }, "path ", this.path),
     );
     root.append(
       title,
       this.violation,
       this.notice,
-      html("div", { class: "rl-both" }, this.list, past),
+      html("div", { class: "rl-both" }, this.list, historyColumn),
     );
   }
 
   /** @param {ChoicesState} state */
   update(state) {
-    setAttributes(this.back, { disabled: state.taken.length === 0 });
+    setAttributes(this.back, { disabled: state.history.length === 0 });
     setAttributes(this.violation, { text: state.violation, hidden: !state.violation });
     setAttributes(this.notice, { text: state.notice, hidden: !state.notice });
     setAttributes(this.path, { text: state.path });
@@ -64,8 +64,8 @@ class Choices {
       (node, { text }) => setAttributes(node.children[0], { text }),
     );
     reconcile(
-      this.taken,
-      state.taken.map((text, index) => ({ text, index })),
+      this.history,
+      state.history.map((text, index) => ({ text, index })),
       (choice) => choice.index,
       () => html("li"),
       (node, { text }) => setAttributes(node, { text }),

@@ -12,11 +12,16 @@ from widgets.views.choices.state import ChoicesState
 
 SERVER_CHOICES = {"TimeOut": "times out", "Crash": "crashes", "Restart": "restarts"}
 MESSAGE_CHOICES = {"ReleaseMessage": DELIVER, "DropMessage": DROP, "DuplicateMessage": DUPLICATE}
-"""For each action that the model has, on a server or on a message: its text among the choices."""
+"""For each action on a server or a message, the words that describe it in the list of choices."""
 
 
 class Choices(View):
-    """Sends ChooseNext and StepBack. `notice`: why the latest command was refused, or ""."""
+    """Lets the user choose a model's next step. Sends ChooseNext and StepBack.
+
+    Attributes:
+        model_path: The steps that have been chosen so far.
+        notice: Why the latest command was refused, or "".
+    """
 
     _esm = read_assets("js/dist/choices.js")
     _css = read_assets("views/choices/choices.css")
@@ -51,10 +56,8 @@ class Choices(View):
             case {"type": kind, "message": int(message)} if (
                 kind in MESSAGE_CHOICES and message in self.model_path.view.messages
             ):
-                self._choose(
-                    f"{MESSAGE_CHOICES[kind]} "
-                    f"{describe_packet(self.model_path.view.messages[message])}"
-                )
+                packet = self.model_path.view.messages[message]
+                self._choose(f"{MESSAGE_CHOICES[kind]} {describe_packet(packet)}")
             case _:
                 self.notice = "this is not possible in a model; choose a step from the list"
 
@@ -66,11 +69,11 @@ class Choices(View):
             self.notice = f"{text} is not possible now; choose a step from the list"
 
     def view_state(self, frame: Frame) -> ChoicesState:
-        broken = self.model_path.violation
+        violation = self.model_path.violation
         return {
             "choices": list(self.model_path.enabled),
-            "taken": list(self.model_path.descriptions),
+            "history": list(self.model_path.descriptions),
             "path": str(list(self.model_path.path)),
-            "violation": f"{violation_text(broken)}." if broken else "",
+            "violation": f"{violation_text(violation)}." if violation else "",
             "notice": self.notice,
         }

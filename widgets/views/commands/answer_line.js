@@ -1,4 +1,5 @@
-// The one line below the controls: the latest request, a mistake, or a command's parameters.
+// The line below the command bar's controls. It shows the latest request, a syntax error, or the
+// parameters of the command that is being typed.
 
 import { button, html, setAttributes, setHidden, viewOf } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
@@ -11,12 +12,13 @@ import { refusal } from "./faults.js";
 const TEXT_PX = 12;
 const SHORTEST_OUTCOME_PX = 70;
 const BUTTON_PADDING_PX = 16;
+const BOLD = 600;
 const ARROW = " → ";
 
 export class AnswerLine {
   /** @type {CommandBarState} */
   state;
-  text = new TextFitter("sans-serif");
+  fitter = new TextFitter("sans-serif");
   width = 0;
 
   /** @param {Send} send */
@@ -28,7 +30,7 @@ export class AnswerLine {
     this.request.addEventListener("click", () => {
       if (this.state.request) showDetail(this.detail, this.request, this.state.request.details);
     });
-    this.why = button("", {
+    this.whyButton = button("", {
       class: "rl-ask",
       "data-do": "why-operation",
       title: COMMANDS.whyWaiting,
@@ -36,25 +38,28 @@ export class AnswerLine {
       onclick: () => send({ type: "AskAboutClient", client: this.state.waiting_client ?? "" }),
     });
     this.requests = html("div", { class: "rl-requests", role: "group", "aria-label": "requests" });
-    this.requests.append(this.request, this.why);
+    this.requests.append(this.request, this.whyButton);
     this.node = html("div", { class: "rl-answer-line" });
     this.node.append(this.mistake, this.hint, this.requests, this.detail);
     this.observer = new ResizeObserver(([{ contentRect }]) => {
       const { fontSize, fontFamily } = getComputedStyle(this.node);
       this.width = (contentRect.width * TEXT_PX) / Number.parseFloat(fontSize);
-      this.text = new TextFitter(fontFamily);
+      this.fitter = new TextFitter(fontFamily);
       if (this.state) this.update(this.state);
     });
     this.observer.observe(this.node);
   }
 
-  /** Shows a mistake or a hint instead of the request; "" for none. @param {string} mistake */
+  /**
+   * Shows a mistake or a hint in place of the request. Pass "" for neither.
+   * @param {string} mistake
+   */
   explain(mistake, hint = "") {
-    const fits = this.text.measure(mistake) <= this.width;
+    const fits = this.fitter.measure(mistake) <= this.width;
     setAttributes(this.mistake, { text: fits ? mistake : COMMANDS.invalid, hidden: !mistake });
-    setAttributes(this.hint, { text: this.text.fit(hint, this.width), hidden: !hint });
+    setAttributes(this.hint, { text: this.fitter.fit(hint, this.width), hidden: !hint });
     setHidden(this.requests, Boolean(mistake || hint));
-    // Beside the whole bar, so that the command to be corrected stays visible.
+    // A long message opens beside the whole bar, so that the faulty command stays visible.
     if (mistake && !fits) showDetail(this.detail, viewOf(this.node), mistake);
     else if (this.detail.matches(":popover-open")) this.detail.hidePopover();
   }
@@ -66,9 +71,9 @@ export class AnswerLine {
     const { request, waiting_client } = state;
     const question = COMMANDS.whyWaits(waiting_client ?? "");
     const label = request?.client === waiting_client ? "Why?" : question;
-    setAttributes(this.why, { text: waiting_client ? label : "", "aria-label": question });
-    setHidden(this.why, !waiting_client);
-    const room = this.width - (waiting_client ? this.text.measure(label) + BUTTON_PADDING_PX : 0);
+    setAttributes(this.whyButton, { text: waiting_client ? label : "", "aria-label": question });
+    setHidden(this.whyButton, !waiting_client);
+    const room = this.width - (waiting_client ? this.fitter.measure(label) + BUTTON_PADDING_PX : 0);
     const parts = request ? this.fitRequest(request, room) : [this.invitation(), "", ""];
     setAttributes(this.request, {
       class: `rl-${request?.status ?? "soft"}`,
@@ -78,27 +83,32 @@ export class AnswerLine {
       setAttributes(this.request.children[place], { text });
   }
 
+  /** The longest invitation to type a command that fits, shown until there is a request. */
   invitation() {
     if (refusal(this.state, "Submit")) return "";
     const wordings = COMMANDS.invitations(this.state.verbs);
-    return wordings.find((text) => this.text.measure(text) <= this.width) ?? "";
+    return wordings.find((text) => this.fitter.measure(text) <= this.width) ?? "";
   }
 
   /**
-   * Notes are left out first. Then the command's value is cut, then the outcome, and last the key.
+   * Shortens a request to fit the width. Notes are dropped first. Then the command's value is cut,
+   * then the outcome, and finally the key.
    * @param {RequestState} request @param {number} width
    */
   fitRequest(request, width) {
-    const { text } = this;
-    let room = width - text.measure(ARROW);
-    const needed = Math.min(text.measure(request.command), text.measure(request.shortest_command));
-    const reserved = Math.min(needed, room - SHORTEST_OUTCOME_PX);
-    const outcome = text.fit(request.outcome, room - reserved, 600);
-    room -= text.measure(outcome, 600);
-    const command = text.fit(request.command, room);
-    room -= text.measure(command);
+    const { fitter } = this;
+    let room = width - fitter.measure(ARROW);
+    const commandWidth = Math.min(
+      fitter.measure(request.command),
+      fitter.measure(request.shortest_command),
+    );
+    const reservedWidth = Math.min(commandWidth, room - SHORTEST_OUTCOME_PX);
+    const outcome = fitter.fit(request.outcome, room - reservedWidth, BOLD);
+    room -= fitter.measure(outcome, BOLD);
+    const command = fitter.fit(request.command, room);
+    room -= fitter.measure(command);
     const notes = request.notes.map((note) => `, ${note}`);
-    while (notes.length && text.measure(notes.join("")) > room) notes.pop();
+    while (notes.length && fitter.measure(notes.join("")) > room) notes.pop();
     return [command + ARROW, outcome, notes.join("")];
   }
 }

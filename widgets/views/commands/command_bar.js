@@ -1,4 +1,4 @@
-// The faults, a field for a client's command, and below them the latest request.
+// The command bar: buttons for faults, a field for a client's command, and the latest request.
 
 import {
   addOptions,
@@ -104,8 +104,8 @@ class CommandBar {
 
   /** Shows the parameters of the custom commands whose verb is being typed. */
   showHint() {
-    const typed = this.field.value.trimStart().toUpperCase();
-    const verb = typed.replace(/\s.*/, " "); // a space after it rules out longer verbs
+    const text = this.field.value.trimStart().toUpperCase();
+    const verb = text.replace(/\s.*/, " "); // A space after it rules out longer verbs.
     const usages = this.state.usages.filter((usage) => verb && `${usage} `.startsWith(verb));
     this.explain("", usages.join(" · "));
   }
@@ -135,7 +135,11 @@ class CommandBar {
     this.answer.update(state);
   }
 
-  /** The closed list has no room for the chosen server's status. @param {CommandBarState} state */
+  /**
+   * Updates the list of targets. The selected one has no status, because there is no room for it in
+   * the closed list.
+   * @param {CommandBarState} state
+   */
   updateTargets(state) {
     setOptions(this.through, [
       { value: "leader", ...COMMANDS.toLeader },

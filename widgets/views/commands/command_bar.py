@@ -63,24 +63,26 @@ class CommandBar(View):
         view = frame.view
         # Not view.leader: the screen marks a winner as leader before a majority follows it.
         leader = view.latest_leader
-        healthy = view.config.healthy_link
+        healthy_link = view.config.healthy_link
         custom_verbs = dict.fromkeys(command.name for command in frame.custom_commands)
         summaries = {command.usage: command.summary for command in frame.custom_commands}
-        requests = own_requests(view)
-        waiting = [it.client for it in requests if isinstance(it, OperationView)]
+        requests = recent_requests(view)
+        waiting_clients = [
+            request.client for request in requests if isinstance(request, OperationView)
+        ]
         return {
             "available_commands": self._available_commands,
             "servers": [target_state(server, leader) for server in view.servers.values()],
             "leader": leader.id if leader else None,
             "sides": sides(view),
             "splits": splits(view),
-            "can_heal": any(link != healthy for link in view.links.values()),
+            "can_heal": any(link != healthy_link for link in view.links.values()),
             "clients": list(CLIENTS),
             "verbs": [*custom_verbs, *VERBS],
             "usages": list(summaries),
             "examples": examples(view, summaries),
             "request": request_state(view, requests[-1]) if requests else None,
-            "waiting_client": waiting[-1] if waiting else None,
+            "waiting_client": waiting_clients[-1] if waiting_clients else None,
             "mistake": self._mistake,
             "mistake_count": self._mistake_count,
         }
@@ -99,9 +101,9 @@ class CommandBar(View):
     def _check_text(self, text: str) -> None:
         """Raise CommandError unless the text is a command of the run on display."""
         frame = self._latest_frame
-        parsed = parse_command(text, frame.custom_commands if frame else ())
-        if isinstance(parsed, Call) and frame and frame.command_set:
-            frame.command_set.check(parsed)
+        command = parse_command(text, frame.custom_commands if frame else ())
+        if isinstance(command, Call) and frame and frame.command_set:
+            frame.command_set.check(command)
 
 
 def target_state(server: ServerView, leader: ServerView | None) -> TargetState:
@@ -122,48 +124,52 @@ def splits(view: ClusterView) -> list[SplitState]:
     leader = view.latest_leader
     subject = leader.id if leader else voters[0]
     label = "Leader" if leader else subject
-    # The majority keeps the running servers, so that it can commit, and the first ones, which a
-    # new client asks for its session.
-    others = [name for name in reversed(voters) if name != subject]
-    others.sort(key=lambda name: view.servers[name].alive)
+    # Crashed servers go to the minority first, so that the majority can commit. Then come the last
+    # servers, because a new client asks the first ones for its session.
+    other_voters = [name for name in reversed(voters) if name != subject]
+    other_voters.sort(key=lambda name: view.servers[name].alive)
     return [
-        split_state(view, f"{label} in the minority", [subject, *others][:size]),
-        split_state(view, f"{label} in the majority", others[:size]),
+        split_state(view, f"{label} in the minority", [subject, *other_voters][:size]),
+        split_state(view, f"{label} in the majority", other_voters[:size]),
     ]
 
 
 def split_state(view: ClusterView, label: str, minority: list[str]) -> SplitState:
     """The partition that separates `minority` from all other servers."""
-    inside = [name for name in view.servers if name in minority]
-    outside = [name for name in view.servers if name not in minority]
-    return {"label": label, "groups": [inside, outside]}
+    minority_side = [name for name in view.servers if name in minority]
+    majority_side = [name for name in view.servers if name not in minority]
+    return {"label": label, "groups": [minority_side, majority_side]}
 
 
 def examples(view: ClusterView, custom: Mapping[str, str]) -> list[ExampleState]:
     """One command for each verb, and for each read mode other than the configured one.
 
-    custom: the summary of each custom command, by its usage. These come first.
+    `custom` maps the usage of each custom command to its summary. These commands come first.
     """
-    reads = dict(READ_MODES)
+    read_descriptions = dict(READ_MODES)
     if not view.config.leader_guard:
-        reads[ReadMode.LEASE] = NO_LEASES
+        read_descriptions[ReadMode.LEASE] = NO_LEASES
     if view.has_nodes:
         for mode in (ReadMode.READ_INDEX, ReadMode.LEASE):
-            reads[mode] = f"{READS_OF_NODES} The built-in Raft: {reads[mode]}"
-    texts = dict(custom)
-    # the verbs that store a value come first
+            read_descriptions[mode] = (
+                f"{READS_OF_NODES} The built-in Raft: {read_descriptions[mode]}"
+            )
+    descriptions = dict(custom)
+    # The verbs that store a value come first.
     for kind in sorted(VERBS.values(), key=lambda kind: "value" not in kind.__struct_fields__):
-        texts |= kind.verb.suggestions
-    texts["GET mykey"] = reads.pop(view.config.reads)
-    texts |= {f"GET mykey {mode.name}": about for mode, about in reads.items()}
-    return [{"text": text, "about": about} for text, about in texts.items()]
+        descriptions |= kind.verb.suggestions
+    descriptions["GET mykey"] = read_descriptions.pop(view.config.reads)
+    descriptions |= {
+        f"GET mykey {mode.name}": description for mode, description in read_descriptions.items()
+    }
+    return [{"text": text, "about": description} for text, description in descriptions.items()]
 
 
-def own_requests(view: ClusterView) -> list[OperationView | Completed]:
+def recent_requests(view: ClusterView) -> list[OperationView | Completed]:
     """The user's requests, or else a workload's, in the order in which they began or ended."""
     requests: list[OperationView | Completed] = [*view.completed, *view.waiting]
-    by_user = [request for request in requests if not view.is_in_workload(request.client)]
-    return sorted(by_user or requests, key=changed_at_ms)
+    user_requests = [request for request in requests if not view.is_in_workload(request.client)]
+    return sorted(user_requests or requests, key=changed_at_ms)
 
 
 def changed_at_ms(request: OperationView | Completed) -> float:
@@ -171,14 +177,14 @@ def changed_at_ms(request: OperationView | Completed) -> float:
 
 
 def request_state(view: ClusterView, request: OperationView | Completed) -> RequestState:
-    whole = whole_command_text(request.command)
+    full_text = whole_command_text(request.command)
     status: Literal["waiting", "ok", "not-ok"]
     if isinstance(request, Completed):
         status = "ok" if request.ok else "not-ok"
         outcome, *notes = answer_phrases(request, view.routes.get(request.client))
         if request.value is not None:
             is_reason = isinstance(request.command, Call) and not request.ok
-            whole += f" → {request.value if is_reason else value_text(request.value)}"
+            full_text += f" → {request.value if is_reason else value_text(request.value)}"
     else:
         status = "waiting"
         outcome, *notes = waiting_phrases(request, view.at_ms)
@@ -189,21 +195,21 @@ def request_state(view: ClusterView, request: OperationView | Completed) -> Requ
         "shortest_command": f"{request.client} {command_text(request.command, 1)}",
         "outcome": outcome,
         "notes": notes,
-        "details": f"{clip(whole, LONGEST_DETAILS)}\n{', '.join([outcome, *notes])}",
+        "details": f"{clip(full_text, LONGEST_DETAILS)}\n{', '.join([outcome, *notes])}",
     }
 
 
-def answer_phrases(done: Completed, route: RouteView | None) -> Iterator[str]:
+def answer_phrases(completion: Completed, route: RouteView | None) -> Iterator[str]:
     """The outcome of a command, and then the notes about it."""
-    if done.ok is None:
+    if completion.ok is None:
         yield "unknown"
-        yield f"gave up after {done.latency_ms:,.0f} ms"
+        yield f"gave up after {completion.latency_ms:,.0f} ms"
         return
-    yield answer_text(done, route.answered_by if route else None)
+    yield answer_text(completion, route.answered_by if route else None)
     if route and route.silent:
         yield f"after {join_with_and(route.silent)} did not answer"
-    yield f"index {done.index}"
-    yield f"{done.latency_ms:,.0f} ms"
+    yield f"index {completion.index}"
+    yield f"{completion.latency_ms:,.0f} ms"
 
 
 def waiting_phrases(operation: OperationView, now_ms: float) -> Iterator[str]:

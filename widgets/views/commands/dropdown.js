@@ -7,7 +7,7 @@ import { shareTabStop } from "../../js/tab_stop.js";
 /** @typedef {{ label: string, note: string, act: () => void, disabled?: boolean }} Choice */
 
 export class Dropdown {
-  /** @param {string} label @param {object} attributes Those of the button. */
+  /** @param {string} label @param {object} attributes The button's attributes. */
   constructor(label, attributes) {
     /** @type {Choice[]} */
     this.choices = [];
@@ -20,7 +20,10 @@ export class Dropdown {
     this.node = html("span", {}, this.opener, this.panel);
   }
 
-  /** A row keeps its node, and so the focus, when its choice changes. @param {Choice[]} choices */
+  /**
+   * Rows are reused, so a row keeps the focus when its choice changes.
+   * @param {Choice[]} choices
+   */
   update(choices) {
     this.choices = choices;
     reconcile(
@@ -45,9 +48,12 @@ export class Dropdown {
   }
 }
 
-/** Does nothing while the panel is closed. @param {HTMLElement} panel */
+/**
+ * Focuses the first enabled button. It does nothing while the panel is closed.
+ * @param {HTMLElement} panel
+ */
 export function focusFirst(panel) {
   [...panel.querySelectorAll("button")]
-    .find((one) => !one.disabled)
+    .find((node) => !node.disabled)
     ?.focus({ preventScroll: true });
 }

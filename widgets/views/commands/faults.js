@@ -1,4 +1,4 @@
-// Crash, Partition and Heal.
+// The Crash, Partition and Heal controls of the command bar.
 
 import { button, html, setAttributes, setAvailability } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
@@ -11,7 +11,11 @@ import { Dropdown, focusFirst } from "./dropdown.js";
 /** @import { Command, Send } from "../../js/runtime.js" */
 /** @import { Choice } from "./dropdown.js" */
 
-/** Why none of these actions is offered, or "". @param {CommandBarState} state @param {string[]} types */
+/**
+ * Why none of these actions is offered, or "".
+ * @param {CommandBarState} state
+ * @param {string[]} types
+ */
 export function refusal(state, ...types) {
   return types.some((type) => isAvailable(state, type)) ? "" : COMMANDS.notAllowed;
 }
@@ -27,7 +31,7 @@ export class Faults {
     this.partition = new Dropdown(CONTROL_TEXTS.partition.label, { "data-do": "partition-menu" });
     this.sides = makePopover(this.partition.opener);
     this.sides.addEventListener("toggle", () => focusFirst(this.sides));
-    // both panels appear beside this button, which opens only the list
+    // Both panels are positioned beside this button, but a click on it opens only the list.
     this.partition.opener.popoverTargetElement = this.partition.panel;
     this.heal = button(CONTROL_TEXTS.heal.label, {
       "data-do": "heal-all",
@@ -55,8 +59,8 @@ export class Faults {
       refusal(state, "Partition", "Isolate"),
       FAULTS.partition,
     );
-    const whyNot = refusal(state, "Heal") || (state.can_heal ? "" : FAULTS.healthy);
-    setAvailability(this.heal, whyNot, `${CONTROL_TEXTS.heal.about} (h)`);
+    const healRefusal = refusal(state, "Heal") || (state.can_heal ? "" : FAULTS.healthy);
+    setAvailability(this.heal, healRefusal, `${CONTROL_TEXTS.heal.about} (h)`);
     this.refreshTabStop();
   }
 
@@ -78,11 +82,11 @@ export class Faults {
   }
 
   crashChoices() {
-    const each = this.state.servers.map(({ id, status }) => {
+    const serverChoices = this.state.servers.map(({ id, status }) => {
       const type = status === "crashed" || status === "halted" ? "Restart" : "Crash";
       return this.choice(`${type} ${id}`, status, { type, server: id });
     });
-    return [this.leaderChoice("Crash"), ...each];
+    return [this.leaderChoice("Crash"), ...serverChoices];
   }
 
   partitionChoices() {
@@ -97,29 +101,33 @@ export class Faults {
     return [...splits, this.leaderChoice("Isolate"), choose];
   }
 
-  /** Nothing is cut before Split, so the partition is one action, for Undo and for challenges. */
+  /**
+   * Opens a panel for choosing the sides. Nothing is cut until the user presses Split, so Undo and
+   * challenges see the partition as one action.
+   */
   chooseSides() {
     const ids = this.state.servers.map(({ id }) => id);
-    const moved = new Set(this.state.sides.slice(1).flat());
-    const groups = () => [true, false].map((side) => ids.filter((id) => moved.has(id) === side));
+    const movedIds = new Set(this.state.sides.slice(1).flat());
+    const groups = () => [true, false].map((side) => ids.filter((id) => movedIds.has(id) === side));
     const draw = () => {
-      for (const [place, node] of servers.entries())
-        setAttributes(node, { "aria-pressed": String(moved.has(ids[place])) });
+      for (const [place, node] of serverButtons.entries())
+        setAttributes(node, { "aria-pressed": String(movedIds.has(ids[place])) });
       split.disabled = groups().some((side) => side.length === 0);
     };
     const move = (/** @type {string} */ id) => {
-      if (!moved.delete(id)) moved.add(id);
+      if (movedIds.has(id)) movedIds.delete(id);
+      else movedIds.add(id);
       draw();
     };
     const apply = () => {
       this.sides.hidePopover();
       this.send({ type: "Partition", groups: groups() });
     };
-    const servers = ids.map((id) => button(id, { onclick: () => move(id) }));
+    const serverButtons = ids.map((id) => button(id, { onclick: () => move(id) }));
     const split = button(FAULTS.split, { class: "rl-main", onclick: apply });
     this.sides.replaceChildren(
       FAULTS.howToChoose,
-      html("div", { class: "rl-sides" }, ...servers),
+      html("div", { class: "rl-sides" }, ...serverButtons),
       split,
     );
     draw();

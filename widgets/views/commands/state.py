@@ -34,7 +34,7 @@ class RequestState(TypedDict):
         outcome: Such as "ok from S5".
         shortest_command: The command with its key, but without its values.
         notes: More about the outcome, the most important first. As many are shown as fit.
-        details: All of this, in which long values are shortened less.
+        details: The full text, with long values shortened less than in `command`.
     """
 
     client: ClientId

@@ -13,9 +13,9 @@ from widgets.models.timeline import ended
 from widgets.views.commit_plot.state import CommitBarState, CommitLinesState, CommitLineState
 
 SPAN_MS = 5_000.0
-"""The longest time that the plot shows.
+"""The longest span of time that the plot shows.
 
-In a longer one, a follower's delay of one heartbeat would be less than a pixel.
+Over a longer span, a follower's delay of one heartbeat would be less than a pixel wide.
 """
 
 
@@ -53,8 +53,9 @@ def sampled_lines(
 def lane_states(
     series: TimelineSeries, begin_ms: float, end_ms: float
 ) -> list[list[CommitBarState]]:
-    kinds = commit_bars(series, begin_ms, end_ms)
-    return [[bar_state(bar) for bar in lane] for bars in kinds for lane in in_lanes(bars)]
+    """The rows of bars above the plot. Bars of different kinds never share a row."""
+    bars_by_kind = commit_bars(series, begin_ms, end_ms)
+    return [[bar_state(bar) for bar in lane] for bars in bars_by_kind for lane in in_lanes(bars)]
 
 
 def server_line(

@@ -1,5 +1,5 @@
 // The commit plot: a step line for each server's commit index, below bars for leaders and faults.
-// The leader's line is dark. Pointing picks out a line, and a click goes to that moment.
+// The leader's line is dark. Hovering highlights a line, and a click goes to that moment.
 // Lengths are multiples of --rl-px.
 
 import {
@@ -32,13 +32,14 @@ import {
 
 const NAMES_PX = 60; // The width of a row of names, with the gaps on both sides of the number.
 const BOLD_DIGIT_PX = 8;
-const AXIS_PX = 17; // below them
-const LANES_SHARE = 0.55; // of the height, at most
-const MARGIN_PX = 7; // between the outermost lines and the edge
-const TICK_PX = 22;
-const NEAR_PX = 8; // between the pointer and a line that it picks out
+const AXIS_PX = 17; // The height of the time axis, below the lines.
+const LANES_SHARE = 0.55; // The lanes of bars take at most this share of the height.
+const MARGIN_PX = 7; // The gap between the outermost lines and the edge.
+const TICK_PX = 22; // The minimum distance between two grid lines.
+const NEAR_PX = 8; // A line is highlighted if the pointer is this close.
 const SHORTEST_MS = 400;
-const FOLLOW_SHARE = 0.7; // of the width: where a moment that left the window appears again
+// When the moment shown leaves the window, it reappears at this share of the width.
+const FOLLOW_SHARE = 0.7;
 const withCommas = new Intl.NumberFormat("en");
 
 class CommitPlot {
@@ -51,11 +52,11 @@ class CommitPlot {
     this.time = new TimeWindow();
     this.size = { width: 0, height: 0 };
     this.scale = 1;
-    this.left = 0; // where time begins, at the right of the indexes
-    this.axesKey = ""; // what the axes were drawn for
+    this.left = 0; // The x at which the time axis begins, right of the index labels.
+    this.axesKey = ""; // The inputs from which the axes were last drawn.
     this.y = (/** @type {number} */ index) => index;
     /** @type {string | undefined} The server whose line or name is under the pointer. */
-    this.pointed = undefined;
+    this.hoveredServer = undefined;
     this.tint = svg("path", { class: "rl-fault-tint" });
     this.bars = svg("g");
     this.axes = svg("g");
@@ -63,7 +64,7 @@ class CommitPlot {
     this.restarts = svg("g");
     this.title = html("b");
     this.legend = html("small");
-    this.later = svg("rect", { class: "rl-later" });
+    this.futureShade = svg("rect", { class: "rl-later" });
     this.cursor = svg("line", { class: "rl-cursor" });
     this.labels = svg("g", { class: "rl-labels" });
     this.plot = svg(
@@ -74,7 +75,7 @@ class CommitPlot {
       this.axes,
       this.lines,
       this.restarts,
-      this.later,
+      this.futureShade,
       this.cursor,
       this.labels,
     );
@@ -87,14 +88,14 @@ class CommitPlot {
           send({ type: "GoToTime", at_ms: this.momentOf(event) }),
         onpointermove: (/** @type {MouseEvent} */ event) => {
           this.showTitle(this.momentOf(event));
-          this.point(this.serverAt(event));
+          this.hover(this.serverAt(event));
         },
-        onpointerleave: () => this.point(undefined),
+        onpointerleave: () => this.hover(undefined),
       },
       svg("svg", {}, this.plot),
     );
     root.append(html("div", { class: "rl-heading" }, this.title, this.legend), this.track);
-    this.resizes = new ResizeObserver(([{ contentRect }]) => {
+    this.resizeObserver = new ResizeObserver(([{ contentRect }]) => {
       this.scale = unitOf(root);
       this.size = {
         width: contentRect.width / this.scale,
@@ -102,7 +103,7 @@ class CommitPlot {
       };
       this.draw();
     });
-    this.resizes.observe(this.track);
+    this.resizeObserver.observe(this.track);
   }
 
   /** @returns {CommitLinesState} */
@@ -118,7 +119,7 @@ class CommitPlot {
   /** The leader with the highest term at the moment shown. */
   get leader() {
     const bars = this.lanesBetween(this.state.at_ms, this.state.at_ms).flat();
-    return bars.sort((one, other) => (other.term ?? 0) - (one.term ?? 0))[0]?.leader;
+    return bars.sort((a, b) => (b.term ?? 0) - (a.term ?? 0))[0]?.leader;
   }
 
   /** @param {CommitPlotState} state */
@@ -172,10 +173,14 @@ class CommitPlot {
       .filter((lane) => lane.length);
   }
 
-  /** Returns where the lanes end. @param {number} end @param {number} bottom */
+  /**
+   * Draws the lanes of bars, and returns the y of their bottom.
+   * @param {number} end
+   * @param {number} bottom
+   */
   drawBars(end, bottom) {
     const lanes = this.lanesBetween(this.time.begin, end);
-    const count = Math.max(1, lanes.length); // one lane is reserved even without a leader
+    const count = Math.max(1, lanes.length); // One lane is reserved even without a leader.
     const edges = laneEdges(count, LANES_SHARE * bottom);
     const bars = lanes.flatMap((lane, row) =>
       placeBars(lane, this.x.bind(this), this.state.at_ms, end).map((bar, place) => ({
@@ -216,9 +221,9 @@ class CommitPlot {
     this.axesKey = key;
     const last = time.begin + time.span;
     const labelPx = DIGIT_PX * (secondsText(Math.ceil(last / 1000) * 1000).length + 3);
-    const least = Math.max(100, time.span / 8, (time.span * labelPx) / time.width);
-    // a label is centred, and must not reach beyond the left edge
-    const moments = timeTicks(time.begin, last, least).filter(
+    const minStep = Math.max(100, time.span / 8, (time.span * labelPx) / time.width);
+    // Labels are centred, so leave out any that would reach beyond the left edge.
+    const moments = timeTicks(time.begin, last, minStep).filter(
       (ms) => (DIGIT_PX * secondsText(ms).length) / 2 <= this.left + time.x(ms),
     );
     setChildren(this.axes, [
@@ -233,24 +238,24 @@ class CommitPlot {
   }
 
   /**
-   * The line that is pointed at covers the leader's, which covers the others.
+   * Draws the hovered line on top, then the leader's, then the others.
    * @param {CommitLineState[]} lines
    * @param {number} end
    * @param {(index: number) => number} y
    */
   drawLines(lines, end, y) {
-    const onTop = [this.leader, this.pointed];
+    const onTop = [this.leader, this.hoveredServer];
     const rank = (/** @type {CommitLineState} */ line) => onTop.lastIndexOf(line.server);
     reconcile(
       this.lines,
-      [...lines].sort((one, other) => rank(one) - rank(other)),
+      [...lines].sort((a, b) => rank(a) - rank(b)),
       (line) => line.server,
       (line) => svg("path", { class: "rl-commit-line", "data-line": line.server }),
       (node, { server, commits }) =>
         setAttributes(node, {
           d: stepPath(commits, end, this.x.bind(this), y),
           "data-leads": server === onTop[0],
-          "data-pointed": server === this.pointed,
+          "data-pointed": server === this.hoveredServer,
         }),
     );
   }
@@ -271,14 +276,14 @@ class CommitPlot {
   }
 
   /**
-   * The labels stand at the moment shown. Only the first row of a label has its number, and the
-   * other rows are indented, so that they don't look like further values.
+   * Draws the cursor and the servers' labels at the moment shown. Only a label's first row has its
+   * number. The other rows are indented, so that they don't look like further values.
    * @param {Label[]} labels @param {number} bottom
    */
   drawMoment(labels, bottom) {
     const { at_ms, end_ms } = this.state;
     const x = this.x(at_ms);
-    setAttributes(this.later, {
+    setAttributes(this.futureShade, {
       x,
       width: at_ms < end_ms ? Math.max(0, this.right - x) : 0,
       height: Math.max(0, bottom - 3),
@@ -287,35 +292,35 @@ class CommitPlot {
     const numberPx = BOLD_DIGIT_PX * String(labels[0]?.index ?? 0).length;
     setAttributes(this.labels, { transform: `translate(${(x + 8 + numberPx).toFixed(1)} 0)` });
     const leadersIndex = this.state.commits[this.leader ?? ""];
-    const number = () => svg("tspan", { class: "rl-commit-number", x: -5 });
-    const name = (/** @type {string} */ server, /** @type {number} */ place) =>
+    const makeNumber = () => svg("tspan", { class: "rl-commit-number", x: -5 });
+    const makeName = (/** @type {string} */ server, /** @type {number} */ place) =>
       svg("tspan", { "data-line": server, x: place ? null : 0 }, `${server} `);
     reconcile(
       this.labels,
       labels,
       ({ servers }) => servers.join(),
-      ({ servers }) => svg("text", {}, number(), ...servers.map(name)),
+      ({ servers }) => svg("text", {}, makeNumber(), ...servers.map(makeName)),
       (node, { index, servers, row, y }) => {
         const [numberNode, ...nameNodes] = node.children;
         setAttributes(numberNode, { text: row ? "" : String(index) });
         setAttributes(node, { y: y + 4, "data-leads": index === leadersIndex });
         for (const [place, server] of servers.entries())
-          setAttributes(nameNodes[place], { "data-pointed": server === this.pointed });
+          setAttributes(nameNodes[place], { "data-pointed": server === this.hoveredServer });
       },
     );
   }
 
   /** @param {string | undefined} server */
-  point(server) {
-    if (server === this.pointed) return;
-    this.pointed = server;
+  hover(server) {
+    if (server === this.hoveredServer) return;
+    this.hoveredServer = server;
     this.draw();
   }
 
   /** The server whose name or line is under the pointer, or near it. @param {MouseEvent} event */
   serverAt(event) {
-    const named = /** @type {SVGElement} */ (event.target).dataset.line;
-    if (named) return named;
+    const labelServer = /** @type {SVGElement} */ (event.target).dataset.line;
+    if (labelServer) return labelServer;
     const ms = this.momentOf(event);
     const y = (event.clientY - this.track.getBoundingClientRect().top) / this.scale;
     const isNear = (/** @type {Step} */ [, index]) =>
@@ -342,7 +347,7 @@ class CommitPlot {
   }
 
   stop() {
-    this.resizes.disconnect();
+    this.resizeObserver.disconnect();
   }
 }
 

@@ -20,7 +20,7 @@ AHEAD_MS = 1_000.0
 """How far the lines extend beyond the plot, so that they need not be sent with every frame."""
 
 RECENT_MS = MARGIN_MS + 2 * AHEAD_MS
-"""How much the plot reads at the end of a run that is new to it, as after Undo."""
+"""How much of a run's end the plot reads when it first sees the run, such as after Undo."""
 
 
 @public_class
@@ -38,9 +38,9 @@ class CommitPlot(View):
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._window: Window | None = None
-        self._drawn: object = None
+        self._line_inputs: object = None
         """What the lines were computed from. They are sent again only when that changes."""
-        self._drawings = 0
+        self._drawing_count = 0
         """How many times the lines have been sent."""
         self._lines: CommitLinesState = {
             "span_ms": SPAN_MS,
@@ -53,7 +53,7 @@ class CommitPlot(View):
     def show(self, frame: Frame) -> None:
         """Send the moment and any changed lines; while the run plays, in every second frame."""
         if self.is_due(frame, FRAMES_PER_UPDATE, turn=1):
-            with self._lock, self.hold_sync():  # one message
+            with self._lock, self.hold_sync():  # This sends both traits in one message.
                 self._draw(frame)
                 super().show(frame)
 
@@ -64,9 +64,9 @@ class CommitPlot(View):
         self._window.follow(frame.end_ms)
         middle_ms = at_ms // AHEAD_MS * AHEAD_MS
         inputs = (self._window, self._window.series.changes, middle_ms)
-        if inputs != self._drawn:
-            self._drawn = inputs
-            self._drawings += 1
+        if inputs != self._line_inputs:
+            self._line_inputs = inputs
+            self._drawing_count += 1
             self._lines = commit_lines(
                 self._window.series, middle_ms - SPAN_MS, middle_ms + AHEAD_MS + SPAN_MS
             )
@@ -80,12 +80,13 @@ class CommitPlot(View):
             "at_ms": frame.view.at_ms,
             "end_ms": frame.end_ms,
             "commits": commits,
-            "drawing": self._drawings,
+            "drawing": self._drawing_count,
         }
 
     def release_trace(self) -> None:
         super().release_trace()
-        self._window = self._drawn = None
+        self._window = None
+        self._line_inputs = None
 
     def static_svg(self, view: ClusterView) -> str:
         return commit_svg(self._lines, view)

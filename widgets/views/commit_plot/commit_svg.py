@@ -42,9 +42,9 @@ def ticks(low: float, high: float) -> range:
     >>> list(ticks(0, 7)), list(ticks(1_250, 6_250))
     ([0, 2, 4, 6], [2000, 3000, 4000, 5000, 6000])
     """
-    least = max((high - low) / 5, 1)
-    power = 10 ** floor(log10(least))
-    step = next(factor * power for factor in (1, 2, 5, 10) if factor * power >= least)
+    min_step = max((high - low) / 5, 1)
+    power = 10 ** floor(log10(min_step))
+    step = next(factor * power for factor in (1, 2, 5, 10) if factor * power >= min_step)
     return range(ceil(low / step) * step, floor(high) + 1, step)
 
 
@@ -67,8 +67,11 @@ class StaticPlot:
         self._low = min(indexes, default=0)
         self._high = max([self._low + 3, *indexes])
         self._right = WIDTH - NAMES_PX - number_px(self._high)
-        lanes = (list(filter(self._is_shown, map(_bar, lane))) for lane in lines["lanes"])
-        self._lanes = [lane for lane in lanes if lane]
+        self._lanes: list[list[CommitBar]] = []
+        for lane in lines["lanes"]:
+            visible_bars = [bar for bar in map(_bar, lane) if self._is_shown(bar)]
+            if visible_bars:
+                self._lanes.append(visible_bars)
         self._top = TOP + LANE_PX * len(self._lanes)
         self._bottom = self._top + LINES_PX
 
@@ -82,8 +85,8 @@ class StaticPlot:
             anchor="start",
         )
         restarts = list(self._restarts())
-        explained = "○ restart" if restarts else ""
-        legend = text(self._right, 18, explained, size=11, fill=SOFT, anchor="end")
+        legend_text = "○ restart" if restarts else ""
+        legend = text(self._right, 18, legend_text, size=11, fill=SOFT, anchor="end")
         return picture(
             WIDTH,
             self._bottom + AXIS_PX,

@@ -4,15 +4,15 @@
 import { roundNumbers } from "../timeline/time_window.js";
 
 /**
- * @typedef {[at_ms: number, index: number | null]} Step From this moment on, an index; null while
- *   the line has a gap.
+ * @typedef {[at_ms: number, index: number | null]} Step The index from this moment on, or null
+ *   where the line has a gap.
  */
 /** @typedef {{ index: number, servers: string[], row: number, y: number }} Label One row. */
 
 export const ROW_PX = 13;
 export const DIGIT_PX = 7;
-const LETTER_PX = 6.4; // on average, in a wide font
-const INSET_PX = 3; // of a label in its bar
+const LETTER_PX = 6.4; // The average width of a letter in a wide font.
+const INSET_PX = 3; // The padding of a label inside its bar.
 const LANE_PX = 16;
 const THIN_LANE_PX = 3;
 const NAMES_PER_ROW = 3;
@@ -36,17 +36,17 @@ export function indexRange(steps) {
 }
 
 /**
- * The moments that the time axis names, at least `least` apart. A single label gives no scale, so a
- * narrow axis gets the outermost two of a finer division.
- * @param {number} begin @param {number} end @param {number} least
+ * The moments to label on the time axis, at least `minStep` apart. A single label gives no scale,
+ * so a narrow axis gets the first and last tick of a finer division.
+ * @param {number} begin @param {number} end @param {number} minStep
  */
-export function timeTicks(begin, end, least) {
-  const ticks = roundNumbers(begin, end, least);
+export function timeTicks(begin, end, minStep) {
+  const ticks = roundNumbers(begin, end, minStep);
   if (ticks.length > 1) return ticks;
   const fineTicks = roundNumbers(begin, end, (end - begin) / FINE_DIVISIONS);
   const first = Math.min(...fineTicks);
   const last = Math.max(...fineTicks);
-  return last - first >= least ? [first, last] : ticks;
+  return last - first >= minStep ? [first, last] : ticks;
 }
 
 /**
@@ -61,8 +61,10 @@ export function stepPath(steps, end, x, y) {
   let isDrawing = false;
   for (const [at, index] of /** @type {Step[]} */ ([...steps, [end, null]])) {
     if (isDrawing) path += `H${x(at).toFixed(1)}`;
-    if (index !== null)
-      path += `${isDrawing ? "V" : `M${x(at).toFixed(1)} `}${y(index).toFixed(1)}`;
+    if (index !== null) {
+      const move = isDrawing ? "V" : `M${x(at).toFixed(1)} `;
+      path += `${move}${y(index).toFixed(1)}`;
+    }
     isDrawing = index !== null;
   }
   return path;
@@ -78,7 +80,7 @@ export function stepPath(steps, end, x, y) {
  * @returns {Label[]}
  */
 export function placeLabels(commits, y, top, bottom) {
-  const indexes = [...new Set(Object.values(commits))].sort((one, other) => other - one);
+  const indexes = [...new Set(Object.values(commits))].sort((a, b) => b - a);
   const labels = indexes.flatMap((index) => {
     const names = Object.keys(commits).filter((server) => commits[server] === index);
     const count = Math.ceil(names.length / NAMES_PER_ROW);
@@ -90,24 +92,30 @@ export function placeLabels(commits, y, top, bottom) {
       y: y(index),
     }));
   });
-  let free = top;
+  let nextFreeY = top;
   labels.forEach((label, place) => {
-    const below = labels.length - 1 - place;
-    label.y = Math.min(Math.max(label.y, free), bottom - below * ROW_PX);
-    free = label.y + ROW_PX;
+    const rowsBelow = labels.length - 1 - place;
+    label.y = Math.min(Math.max(label.y, nextFreeY), bottom - rowsBelow * ROW_PX);
+    nextFreeY = label.y + ROW_PX;
   });
   return labels;
 }
 
 /**
- * The top of each lane, and the bottom of the last. Those that don't fit are too thin for labels.
+ * The top of each lane, and the bottom of the last one. Lanes that don't fit at full height are
+ * drawn thin, without labels.
  * @param {number} count @param {number} room
  */
 export function laneEdges(count, room) {
-  const full = Math.max(0, Math.floor((room - count * THIN_LANE_PX) / (LANE_PX - THIN_LANE_PX)));
+  const fullLanes = Math.max(
+    0,
+    Math.floor((room - count * THIN_LANE_PX) / (LANE_PX - THIN_LANE_PX)),
+  );
   return Array.from(
     { length: count + 1 },
-    (_, above) => Math.min(above, full) * LANE_PX + Math.max(0, above - full) * THIN_LANE_PX,
+    (_, lanesAbove) =>
+      Math.min(lanesAbove, fullLanes) * LANE_PX +
+      Math.max(0, lanesAbove - fullLanes) * THIN_LANE_PX,
   );
 }
 
@@ -122,16 +130,18 @@ export function laneEdges(count, room) {
  */
 export function placeBars(lane, x, now, end) {
   const widthOf = (/** @type {string} */ label) => LETTER_PX * label.length + 2 * INSET_PX;
-  let free = 0;
+  let nextFreeX = 0;
   return lane.map(({ begin_ms, end_ms, labels, term }, place) => {
     const left = x(begin_ms);
     const right = x(Math.min(end_ms ?? end, end));
-    const first = term === null ? free : left;
-    const last = Math.min(x(now), term === null ? x(lane[place + 1]?.begin_ms ?? now) : right);
+    const isFault = term === null;
+    const first = isFault ? nextFreeX : left;
+    const nextBegin = lane[place + 1]?.begin_ms ?? now;
+    const last = Math.min(x(now), isFault ? x(nextBegin) : right);
     const room = begin_ms <= now ? last - first : 0;
     const text = labels.find((label) => widthOf(label) <= room) ?? "";
     const start = Math.min(left, last - widthOf(text));
-    free = Math.max(right, start + widthOf(text));
+    nextFreeX = Math.max(right, start + widthOf(text));
     return { left, width: Math.max(2, right - left - 1), text, textLeft: start + INSET_PX, term };
   });
 }

@@ -6,9 +6,10 @@ from raftcore.vocabulary.basic_types import Index, ServerId, Term
 
 
 class CommitLineState(TypedDict):
-    """A server's commit index, as steps: (from this moment on, the index or None while it is down).
+    """One server's line in the plot.
 
     Attributes:
+        commits: Pairs of a time and the commit index from then on, or None while it is down.
         restarts: When it started again, and with which index: 0, or that of its snapshot.
     """
 
@@ -18,10 +19,12 @@ class CommitLineState(TypedDict):
 
 
 class CommitBarState(TypedDict):
-    """A CommitBar.
+    """A bar above the plot, for a leader or a fault (see models/commit_bars.py).
 
     Attributes:
-        end_ms: None while it lasts.
+        end_ms: None if the bar has not ended yet.
+        labels: Alternative labels. The first one that fits is shown.
+        term, leader: None for a fault.
     """
 
     begin_ms: float

@@ -1,5 +1,5 @@
-// The tabs of the drawer. Their panels are in the lab's grid, in the same order. It shows the panel
-// of the open tab, and gives a list its heading.
+// The drawer's tabs. Their panels are in the lab's grid, in the same order as the tabs. This view
+// shows the open tab's panel, and adds a heading if that panel is in the right column.
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -12,10 +12,10 @@ class Drawer {
     this.root = root;
     /** @type {TabState[]} */
     this.tabs = [];
-    this.open = -1; // the place of the open tab; -1: none
+    this.openIndex = -1; // The index of the open tab, or -1 if none is open.
     /** @type {number | null} */
     this.feedbackRun = null;
-    this.retry = 0;
+    this.retryTimer = 0;
     this.list = html("div", {
       class: "rl-tabs",
       role: "tablist",
@@ -49,24 +49,24 @@ class Drawer {
 
   /** Opens Checks for an exercise's feedback, and closes it for the next try. */
   showFeedback() {
-    clearTimeout(this.retry);
-    const checks = this.tabs.findIndex((tab) => tab.title === "Checks");
+    clearTimeout(this.retryTimer);
+    const checksIndex = this.tabs.findIndex((tab) => tab.title === "Checks");
     const panels = this.root.closest(".rl-lab")?.querySelectorAll(".rl-panel");
     // In a new lab, the tabs may be drawn before their panels.
     if (panels?.length !== this.tabs.length)
-      this.retry = setTimeout(() => this.showFeedback(), RETRY_MS);
-    else if (this.feedbackRun !== null) this.choose(checks);
-    else if (this.open === checks) this.choose(-1);
+      this.retryTimer = setTimeout(() => this.showFeedback(), RETRY_MS);
+    else if (this.feedbackRun !== null) this.choose(checksIndex);
+    else if (this.openIndex === checksIndex) this.choose(-1);
   }
 
   stop() {
-    clearTimeout(this.retry);
+    clearTimeout(this.retryTimer);
   }
 
   /** @param {string} title */
   makeTab(title) {
-    const place = this.tabs.findIndex((tab) => tab.title === title);
-    const onclick = () => this.choose(this.open === place ? -1 : place);
+    const index = this.tabs.findIndex((tab) => tab.title === title);
+    const onclick = () => this.choose(this.openIndex === index ? -1 : index);
     return html(
       "button",
       { type: "button", role: "tab", "data-tab": title, onclick },
@@ -75,16 +75,16 @@ class Drawer {
     );
   }
 
-  /** @param {number} place */
-  choose(place) {
-    this.open = place;
+  /** @param {number} index */
+  choose(index) {
+    this.openIndex = index;
     this.markOpenTab();
     const grid = this.root.closest(".rl-lab")?.querySelector(".rl-lab-runs");
     if (grid) this.showPanel(grid);
   }
 
   close() {
-    const tab = /** @type {HTMLElement} */ (this.list.children[this.open]);
+    const tab = /** @type {HTMLElement} */ (this.list.children[this.openIndex]);
     this.choose(-1);
     tab.focus({ preventScroll: true });
   }
@@ -92,36 +92,36 @@ class Drawer {
   /** @param {Element} grid */
   showPanel(grid) {
     const panels = [...grid.querySelectorAll(":scope > .rl-panel")];
-    const open = panels[this.open];
-    for (const panel of panels) setAttributes(panel, { "data-open": panel === open });
-    const side = open?.matches(".rl-wide-panel") ? "bottom" : "right";
-    setAttributes(grid, { "data-panel": open ? side : null });
+    const openPanel = panels[this.openIndex];
+    for (const panel of panels) setAttributes(panel, { "data-open": panel === openPanel });
+    const side = openPanel?.matches(".rl-wide-panel") ? "bottom" : "right";
+    setAttributes(grid, { "data-panel": openPanel ? side : null });
     this.heading.remove();
-    if (!open) return;
-    const { title } = this.tabs[this.open];
-    setAttributes(open, { role: "tabpanel", "aria-label": title });
+    if (!openPanel) return;
+    const { title } = this.tabs[this.openIndex];
+    setAttributes(openPanel, { role: "tabpanel", "aria-label": title });
     setAttributes(this.title, { text: title });
-    if (side === "right") open.prepend(this.heading);
-    open.scrollIntoView({ block: "nearest" }); // on a phone it is below the other views
+    if (side === "right") openPanel.prepend(this.heading);
+    openPanel.scrollIntoView({ block: "nearest" }); // On a phone it is below the other views.
   }
 
   markOpenTab() {
-    [...this.list.children].forEach((tab, place) => {
-      const isOpen = place === this.open;
+    [...this.list.children].forEach((tab, index) => {
+      const isOpen = index === this.openIndex;
       setAttributes(tab, {
         "aria-selected": String(isOpen),
-        tabindex: isOpen || (this.open < 0 && place === 0) ? "0" : "-1",
+        tabindex: isOpen || (this.openIndex < 0 && index === 0) ? "0" : "-1",
       });
     });
   }
 
-  /** The arrows go from tab to tab. @param {KeyboardEvent} event */
+  /** Moves between tabs with the arrow keys. @param {KeyboardEvent} event */
   onArrow(event) {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     if (!step) return;
     event.preventDefault();
-    this.choose((Math.max(this.open, 0) + step + this.tabs.length) % this.tabs.length);
-    const tab = /** @type {HTMLElement} */ (this.list.children[this.open]);
+    this.choose((Math.max(this.openIndex, 0) + step + this.tabs.length) % this.tabs.length);
+    const tab = /** @type {HTMLElement} */ (this.list.children[this.openIndex]);
     tab.focus();
   }
 }

@@ -28,22 +28,24 @@ class TabNote(NamedTuple):
 
 
 def checks_note(frame: Frame) -> TabNote:
-    """The number of violated properties, or else of unchecked reads, or else of ticks."""
-    violated = {visible.violation.property for visible in frame.check_report.visible_violations}
-    if hunted := hunted_violation(frame):
-        violated.add(hunted.property)
-    if violated:
-        return TabNote(f"{len(violated)} violated", alarming=True)
+    """The number of violated properties, else of unchecked reads, else of properties that hold."""
+    violated_properties = {
+        report.violation.property for report in frame.check_report.visible_violations
+    }
+    if violation := hunted_violation(frame):
+        violated_properties.add(violation.property)
+    if violated_properties:
+        return TabNote(f"{len(violated_properties)} violated", alarming=True)
     if lease_reads := frame.check_report.unchecked_lease_reads:
         return TabNote(f"? {lease_reads.reads:,}")
     properties = checked_properties(frame.check_report)
-    exercised = sum(
+    exercised_count = sum(
         invariant.premise.name in frame.check_report.situations
         for invariant in properties
         if invariant.name not in frame.check_report.not_checked
     )
-    exercised += sum(check.is_exercised for check in frame.check_report.application)
-    return TabNote(f"✓ {exercised}" if properties else "")
+    exercised_count += sum(check.is_exercised for check in frame.check_report.application)
+    return TabNote(f"✓ {exercised_count}" if properties else "")
 
 
 def links_note(frame: Frame) -> TabNote:
@@ -55,8 +57,8 @@ def links_note(frame: Frame) -> TabNote:
 
 def messages_note(frame: Frame) -> TabNote:
     """How many messages are held."""
-    held = len(frame.view.held_ms)
-    return TabNote(f"{held} held" if held else "")
+    count = len(frame.view.held_ms)
+    return TabNote(f"{count} held" if count else "")
 
 
 TAB_NOTES: Mapping[str, Callable[[Frame], TabNote]] = {
@@ -65,7 +67,7 @@ TAB_NOTES: Mapping[str, Callable[[Frame], TabNote]] = {
     "Messages": messages_note,
 }
 WIDE_PANELS = ("Timeline", "Space-time")
-"""These take the grid's bottom row. The others are lists, and take its right column."""
+"""These panels take the grid's bottom row. The others are lists, and take its right column."""
 
 
 class Drawer(View):

@@ -19,7 +19,8 @@ class DrawerState(TypedDict):
     """The tabs, in order.
 
     Attributes:
-        feedback_run: The run's number if a user's rule differs from Raft's in it.
+        feedback_run: The run's number if a user's rule differs from Raft's in that run, which
+            opens the Checks tab. Otherwise None.
     """
 
     tabs: list[TabState]

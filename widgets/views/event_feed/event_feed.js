@@ -1,5 +1,5 @@
-// The latest events, newest first, filtered by kind and by server. The kernel sends the text; the
-// filter stays here.
+// The latest events, newest first. The kernel sends their text, and the browser filters them by
+// kind and by server.
 
 import { addOptions, button, clockText, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -8,7 +8,8 @@ import { EVENTS } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-// while lines come quickly, those out of sight would take a fifth of the browser's time
+// While the run plays, drawing the lines that are out of sight would take a fifth of the browser's
+// time, so fewer are drawn.
 const PLAYING_LINES = 20;
 const MAX_LINES = 120;
 
@@ -28,7 +29,7 @@ class EventFeed {
       "aria-label": "kinds of events",
     });
     this.refreshTabStop = shareTabStop(this.kinds, "button");
-    const all = html("option", { value: "" }, "all servers");
+    const allServersOption = html("option", { value: "" }, "all servers");
     this.servers = html(
       "select",
       {
@@ -37,7 +38,7 @@ class EventFeed {
         "data-field": "server",
         onchange: () => this.show(),
       },
-      all,
+      allServersOption,
     );
     this.list = html("ol", {
       class: "rl-list-body",
@@ -65,7 +66,8 @@ class EventFeed {
 
   /** @param {string} kind @param {Element} node */
   toggle(kind, node) {
-    if (!this.hiddenKinds.delete(kind)) this.hiddenKinds.add(kind);
+    if (this.hiddenKinds.has(kind)) this.hiddenKinds.delete(kind);
+    else this.hiddenKinds.add(kind);
     setAttributes(node, { "aria-pressed": String(!this.hiddenKinds.has(kind)) });
     this.show();
   }
@@ -78,7 +80,8 @@ class EventFeed {
     reconcile(
       this.list,
       lines.slice(0, this.state.playing && !this.isScrolled ? PLAYING_LINES : MAX_LINES),
-      (line) => `${line.position} ${line.text}`, // another run has another event at this position
+      // The key includes the text, because another run has a different event at this position.
+      (line) => `${line.position} ${line.text}`,
       (line) => this.makeLine(line),
     );
   }
@@ -119,11 +122,11 @@ class EventFeed {
 
   /** The list is one tab stop; the arrow keys move within it. @param {KeyboardEvent} event */
   moveFocus(event) {
-    const step = event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (!step) return;
     const buttons = [...this.list.querySelectorAll("button")];
-    const focused = buttons.indexOf(/** @type {HTMLButtonElement} */ (document.activeElement));
-    buttons[Math.max(0, focused + step)]?.focus();
+    const focusedIndex = buttons.indexOf(/** @type {HTMLButtonElement} */ (document.activeElement));
+    buttons[Math.max(0, focusedIndex + step)]?.focus();
     event.preventDefault();
   }
 
@@ -142,7 +145,7 @@ class EventFeed {
   }
 }
 
-// only an exported page chooses the kinds that are hidden at first
+// Only an exported page sets "hidden_kinds".
 export default defineView(
   "events",
   (root, send, model) => new EventFeed(root, send, model.get("hidden_kinds")),

@@ -31,8 +31,10 @@ from widgets.views.event_feed.state import EventFeedState, EventLine
 
 MAX_LINES_PER_KIND = 30
 LONGEST_LINE = 600
-"""Enough for an event that names four commands, with their whole keys."""
-"""Only a user's data, such as printed text, makes a line longer than this."""
+"""Enough for an event that names four commands, with their whole keys.
+
+Only a user's data, such as printed text, makes a line longer than this.
+"""
 FRAMES_PER_UPDATE = 4
 """The feed's state is large, and nobody can read ten updates a second."""
 HIDDEN_EVENTS = (TimerSet, ProgressChanged, Synced, MessageDelivered, QuorumHeard)
@@ -74,17 +76,17 @@ class EventFeed(View):
             self._kinds = LineKinds()
             for lines in self._lines.values():
                 lines.clear()
-        # of a frame with thousands of events, only the latest are put into words
-        latest: dict[str, deque[tuple[int, AnyEvent]]] = {
+        # A frame may have thousands of events, so only the latest of each kind are put into words.
+        latest_events: dict[str, deque[tuple[int, AnyEvent]]] = {
             kind: deque(maxlen=MAX_LINES_PER_KIND) for kind in KINDS
         }
-        hidden = hidden_events(frame.view)
-        for number, event in enumerate(frame.events, start=frame.position - len(frame.events)):
-            if type(event) not in hidden:
-                latest[self._kinds.of(event)].append((number, event))
-        for kind, events in latest.items():
+        hidden_types = hidden_events(frame.view)
+        for position, event in enumerate(frame.events, start=frame.position - len(frame.events)):
+            if type(event) not in hidden_types:
+                latest_events[self._kinds.of(event)].append((position, event))
+        for kind, events in latest_events.items():
             self._lines[kind].extend(
-                event_line(number, event, kind, frame.view) for number, event in events
+                event_line(position, event, kind, frame.view) for position, event in events
             )
 
     def view_state(self, frame: Frame) -> EventFeedState:
@@ -97,8 +99,8 @@ class EventFeed(View):
 
     def _newest_first(self) -> list[EventLine]:
         return sorted(
-            (one for lines in self._lines.values() for one in lines),
-            key=lambda one: -one["position"],
+            (line for lines in self._lines.values() for line in lines),
+            key=lambda line: -line["position"],
         )
 
 
@@ -109,15 +111,15 @@ def shown_kinds(view: ClusterView, *, has_printed: bool) -> list[str]:
 
 
 def hidden_events(view: ClusterView) -> tuple[type, ...]:
-    """The events without a line. If commits are unknown, Committed only repeats Applied."""
+    """The event types that get no line. If commits are unknown, Committed only repeats Applied."""
     return HIDDEN_EVENTS if view.reports_logs else (*HIDDEN_EVENTS, Committed)
 
 
-def event_line(number: int, event: AnyEvent, kind: str, view: ClusterView) -> EventLine:
+def event_line(position: int, event: AnyEvent, kind: str, view: ClusterView) -> EventLine:
     text = clip(event_text(event, view), LONGEST_LINE)
     refused = isinstance(event, REFUSALS)
     return {
-        "position": number,
+        "position": position,
         "at_ms": event.at_ms,
         "kind": kind,
         "who": event_participants(event),

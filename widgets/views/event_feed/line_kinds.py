@@ -22,15 +22,15 @@ KINDS = (
 
 
 class LineKinds:
-    """Gives each event its kind. It must get the events in their order.
+    """Classifies events for the feed's filter. It must be given the events in order.
 
-    A heartbeat or a successful reply is idle if it says the same as the one before it on its link.
-    So one that brings a new term, commit index or match index is a message like any other, and so
-    is the first of equal ones that are dropped.
+    A heartbeat or a successful reply is idle if it repeats the previous one on its link. One that
+    brings a new term, commit index or match index counts as an ordinary message. So does the first
+    of several identical heartbeats that are dropped.
     """
 
     def __init__(self) -> None:
-        self._latest: dict[tuple[type, Address, Address], tuple[object, ...]] = {}
+        self._latest_content: dict[tuple[type, Address, Address], tuple[object, ...]] = {}
         """The latest content for each type of event (sent or dropped), source and target."""
 
     def of(self, event: AnyEvent) -> str:
@@ -41,7 +41,7 @@ class LineKinds:
         if content is None:
             return event_kind(event)
         link = type(event), event.source, event.target
-        if self._latest.get(link) == content:
+        if self._latest_content.get(link) == content:
             return HEARTBEATS
-        self._latest[link] = content
+        self._latest_content[link] = content
         return event_kind(event)

@@ -10,6 +10,7 @@ class EventLine(TypedDict):
 
     Attributes:
         position: The event's position in the trace.
+        who: The servers and clients that the event concerns.
         refused: Whether it is a refusal or a lost message, for which the user can ask "Why?".
     """
 

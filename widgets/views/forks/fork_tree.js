@@ -1,5 +1,5 @@
-// Where two runs differ, and a menu with the tree of runs on one time axis: each fork begins at its
-// parent's row. A click on a name shows that run.
+// A sentence on where two compared runs differ, and a menu with the tree of runs. The runs share a
+// time axis, and each fork branches off its parent's row. Clicking a name shows that run.
 
 import {
   button,
@@ -29,14 +29,14 @@ class ForkTree {
     this.text = html("p", { class: "rl-fork-said", role: "status" });
     this.sentence = new Sentence(root, this.text, "difference");
     const goThere = () => send({ type: "GoToTime", at_ms: this.difference?.at_ms ?? 0 });
-    this.there = button("Go there", {
+    this.goThereButton = button("Go there", {
       class: "rl-row-button",
       "data-do": "go-parted",
       onclick: goThere,
     });
     this.opener = button("", { class: "rl-row-button", "data-do": "runs", title: FORKS.about });
     this.menu = makePopover(this.opener, this.rows);
-    root.append(this.text, this.there, this.opener, this.menu);
+    root.append(this.text, this.goThereButton, this.opener, this.menu);
     this.refreshTabStop = shareTabStop(this.rows, "[data-run], [data-do]");
   }
 
@@ -56,7 +56,7 @@ class ForkTree {
     const { text = "", at_ms = null } = this.difference ?? {};
     setAttributes(this.text, { text });
     this.sentence.offer(text);
-    setHidden(this.there, at_ms === null);
+    setHidden(this.goThereButton, at_ms === null);
     this.refreshTabStop();
   }
 
@@ -91,24 +91,27 @@ class ForkTree {
 }
 
 /** @param {Element} row @param {BranchState} branch @param {ForkTreeState} state */
-function updateRow(row, branch, { branches, selected, compared, first_difference, now_ms }) {
+function updateRow(row, branch, { branches, selected, compared_run, first_difference, now_ms }) {
   const [select, track, remove] = row.children;
-  const end = Math.max(1, ...branches.map((one) => one.end_ms));
+  const end = Math.max(1, ...branches.map((run) => run.end_ms));
   const share = (/** @type {number} */ ms) => `${(100 * ms) / end}%`;
-  const isShown = branch.number === selected || branch.number === compared;
-  const order = branches.map((one) => one.number);
-  const up =
+  const isShown = branch.number === selected || branch.number === compared_run;
+  const order = branches.map((run) => run.number);
+  const rowsToParent =
     branch.parent === null ? 0 : order.indexOf(branch.number) - order.indexOf(branch.parent);
   const differs_ms = isShown ? (first_difference?.at_ms ?? null) : null;
   const now = share(Math.min(now_ms, branch.end_ms));
-  setAttributes(row, {
-    class:
-      `rl-fork-row ${isShown ? "rl-fork-shown" : ""} ` +
-      `${branch.number === selected ? "rl-fork-selected" : ""}`,
-    style:
-      `--begin: ${share(branch.at_ms)}; --end: ${share(branch.end_ms)}; --now: ${now}; --up: ` +
-      `${up}; --parted: ${share(differs_ms ?? 0)}`,
-  });
+  const classes = ["rl-fork-row"];
+  if (isShown) classes.push("rl-fork-shown");
+  if (branch.number === selected) classes.push("rl-fork-selected");
+  const variables = [
+    `--begin: ${share(branch.at_ms)}`,
+    `--end: ${share(branch.end_ms)}`,
+    `--now: ${now}`,
+    `--up: ${rowsToParent}`,
+    `--parted: ${share(differs_ms ?? 0)}`,
+  ];
+  setAttributes(row, { class: classes.join(" "), style: variables.join("; ") });
   setAttributes(remove, { hidden: branch.number === 1, "aria-label": `Delete ${branch.name}` });
   setAttributes(select, {
     text: branch.name,
@@ -118,13 +121,11 @@ function updateRow(row, branch, { branches, selected, compared, first_difference
   setAttributes(track.children[3], { hidden: differs_ms === null });
 }
 
-/** @param {BranchState} branch @param {boolean} shown */
-function branchText({ name, parent, at_ms, end_ms }, shown) {
-  const from = parent === null ? "from the beginning" : `forked at ${clockText(at_ms)}`;
-  return (
-    `${name}: ${from}, reaches ` +
-    `${clockText(end_ms)}${shown ? "; it is shown" : "; click to show it"}`
-  );
+/** @param {BranchState} branch @param {boolean} isShown */
+function branchText({ name, parent, at_ms, end_ms }, isShown) {
+  const origin = parent === null ? "from the beginning" : `forked at ${clockText(at_ms)}`;
+  const hint = isShown ? "it is shown" : "click to show it";
+  return `${name}: ${origin}, reaches ${clockText(end_ms)}; ${hint}`;
 }
 
 export default defineView("forks", (root, send) => new ForkTree(root, send));

@@ -24,11 +24,11 @@ class ForkTree(View):
 
     def view_state(self, frame: Frame) -> ForkTreeState:
         lab = frame.lab
-        if len(lab.branches) == 1:  # constant, so that nothing is sent
+        if len(lab.branches) == 1:  # A constant state is sent only once.
             return {
                 "now_ms": 0.0,
                 "selected": lab.selected_run,
-                "compared": None,
+                "compared_run": None,
                 "branches": [],
                 "first_difference": None,
             }
@@ -40,8 +40,8 @@ class ForkTree(View):
         return {
             "now_ms": frame.view.at_ms,
             "selected": lab.selected_run,
-            "compared": lab.compared_run,
-            "branches": [branch_state(one) for one in tree_order(lab.branches, None)],
+            "compared_run": lab.compared_run,
+            "branches": [branch_state(branch) for branch in tree_order(lab.branches, None)],
             "first_difference": difference,
         }
 
@@ -82,11 +82,13 @@ def difference_state(difference: Difference, view: ClusterView) -> DifferenceSta
 def _cause_text(difference: Difference, view: ClusterView) -> str:
     """What one of the runs does at that moment, preferably an action; "" if nothing is notable."""
     sides = {"left": difference.event_a, "right": difference.event_b}
-    first = {side: one for side, one in sides.items() if one and one.at_ms == difference.at_ms}
-    for side, event in first.items():
+    first_events = {
+        side: event for side, event in sides.items() if event and event.at_ms == difference.at_ms
+    }
+    for side, event in first_events.items():
         if isinstance(event, Acted):
             return f"the {side} one has the action “{action_text(event.action)}”"
-    for side, event in first.items():
-        if not isinstance(event, QuorumHeard):  # it only accompanies a reply
+    for side, event in first_events.items():
+        if not isinstance(event, QuorumHeard):  # QuorumHeard only accompanies a reply.
             return f"on the {side}, {event_text(cast('AnyEvent', event), view).rstrip('.')}"
     return ""

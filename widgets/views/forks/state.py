@@ -4,7 +4,7 @@ from typing import TypedDict
 
 
 class BranchState(TypedDict):
-    """A run of the lab, from `at_ms` of its parent to `end_ms`."""
+    """A run of the lab. It was forked from `parent` at `at_ms`, and lasts until `end_ms`."""
 
     number: int
     name: str
@@ -21,10 +21,10 @@ class DifferenceState(TypedDict):
 
 
 class ForkTreeState(TypedDict):
-    """All runs, if there are several."""
+    """The lab's runs in tree order. `branches` is empty if there is only one run."""
 
     branches: list[BranchState]
     now_ms: float
     selected: int
-    compared: int | None
+    compared_run: int | None
     first_difference: DifferenceState | None

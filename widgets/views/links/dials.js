@@ -5,18 +5,19 @@ import { DIALS } from "../../text/links.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /**
- * `read`: its value. `change`: the fields of the configuration that a new value gives; both ends of
- * a range move together.
+ * `read` gets the dial's value from the timing. `change` gives the configuration fields to set for
+ * a new value; both ends of a range move together.
  * @typedef {{
- *   unit: string, max: number, step: number, read(timing: TimingState): number, change(value:
- *   number, timing: TimingState): object
+ *   unit: string, max: number, step: number,
+ *   read(timing: TimingState): number,
+ *   change(value: number, timing: TimingState): object,
  * }} Dial
  */
 
 const TIMEOUTS = ["timeout", "spread", "heartbeat"];
 
 /** @param {number[]} range */
-const width = ([least, most]) => most - least;
+const width = ([shortest, longest]) => longest - shortest;
 
 /** @type {Record<Exclude<keyof typeof DIALS, "group">, Dial>} */
 export const DIAL_FIELDS = {
@@ -40,8 +41,8 @@ export const DIAL_FIELDS = {
     step: 10,
     read: ({ election_timeout_ms }) => election_timeout_ms[0],
     change: (value, { election_timeout_ms, heartbeat_ms }) => {
-      const least = Math.max(value, heartbeat_ms + 1);
-      return { election_timeout_ms: [least, least + width(election_timeout_ms)] };
+      const shortest = Math.max(value, heartbeat_ms + 1);
+      return { election_timeout_ms: [shortest, shortest + width(election_timeout_ms)] };
     },
   },
   spread: {
@@ -49,8 +50,8 @@ export const DIAL_FIELDS = {
     max: 1000,
     step: 10,
     read: ({ election_timeout_ms }) => width(election_timeout_ms),
-    change: (value, { election_timeout_ms: [least] }) => ({
-      election_timeout_ms: [least, least + value],
+    change: (value, { election_timeout_ms: [shortest] }) => ({
+      election_timeout_ms: [shortest, shortest + value],
     }),
   },
   heartbeat: {
@@ -91,7 +92,7 @@ export function makeDials(send) {
     input.addEventListener("input", () => show(input.valueAsNumber));
     input.addEventListener("change", () => {
       send({ type: "SetConfig", ...dial.change(input.valueAsNumber, timing) });
-      reset(); // until the cluster has the new value
+      reset(); // Show the old value until the cluster has accepted the new one.
     });
     const reset = () => {
       const value = dial.read(timing);
@@ -110,11 +111,11 @@ export function makeDials(send) {
     text,
   );
 
-  /** @param {TimingState} next */
-  function update(next) {
-    // otherwise a dial that is being moved would jump back
-    const hasChanged = JSON.stringify(next) !== JSON.stringify(timing);
-    timing = next;
+  /** @param {TimingState} newTiming */
+  function update(newTiming) {
+    // Reset the dials only after a change, or one that is being dragged would jump back.
+    const hasChanged = JSON.stringify(newTiming) !== JSON.stringify(timing);
+    timing = newTiming;
     if (hasChanged) for (const dial of dials) dial.reset();
     setAttributes(text, { text: timing.text, class: timing.alarming ? "rl-alarming" : null });
   }

@@ -1,12 +1,14 @@
-// The numbers of one direction of a link: how many messages it loses, delays, duplicates and
-// reorders.
+// The input fields for one direction of a link: its loss, delay, duplication and reordering.
 
 import { html, setAttributes } from "../../js/nodes.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /**
- * @typedef {{ label: string, read: (link: LinkState) => number, change: (link: LinkState, value:
- *   number) => object, max?: number }} Field
+ * @typedef {{
+ *   label: string, max?: number,
+ *   read: (link: LinkState) => number,
+ *   change: (link: LinkState, value: number) => object,
+ * }} Field
  */
 
 /**
@@ -66,9 +68,9 @@ export function makeLinkNumbers(send) {
     return { field, label: field.label, input };
   });
 
-  /** @param {LinkState} next */
-  function update(next) {
-    link = next;
+  /** @param {LinkState} newLink */
+  function update(newLink) {
+    link = newLink;
     for (const { field, input } of inputs) {
       setAttributes(input, { "aria-label": `${link.source} → ${link.target}, ${field.label}` });
       if (document.activeElement !== input) input.value = String(field.read(link));

@@ -1,5 +1,5 @@
-// The links panel: the matrix, the numbers of the direction that is open in it, and shapes of the
-// whole network.
+// The links panel: a matrix of all links, the settings of the direction selected in it, buttons
+// that reshape the whole network, and the timing dials.
 
 import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -20,10 +20,10 @@ class LinksPanel {
   constructor(root, send) {
     this.send = send;
     /** @type {string | null} */
-    this.open = null; // the direction whose numbers are shown
+    this.openDirection = null; // The direction whose settings are shown, such as "S1-S2".
     this.matrix = makeMatrix({
       open: (name) => this.toggle(name),
-      setUp: (links, up, what) => this.setUp(links, up, what),
+      setUp: (links, up, description) => this.setUp(links, up, description),
     });
     this.numbers = makeNumbersCard(send, () => this.toggle(null));
     this.dials = makeDials(send);
@@ -34,7 +34,7 @@ class LinksPanel {
     root.classList.add("rl-list-panel");
     root.append(html("div", { class: "rl-list-body" }, matrix, this.shapes, timing));
     root.addEventListener("keydown", (event) => {
-      if (event.key === "Escape" && this.open) this.toggle(null);
+      if (event.key === "Escape" && this.openDirection) this.toggle(null);
     });
   }
 
@@ -43,7 +43,7 @@ class LinksPanel {
       button(label, {
         "data-shape": name,
         title: about,
-        onclick: () => this.shape(/** @type {keyof typeof SHAPES} */ (name)),
+        onclick: () => this.applyShape(/** @type {keyof typeof SHAPES} */ (name)),
       }),
     );
     const group = html(
@@ -52,7 +52,7 @@ class LinksPanel {
       ...buttons,
     );
     shareTabStop(group, "button")();
-    const around = html(
+    const serverLabel = html(
       "label",
       { class: "rl-row" },
       html("span", { class: "rl-soft" }, LINKS.around),
@@ -62,33 +62,39 @@ class LinksPanel {
       "div",
       { class: "rl-row rl-head" },
       html("h4", {}, LINKS.shapesTitle),
-      around,
+      serverLabel,
     );
     return html("section", {}, head, group);
   }
 
   /** @param {keyof typeof SHAPES} name */
-  shape(name) {
+  applyShape(name) {
     const { servers, leader, timing } = this.state;
     const chosen = this.server.value || leader || servers[0];
     const actions = SHAPE_ACTIONS[name]({ servers, chosen, healthy_delay_ms: timing.delay_ms });
     this.send({ type: "TakeActions", actions, what: shapeText(name, chosen) });
   }
 
-  /** @param {LinkState[]} links @param {boolean} up @param {string} what */
-  setUp(links, up, what) {
+  /**
+   * Cuts or restores several links as one action.
+   * @param {LinkState[]} links
+   * @param {boolean} up
+   * @param {string} description
+   */
+  setUp(links, up, description) {
     const actions = links.map(({ source, target }) => ({ type: "SetLink", source, target, up }));
-    this.send({ type: "TakeActions", actions, what: what[0].toLowerCase() + what.slice(1) });
+    const what = description[0].toLowerCase() + description.slice(1);
+    this.send({ type: "TakeActions", actions, what });
   }
 
   /** @param {string | null} name */
   toggle(name) {
-    const before = this.open;
-    this.open = this.open === name ? null : name;
+    const previousDirection = this.openDirection;
+    this.openDirection = this.openDirection === name ? null : name;
     this.update(this.state);
     /** @type {HTMLElement | null} */
-    const cell = this.matrix.node.querySelector(`[data-matrix="${before}"]`);
-    if (this.open) this.numbers.node.scrollIntoView({ block: "nearest" });
+    const cell = this.matrix.node.querySelector(`[data-matrix="${previousDirection}"]`);
+    if (this.openDirection) this.numbers.node.scrollIntoView({ block: "nearest" });
     else cell?.focus();
   }
 
@@ -96,8 +102,8 @@ class LinksPanel {
   update(state) {
     this.state = state;
     const links = allLinks(state);
-    this.matrix.update(state.servers, links, this.open);
-    this.numbers.update(this.open ? links.get(this.open) : undefined);
+    this.matrix.update(state.servers, links, this.openDirection);
+    this.numbers.update(this.openDirection ? links.get(this.openDirection) : undefined);
     this.dials.update(state.timing);
     setAttributes(this.shapes, { hidden: state.servers.length < 2 });
     reconcile(
@@ -105,16 +111,16 @@ class LinksPanel {
       ["", ...state.servers],
       (id) => id,
       (id) => html("option", { value: id }, id),
-      (option, id) =>
-        id ||
-        setAttributes(option, {
-          text: state.leader ? `${LINKS.leader} (${state.leader})` : LINKS.leader,
-        }),
+      (option, id) => {
+        if (id) return;
+        const text = state.leader ? `${LINKS.leader} (${state.leader})` : LINKS.leader;
+        setAttributes(option, { text });
+      },
     );
   }
 }
 
-/** The numbers of one direction. @param {Send} send @param {() => void} close */
+/** A card with the settings of one direction. @param {Send} send @param {() => void} close */
 function makeNumbersCard(send, close) {
   /** @type {LinkState} */
   let link;
@@ -123,7 +129,7 @@ function makeNumbersCard(send, close) {
     "data-do": "cut-direction",
     onclick: () => sendChange(send, link, { up: !link.up }),
   });
-  const shut = button(
+  const closeButton = button(
     "",
     { class: "rl-plain", "aria-label": LINKS.close, title: LINKS.close, onclick: close },
     icon("close"),
@@ -136,15 +142,15 @@ function makeNumbersCard(send, close) {
     title,
     toggle,
     html("span", { class: "rl-grow" }),
-    shut,
+    closeButton,
   );
   const node = html("div", { class: "rl-numbers", role: "group", hidden: true }, head, ...fields);
 
-  /** @param {LinkState | undefined} next */
-  function update(next) {
-    setAttributes(node, { hidden: !next });
-    if (!next) return;
-    link = next;
+  /** @param {LinkState | undefined} newLink */
+  function update(newLink) {
+    setAttributes(node, { hidden: !newLink });
+    if (!newLink) return;
+    link = newLink;
     const direction = `${link.source} → ${link.target}`;
     setAttributes(node, { "aria-label": direction });
     setAttributes(title, { text: direction });

@@ -1,4 +1,5 @@
-// The matrix of all directed links. Its heads cut or restore all that a server sends or hears.
+// The matrix of all directed links. Clicking a row or column heading cuts or restores everything
+// that the server sends or receives.
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { shareTabStop } from "../../js/tab_stop.js";
@@ -6,8 +7,10 @@ import { hearingText, LINKS, sendingText } from "../../text/links.js";
 
 /**
  * What the person can do: open the numbers of a direction, or cut or restore several at once.
- * @typedef {{ open(name: string): void, setUp(links: LinkState[], up: boolean, what: string): void
- *   }} MatrixActions
+ * @typedef {{
+ *   open(name: string): void,
+ *   setUp(links: LinkState[], up: boolean, description: string): void,
+ * }} MatrixActions
  */
 
 const HEALTHY = { up: true, duplication: 0, reordering: 0, faults: [] };
@@ -15,15 +18,15 @@ const HEALTHY = { up: true, duplication: 0, reordering: 0, faults: [] };
 /** The state of each direction, by its name, such as "S1-S2". @param {LinksState} state */
 export function allLinks({ servers, links, timing: { delay_ms, loss } }) {
   /** @type {Map<string, LinkState>} */
-  const all = new Map();
+  const linksByName = new Map();
   for (const source of servers) {
     for (const target of servers) {
       if (source !== target)
-        all.set(`${source}-${target}`, { ...HEALTHY, source, target, delay_ms, loss });
+        linksByName.set(`${source}-${target}`, { ...HEALTHY, source, target, delay_ms, loss });
     }
   }
-  for (const link of links) all.set(`${link.source}-${link.target}`, link);
-  return all;
+  for (const link of links) linksByName.set(`${link.source}-${link.target}`, link);
+  return linksByName;
 }
 
 /** A cut hides all other faults. @param {LinkState} link */
@@ -32,7 +35,7 @@ function conditionOf({ up, faults }) {
   return faults.length ? "faulty" : "up";
 }
 
-/** How to read the matrix. */
+/** The legend below the matrix. */
 export function makeLegend() {
   const signs = Object.entries(LINKS.signs).map(([condition, sign]) =>
     html("span", {}, html("i", { class: `rl-${condition}` }, sign), condition),
@@ -60,8 +63,8 @@ export function makeMatrix(actions) {
       (id) => id,
       (id) => (id ? makeHead("col") : html("td")),
       (cell, id) => {
-        const heard = [...links.values()].filter((link) => link.target === id);
-        if (id) updateHead(cell, id, heard, (isCut) => hearingText(id, isCut), actions);
+        const incomingLinks = [...links.values()].filter((link) => link.target === id);
+        if (id) updateHead(cell, id, incomingLinks, (isCut) => hearingText(id, isCut), actions);
       },
     );
     reconcile(
@@ -92,9 +95,14 @@ function makeHead(scope) {
 function updateHead(cell, text, links, describe, actions) {
   const node = /** @type {HTMLButtonElement} */ (cell.firstElementChild);
   const isCut = links.every((link) => !link.up);
-  const what = describe(isCut);
-  node.onclick = () => actions.setUp(links, isCut, what);
-  setAttributes(node, { text, class: isCut ? "rl-cut" : null, title: what, "aria-label": what });
+  const description = describe(isCut);
+  node.onclick = () => actions.setUp(links, isCut, description);
+  setAttributes(node, {
+    text,
+    class: isCut ? "rl-cut" : null,
+    title: description,
+    "aria-label": description,
+  });
 }
 
 /**
@@ -106,20 +114,19 @@ function updateHead(cell, text, links, describe, actions) {
  * @param {MatrixActions} actions
  */
 function updateRow(row, source, servers, links, open, actions) {
-  const sent = [...links.values()].filter((link) => link.source === source);
+  const outgoingLinks = [...links.values()].filter((link) => link.source === source);
   reconcile(
     row,
     ["", ...servers],
     (id) => id,
-    (id) =>
-      id === ""
-        ? makeHead("row")
-        : id === source
-          ? html("td")
-          : makeCell(`${source}-${id}`, actions),
+    (id) => {
+      if (id === "") return makeHead("row");
+      return id === source ? html("td") : makeCell(`${source}-${id}`, actions);
+    },
     (cell, id) => {
       const link = links.get(`${source}-${id}`);
-      if (id === "") updateHead(cell, source, sent, (isCut) => sendingText(source, isCut), actions);
+      if (id === "")
+        updateHead(cell, source, outgoingLinks, (isCut) => sendingText(source, isCut), actions);
       else if (link)
         updateCell(
           /** @type {Element} */ (cell.firstElementChild),

@@ -1,4 +1,5 @@
-// Shapes of the network. Each is a sequence of ordinary actions, which begins with healthy links.
+// Network shapes, such as a ring or a star. Each is a list of ordinary actions that begins by
+// healing all links.
 
 /** @typedef {{ servers: string[], chosen: string, healthy_delay_ms: number[] }} Network */
 /**
@@ -6,7 +7,7 @@
  *   from now.
  */
 
-const SLOWER = 10;
+const SLOWDOWN_FACTOR = 10;
 const FLAP_MS = 100;
 const FLAPS = 5;
 const HEAL = { type: "Heal" };
@@ -23,8 +24,8 @@ export function directions(servers) {
  * @param {string[]} servers @param {(source: string, target: string) => boolean} belongs
  */
 function keepOnly(servers, belongs) {
-  const cut = directions(servers).filter(({ source, target }) => !belongs(source, target));
-  return [HEAL, ...cut.map((ends) => ({ type: "SetLink", ...ends, up: false }))];
+  const linksToCut = directions(servers).filter(({ source, target }) => !belongs(source, target));
+  return [HEAL, ...linksToCut.map((ends) => ({ type: "SetLink", ...ends, up: false }))];
 }
 
 /** The servers after the chosen one, in the order of the ring. @param {Network} network */
@@ -42,12 +43,15 @@ export const SHAPE_ACTIONS = {
   isolated: ({ chosen }) => [HEAL, { type: "Isolate", server: chosen }],
   minority: (network) => {
     const others = othersOf(network);
-    const companions = Math.max(0, Math.floor((network.servers.length - 1) / 2) - 1);
+    const companionCount = Math.max(0, Math.floor((network.servers.length - 1) / 2) - 1);
     return [
       HEAL,
       {
         type: "Partition",
-        groups: [[network.chosen, ...others.slice(0, companions)], others.slice(companions)],
+        groups: [
+          [network.chosen, ...others.slice(0, companionCount)],
+          others.slice(companionCount),
+        ],
       },
     ];
   },
@@ -70,22 +74,24 @@ export const SHAPE_ACTIONS = {
     );
   },
   slow: ({ servers, chosen, healthy_delay_ms }) => {
-    const delay_ms = healthy_delay_ms.map((delay) => delay * SLOWER);
-    const its = directions(servers).filter(
+    const delay_ms = healthy_delay_ms.map((delay) => delay * SLOWDOWN_FACTOR);
+    const chosenLinks = directions(servers).filter(
       (ends) => ends.source === chosen || ends.target === chosen,
     );
-    return [HEAL, ...its.map((ends) => ({ type: "SetLink", ...ends, delay_ms }))];
+    return [HEAL, ...chosenLinks.map((ends) => ({ type: "SetLink", ...ends, delay_ms }))];
   },
   flapping: (network) => {
     const [next] = othersOf(network);
-    const both = directions([network.chosen, next]);
+    const bothDirections = directions([network.chosen, next]);
     const changes = Array.from({ length: 2 * FLAPS }, (_, number) => ({
       at_ms: number * FLAP_MS,
       up: number % 2 === 1,
     }));
     return [
       HEAL,
-      ...changes.flatMap((change) => both.map((ends) => ({ type: "SetLink", ...ends, ...change }))),
+      ...changes.flatMap((change) =>
+        bothDirections.map((ends) => ({ type: "SetLink", ...ends, ...change })),
+      ),
     ];
   },
 };

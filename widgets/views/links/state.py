@@ -11,7 +11,8 @@ class TimingState(TypedDict):
 
     Attributes:
         loss: The share of messages that are lost, from 0 to 1.
-        text: Whether the timing requirement is met (§5.6).
+        has_fixed_timeouts: Whether the dials for timeouts are disabled, as they are for nodes.
+        text: A sentence on whether the timing requirement is met (§5.6).
     """
 
     delay_ms: list[float]

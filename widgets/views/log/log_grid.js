@@ -19,7 +19,7 @@ import { LogScroll } from "./log_scroll.js";
 
 const MARGIN_PX = 10;
 const TWO_LINES_PX = 28;
-/** What a line break can waste. */
+/** The most width that a line break can waste. */
 const LONGEST_WORD_PX = 75;
 
 const WORDING = { reported: LOG, saved: SAVED_LOG, applied: APPLIED };
@@ -30,13 +30,13 @@ class LogGrid {
   /** @type {LogLayout | undefined} */
   layout;
   /** @type {number | null} The index that has the pointer or the focus. */
-  pointed = null;
-  /** Once there is a list, it stays until the run jumps or the room changes: it must not flicker. */
+  hoveredIndex = null;
+  /** Once the list appears, it stays until time jumps or the view is resized, to avoid flicker. */
   keepsList = false;
   /** @type {Highlight | undefined} */
-  highlighted;
+  highlight;
   /** @type {string[]} */
-  selected = [];
+  selectedServers = [];
   /** @type {Box} */
   box;
   isShown = false;
@@ -52,7 +52,7 @@ class LogGrid {
     this.detail = makeDetail();
     this.refreshTabStop = shareTabStop(this.body, "[role=button]");
     this.scroll = new LogScroll(root, send, () => {
-      this.pointed = null; // or else the list would stay with it
+      this.hoveredIndex = null; // Otherwise the list would stay at the hovered index.
       this.draw();
     });
     this.foot = html("small");
@@ -107,15 +107,15 @@ class LogGrid {
     body.addEventListener("keydown", (event) => {
       if (["Enter", " "].includes(event.key)) onClick(event);
     });
-    // before the focus moves, so that it finds the next column
+    // Scroll in the capture phase, so that the next column exists before the focus moves to it.
     body.addEventListener("keydown", (event) => this.scrollAtEdge(event), true);
     legend.addEventListener("click", () =>
       showDetail(detail, legend, WORDING[this.state.source].explanation),
     );
     for (const part of [foot, list]) {
       part.addEventListener("click", (/** @type {any} */ { target }) => {
-        const titled = target.closest(".rl-log [title]");
-        if (titled) showDetail(detail, titled, titled.title);
+        const titledNode = target.closest(".rl-log [title]");
+        if (titledNode) showDetail(detail, titledNode, titledNode.title);
       });
     }
   }
@@ -125,8 +125,8 @@ class LogGrid {
     const point = (/** @type {any} */ target) => {
       const { index, line } = target?.closest("[data-index], [data-line]")?.dataset ?? {};
       const pointed = Number(index ?? line) || null;
-      if (pointed === this.pointed) return;
-      this.pointed = pointed;
+      if (pointed === this.hoveredIndex) return;
+      this.hoveredIndex = pointed;
       if (this.layout?.hasList) this.draw();
     };
     for (const part of [this.body, this.list]) {
@@ -136,7 +136,9 @@ class LogGrid {
     this.body.addEventListener("focusin", ({ target }) => point(target));
     // A cell also loses the focus while it is being removed.
     this.body.addEventListener("focusout", () =>
-      requestAnimationFrame(() => this.body.matches(":focus-within, :hover") || point(null)),
+      requestAnimationFrame(() => {
+        if (!this.body.matches(":focus-within, :hover")) point(null);
+      }),
     );
   }
 
@@ -145,20 +147,20 @@ class LogGrid {
       if (this.state && this.isShown) detail.push(this);
     });
     this.root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
-      const isNew = this.highlighted?.index !== detail?.entry?.index;
-      this.highlighted = detail?.entry;
-      if (isNew && this.story) this.scroll.wanted = this.highlighted?.index || null;
+      const isNew = this.highlight?.index !== detail?.entry?.index;
+      this.highlight = detail?.entry;
+      if (isNew && this.story) this.scroll.targetIndex = this.highlight?.index || null;
       this.draw();
     });
     this.root.addEventListener("rl-select-servers", (/** @type {any} */ { detail }) => {
       const showedProgress = this.state && this.showsProgress;
-      this.selected = detail;
+      this.selectedServers = detail;
       if (showedProgress && !this.showsProgress) this.keepsList = false;
       this.draw();
     });
   }
 
-  /** An arrow key in the first or the last column brings in the next ones. @param {any} event */
+  /** Scrolls when an arrow key is pressed in the first or last column. @param {any} event */
   scrollAtEdge({ key, target }) {
     const { layout, scroll } = this;
     if (!layout?.hasList) return;
@@ -167,11 +169,15 @@ class LogGrid {
     if (key === "ArrowRight" && index === layout.columns.at(-1)?.index) scroll.scrollTo(index + 1);
   }
 
-  /** Goes to a log's end, asks why an entry is not committed, or shows it. @param {HTMLElement} box */
+  /**
+   * Handles a click on a cell: scrolls to a log's end, asks why an entry is not committed, or shows
+   * the entry's details.
+   * @param {HTMLElement} box
+   */
   activate(box) {
     if (box.dataset.end && this.layout?.hasList) {
       this.scroll.scrollTo(Number(box.dataset.end));
-      this.scroll.slider.focus({ preventScroll: true }); // the box will be gone
+      this.scroll.slider.focus({ preventScroll: true }); // Scrolling removes the clicked cell.
     } else if (this.state.can_ask && box.matches(".rl-open")) {
       const server = box.closest("tr")?.dataset.log ?? "";
       this.send({ type: "AskAboutEntry", server, index: Number(box.parentElement?.dataset.index) });
@@ -180,17 +186,18 @@ class LogGrid {
 
   /** @param {LogState} state */
   update(state) {
-    const { state: before, scroll } = this;
+    const { scroll } = this;
+    const previous = this.state;
     this.state = state;
-    if (before?.discontinuity !== state.discontinuity) this.keepsList = false;
-    if (before && before.returns !== state.returns) {
-      scroll.wanted = null;
-      scroll.asked = "";
+    if (previous?.discontinuity !== state.discontinuity) this.keepsList = false;
+    if (previous && previous.returns !== state.returns) {
+      scroll.targetIndex = null;
+      scroll.lastRequest = "";
     }
-    const violated = state.violated_index;
-    const isNewViolation = violated && violated !== before?.violated_index;
-    if (isNewViolation && (violated < state.first || violated > state.newest))
-      scroll.wanted = violated;
+    const violatedIndex = state.violated_index;
+    const isNewViolation = violatedIndex && violatedIndex !== previous?.violated_index;
+    if (isNewViolation && (violatedIndex < state.first || violatedIndex > state.newest))
+      scroll.targetIndex = violatedIndex;
     setAttributes(this.root, { style: `--servers: ${state.servers.length}` });
     this.draw();
   }
@@ -205,7 +212,7 @@ class LogGrid {
     if (this.state.source !== "reported") return false;
     const labAsks = this.root.closest(".rl-lab")?.matches(".rl-show-match-index");
     const storyAsks = this.story?.matches("[data-shows~=match_index]");
-    return labAsks || storyAsks || this.selected.includes(this.state.leader);
+    return labAsks || storyAsks || this.selectedServers.includes(this.state.leader);
   }
 
   /** The grids that share their columns: this one, or those of two compared runs in order. */
@@ -225,13 +232,19 @@ class LogGrid {
         new LogLayout(state, box, { title: WORDING[state.source].title, showsProgress }),
     );
     const { begin, end } = extentOf(layouts);
-    const position = { begin, end, newest: grids[0].state.newest, wanted: this.scroll.wanted };
+    const position = {
+      begin,
+      end,
+      newest: grids[0].state.newest,
+      targetIndex: this.scroll.targetIndex,
+    };
     for (const grid of grids) Object.assign(grid.scroll, position);
     arrange(layouts, this.scroll.cursor, this.keepsList);
-    // A log may also lack its commands only because the kernel has not sent enough of it yet.
+    // Keep the list only if the window is full. Otherwise the commands may fit once the kernel has
+    // sent the rest of the entries.
     const keepsList = layouts.every((layout) => layout.hasList && layout.isWindowFull);
     for (const [place, grid] of grids.entries()) {
-      grid.partner = grids.find((other) => other !== grid);
+      grid.partner = grids.find((candidate) => candidate !== grid);
       grid.keepsList = keepsList;
       grid.scroll.isCompared = place > 0;
       grid.drawLayout(layouts[place]);
@@ -240,11 +253,11 @@ class LogGrid {
 
   /** @param {LogLayout} layout */
   drawLayout(layout) {
-    const { state, scroll, highlighted } = this;
+    const { state, scroll, highlight } = this;
     this.layout = layout;
-    const isInView = layout.columns.some(({ index }) => index === this.pointed);
-    const pointed = layout.hasList && isInView ? this.pointed : null;
-    this.drawTable(layout, { highlighted, pointed });
+    const isInView = layout.columns.some(({ index }) => index === this.hoveredIndex);
+    const pointed = layout.hasList && isInView ? this.hoveredIndex : null;
+    this.drawTable(layout, { highlighted: highlight, pointed });
     const lines = new LogLines(layout);
     // The newest entry of a compared run may be a few columns after the cursor.
     const listsNewest =
@@ -303,9 +316,9 @@ class LogGrid {
     setHidden(this.follow, this.scroll.isAtNewest);
     setHidden(this.foot, hasList);
     setAttributes(this.bar, { style: `--name: ${scaled(fixed.name)}` });
-    const line = box.width - MARGIN_PX;
+    const lineWidth = box.width - MARGIN_PX;
     const mayWrap = this.state.fate && layout.footHeight >= TWO_LINES_PX;
-    const room = mayWrap ? 2 * line - LONGEST_WORD_PX : line;
+    const room = mayWrap ? 2 * lineWidth - LONGEST_WORD_PX : lineWidth;
     const { wordings, ...attributes } = footOf(layout);
     if (!hasList) setAttributes(this.foot, { ...attributes, text: layout.choose(wordings, room) });
   }
@@ -318,7 +331,8 @@ class LogGrid {
 }
 
 /**
- * With an uncommitted index, shows how many servers have its entry. A list has that in its notes.
+ * Updates a column's heading. For an uncommitted index it shows how many servers have the entry,
+ * unless there is a list, whose notes say that.
  * @param {Element} head @param {Column | string} column @param {LogLayout} layout
  * @param {number | null} pointed
  */
@@ -332,7 +346,7 @@ function updateHead(head, column, layout, pointed) {
     return;
   }
   const { index, width } = column;
-  const copies = state.copies.find((one) => one.index === index);
+  const copies = state.copies.find((candidate) => candidate.index === index);
   const [label, count] = head.children[0].children;
   const hasLabel = (index - (pointed ?? 0)) % labelStep === 0;
   const room = layout.hasList ? 0 : width - text.measure(`${index}`) - MARGIN_PX;

@@ -75,10 +75,10 @@ class LogGrid(View):
     _css = read_assets("views/log/log_grid.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
-        self._last: Index | None = None
+        self._window_end: Index | None = None
         """The last index that the browser has asked for; None while it follows the newest."""
-        self._count = FIRST_WINDOW
-        self._returns = 0
+        self._window_size = FIRST_WINDOW
+        self._return_count = 0
         super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
@@ -86,14 +86,14 @@ class LogGrid(View):
             return False
         last = command.get("last")
         count = command.get("count")
-        self._last = last if isinstance(last, int) else None
+        self._window_end = last if isinstance(last, int) else None
         if isinstance(count, int):
-            self._count = max(1, min(count, MAX_WINDOW))
+            self._window_size = max(1, min(count, MAX_WINDOW))
         return True
 
     def return_to_newest(self) -> None:
-        self._last = None
-        self._returns += 1
+        self._window_end = None
+        self._return_count += 1
 
     def show(self, frame: Frame) -> None:
         """Show every second frame while the run plays, but a new window at once."""
@@ -106,18 +106,19 @@ class LogGrid(View):
         return frame.run, frame.discontinuity, frame.position, shows_fates, violations
 
     def view_state(self, frame: Frame) -> LogState:
-        violations = [it.violation for it in frame.check_report.visible_violations]
+        violations = [report.violation for report in frame.check_report.visible_violations]
         indexes = [violation.index for violation in violations if violation.index]
-        picture = log_state(frame.view, self._last, self._count)
-        shown = range(picture["first"], picture["last"] + 1)
+        state = log_state(frame.view, self._window_end, self._window_size)
+        visible_indexes = range(state["first"], state["last"] + 1)
         return {
-            **picture,
+            **state,
             "discontinuity": frame.discontinuity,
-            "returns": self._returns,
-            "can_ask": not frame.view.has_saved_logs,  # explanations know only what is applied
+            "returns": self._return_count,
+            # Explanations know only the applied entries of a node that saves its own log.
+            "can_ask": not frame.view.has_saved_logs,
             "violated": sorted(frame.check_report.servers),
             "violated_index": indexes[-1] if indexes else 0,
-            "evidence": evidence(frame.view, frame.check_report, shown),
+            "evidence": evidence(frame.view, frame.check_report, visible_indexes),
         }
 
     def static_svg(self, view: ClusterView) -> str:
@@ -127,7 +128,7 @@ class LogGrid(View):
 def log_state(view: ClusterView, last: Index | None = None, count: int = FIRST_WINDOW) -> LogState:
     """The state of all logs, with the entries of a `window`.
 
-    Most servers have the same entries, so each is sent once, and a cell has only its number.
+    Most servers have the same entries, so each entry is sent once and cells refer to it by number.
     """
     view = with_saved_logs(view)
     indexes = window(view, last, count)
@@ -137,7 +138,7 @@ def log_state(view: ClusterView, last: Index | None = None, count: int = FIRST_W
     numbers: dict[Entry, int] = {}
     cells = {name: _cells(server.log, indexes, numbers) for name, server in view.servers.items()}
     return {
-        # mypy asks for the keys that are not required
+        # The type is ignored because mypy demands even the keys that are NotRequired.
         **log_summary(view, indexes, notes),  # type: ignore[typeddict-item]
         "first": indexes.start,
         "last": indexes.stop - 1,
@@ -147,11 +148,13 @@ def log_state(view: ClusterView, last: Index | None = None, count: int = FIRST_W
 
 
 def window(view: ClusterView, last: Index | None, count: int) -> range:
-    """`count` indexes up to `last`, or on each side of the newest, within the logs."""
+    """The indexes to send: `count` up to `last`, or else `count` on each side of the newest."""
     indexes = extent(view)
     if last is None:
-        after = newest_index(view) + 1
-        return range(max(indexes.start, after - count), min(indexes.stop, after + count))
+        after_newest = newest_index(view) + 1
+        return range(
+            max(indexes.start, after_newest - count), min(indexes.stop, after_newest + count)
+        )
     indexes = indexes[: max(count, last - indexes.start + 1)]
     return indexes[-count:]
 
@@ -159,30 +162,28 @@ def window(view: ClusterView, last: Index | None, count: int) -> range:
 def _cells(log: LogView, indexes: range, numbers: dict[Entry, int]) -> list[int | None]:
     """The number of the log's entry at each index. This adds the new entries to `numbers`."""
     entries = log.window(indexes.start, indexes.stop - 1)
-    compacted = min(len(indexes), max(0, log.base_index + 1 - indexes.start))
-    missing = len(indexes) - compacted - len(entries)
-    held = [numbers.setdefault(entry, len(numbers)) for entry in entries]
-    return [*repeat(None, compacted), *held, *repeat(None, missing)]
+    compacted_count = min(len(indexes), max(0, log.base_index + 1 - indexes.start))
+    missing_count = len(indexes) - compacted_count - len(entries)
+    entry_numbers = [numbers.setdefault(entry, len(numbers)) for entry in entries]
+    return [*repeat(None, compacted_count), *entry_numbers, *repeat(None, missing_count)]
 
 
 def log_summary(view: ClusterView, indexes: range, notes: list[NoteState]) -> LogSummary:
     """The state without its entries. The counts and the sentence are about these indexes."""
-    whole = extent(view)
-    marked = {
-        index
-        for first, last, _, fate, _ in notes
-        if fate
-        for index in range(max(first, indexes.start), min(last + 1, indexes.stop))
-    }
+    all_indexes = extent(view)
+    fate_indexes: set[Index] = set()
+    for first, last, _, fate, _ in notes:
+        if fate:
+            fate_indexes.update(range(max(first, indexes.start), min(last + 1, indexes.stop)))
     if history := view.entry_history:
-        marked.update(index for index in recent_indexes(view) if index in history.skipped)
-    sentence = fate_sentence(view, sorted(marked))
+        fate_indexes.update(index for index in recent_indexes(view) if index in history.skipped)
+    sentence = fate_sentence(view, sorted(fate_indexes))
     servers = view.servers.values()
     leader = view.latest_leader
     commit = max(server.known_committed for server in servers)
     return {
-        "begin": whole.start,
-        "end": whole.stop - 1,
+        "begin": all_indexes.start,
+        "end": all_indexes.stop - 1,
         "newest": newest_index(view),
         "first_conflicts": first_conflicts(view),
         "leader": leader.id if leader else "",
@@ -192,7 +193,7 @@ def log_summary(view: ClusterView, indexes: range, notes: list[NoteState]) -> Lo
         "source": log_source(view).value,
         "copies": copies(view, range(max(commit + 1, indexes.start), indexes.stop)),
         "notes": notes,
-        "servers": [row(view, server, whole.stop - 1) for server in servers],
+        "servers": [row_state(view, server, all_indexes.stop - 1) for server in servers],
     }
 
 
@@ -203,7 +204,7 @@ def copies(view: ClusterView, indexes: range) -> list[CopiesState]:
     """
     voters = [view.servers[name] for name in view.configuration.all_voters if name in view.servers]
     leader = view.latest_leader
-    found: list[CopiesState] = []
+    counts: list[CopiesState] = []
     for index in indexes:
         terms = Counter(
             server.log[index].term
@@ -216,7 +217,7 @@ def copies(view: ClusterView, indexes: range) -> list[CopiesState]:
             term = leader.log[index].term
         else:
             term, _ = terms.most_common(1)[0]
-        found.append(
+        counts.append(
             {
                 "index": index,
                 "term": term,
@@ -224,31 +225,32 @@ def copies(view: ClusterView, indexes: range) -> list[CopiesState]:
                 "voters": len(voters),
             }
         )
-    return found
+    return counts
 
 
 def evidence(
-    view: ClusterView, checked: CheckReport, shown: Sequence[Index]
+    view: ClusterView, check_report: CheckReport, indexes: Sequence[Index]
 ) -> dict[ServerId, dict[str, list[str]]]:
-    """The properties that the entries at `shown` violate, by server and then by index."""
-    found: dict[ServerId, dict[str, list[str]]] = {}
-    for broken in checked.visible_violations:
-        for named in broken.violation.entries:
-            if named.log_index not in shown or not is_in_log(view, named):
+    """The properties that the entries at `indexes` violate, by server and then by index."""
+    violations_by_server: dict[ServerId, dict[str, list[str]]] = {}
+    for report in check_report.visible_violations:
+        for entry in report.violation.entries:
+            if entry.log_index not in indexes or not is_in_log(view, entry):
                 continue
-            properties = found.setdefault(named.server, {}).setdefault(str(named.log_index), [])
-            if broken.violation.property not in properties:
-                properties.append(broken.violation.property)
-    return found
+            violations_by_index = violations_by_server.setdefault(entry.server, {})
+            properties = violations_by_index.setdefault(str(entry.log_index), [])
+            if report.violation.property not in properties:
+                properties.append(report.violation.property)
+    return violations_by_server
 
 
-def is_in_log(view: ClusterView, named: NamedEntry) -> bool:
+def is_in_log(view: ClusterView, entry: NamedEntry) -> bool:
     """Whether the server has this entry now, and not another one at its index."""
-    server = view.servers.get(named.server)
-    if server is None or not holds(server.log, named.log_index):
+    server = view.servers.get(entry.server)
+    if server is None or not holds(server.log, entry.log_index):
         return False
-    # the checks know only what a node with a saved log has applied, and not the terms
-    return view.has_saved_logs or server.log.term_at(named.log_index) == named.term
+    # For a node with a saved log, the checks know which entries it applied, but not their terms.
+    return view.has_saved_logs or server.log.term_at(entry.log_index) == entry.term
 
 
 @lru_cache(maxsize=MAX_WINDOW)
@@ -271,19 +273,21 @@ def entry_state(entry: Entry) -> EntryState:
     }
 
 
-def row(view: ClusterView, server: ServerView, end: Index) -> LogRowState:
+def row_state(view: ClusterView, server: ServerView, end: Index) -> LogRowState:
     """One server's row. The longest log ends at `end`."""
     leader = view.latest_leader
     progress = leader.progress.get(server.id) if leader and leader.id != server.id else None
     source = log_source(view)
-    sending = ""
-    sent = ""
+    progress_state = ""
+    progress_tooltip = ""
     if leader and progress:
-        sending = progress.state.value
-        sent = sent_text(leader.id, server.id, progress)
+        progress_state = progress.state.value
+        progress_tooltip = progress_text(leader.id, server.id, progress)
     elif leader and leader.node and leader.id != server.id and source is LogSource.REPORTED:
-        sending = FollowerState.UNKNOWN.value
-        sent = f"{leader.id} does not report its matchIndex and nextIndex for {server.id}."
+        progress_state = FollowerState.UNKNOWN.value
+        progress_tooltip = (
+            f"{leader.id} does not report its matchIndex and nextIndex for {server.id}."
+        )
     return {
         "id": server.id,
         "alive": server.alive,
@@ -299,18 +303,18 @@ def row(view: ClusterView, server: ServerView, end: Index) -> LogRowState:
         "end_text": end_text(view, server) if server.log.last_index < end else "",
         "match": progress.match_index if progress else None,
         "next": progress.next_index if progress else None,
-        "sending": sending,
-        "sent": sent,
+        "progress_state": progress_state,
+        "progress_tooltip": progress_tooltip,
     }
 
 
-def sent_text(leader: ServerId, follower: ServerId, progress: ProgressView) -> str:
+def progress_text(leader: ServerId, follower: ServerId, progress: ProgressView) -> str:
     """How a leader replicates to a follower."""
-    known = (
+    indexes_text = (
         f"{follower}'s log matches {leader}'s up to {progress.match_index:,}; next entry to send: "
         f"{progress.next_index:,}."
     )
-    return f"{known} {leader} sends {REPLICATION[progress.state]}"
+    return f"{indexes_text} {leader} sends {REPLICATION[progress.state]}"
 
 
 def snapshot_state(server: ServerView) -> SnapshotState | None:
@@ -323,19 +327,21 @@ def snapshot_state(server: ServerView) -> SnapshotState | None:
     if snapshot is None:
         return {"index": index, "term": term, "text": SNAPSHOT}
     amount = (
-        f"{size(snapshot.size_bytes)}, {counted(len(snapshot.encoded_store), 'key')}, "
+        f"{size_text(snapshot.size_bytes)}, {counted(len(snapshot.encoded_store), 'key')}, "
         f"{counted(len(snapshot.sessions), 'session')}"
     )
     text = f"{server.id}'s snapshot to {index:,}, term {term or 'unknown'}: {amount}. {SNAPSHOT}"
     return {"index": index, "term": term, "text": text}
 
 
-def size(count: int) -> str:
+def size_text(size_bytes: int) -> str:
     """A number of bytes in a few characters.
 
-    >>> size(312), size(12_340), size(4_560_000)
+    >>> size_text(312), size_text(12_340), size_text(4_560_000)
     ('312 B', '12 kB', '4.6 MB')
     """
-    if count < 1_000:
-        return f"{count} B"
-    return f"{count / 1_000:.0f} kB" if count < 1_000_000 else f"{count / 1_000_000:.1f} MB"
+    if size_bytes < 1_000:
+        return f"{size_bytes} B"
+    if size_bytes < 1_000_000:
+        return f"{size_bytes / 1_000:.0f} kB"
+    return f"{size_bytes / 1_000_000:.1f} MB"

@@ -1,5 +1,5 @@
-// Fits the logs into a box. While the whole log fits, the cells have its commands. Otherwise they
-// have only its terms, and a list has the commands. Sizes are in pixels at the lab's smallest size;
+// Fits the logs into a box. While the whole log fits, its cells show commands. Otherwise they show
+// only terms, and a list below shows the commands. Sizes are in pixels at the lab's smallest size;
 // --rl-px scales them. Two compared runs get the same columns.
 
 import { PLACES } from "../../text/ring.js";
@@ -36,7 +36,7 @@ const GAP_PX = 4;
 const CELL_PADDING_PX = 9;
 const NARROWEST_PX = 18;
 const ROOMY_PX = 54;
-/** How many columns follow the last index of the list. */
+/** How many columns are shown after the last index of the list. */
 const COLUMNS_AHEAD = 5;
 
 /** @param {number} first @param {number} last */
@@ -58,22 +58,24 @@ function fill(anchor, lowest, highest, sizeOf, room) {
   if (lowest > highest) return [];
   let first = Math.max(lowest, Math.min(anchor, highest));
   let last = first;
-  let used = sizeOf(first);
-  while (first > lowest && used + sizeOf(first - 1) <= room) {
+  let totalSize = sizeOf(first);
+  while (first > lowest && totalSize + sizeOf(first - 1) <= room) {
     first -= 1;
-    used += sizeOf(first);
+    totalSize += sizeOf(first);
   }
-  while (last < highest && used + sizeOf(last + 1) <= room) {
+  while (last < highest && totalSize + sizeOf(last + 1) <= room) {
     last += 1;
-    used += sizeOf(last);
+    totalSize += sizeOf(last);
   }
   return range(first, last);
 }
 
 /**
- * Gives the layouts their columns. There are two layouts if runs are compared, the selected one first.
- * @param {LogLayout[]} layouts @param {number} cursor The index that the list ends with.
- * @param {boolean} keepsList
+ * Gives the layouts their columns. If runs are compared there are two layouts, and the selected
+ * run's comes first.
+ * @param {LogLayout[]} layouts
+ * @param {number} cursor The index that the list ends with.
+ * @param {boolean} keepsList Whether to show the list even if all commands would fit.
  */
 export function arrange(layouts, cursor, keepsList) {
   const hasEntries = layouts.some(({ state }) => state.end >= state.begin);
@@ -84,14 +86,14 @@ export function arrange(layouts, cursor, keepsList) {
   }
   for (const layout of layouts) layout.addList();
   const { lowest, highest } = extentOf(layouts);
-  // Until the kernel has sent the entries at the cursor for both runs, each shows those that it has.
+  // Until the kernel has sent both runs' entries at the cursor, each run shows what it has.
   if (lowest <= cursor && cursor <= highest) setTermColumns(layouts, cursor);
   else for (const layout of layouts) setTermColumns([layout], cursor);
 }
 
 /**
  * Where the logs begin and end, and the lowest and the highest index that all layouts can draw.
- * The column before the first entry stands for all that every log has compacted.
+ * The column before the first entry stands for the entries that every log has compacted.
  * @param {LogLayout[]} layouts
  */
 export function extentOf(layouts) {
@@ -121,20 +123,22 @@ function commandColumns(layouts) {
   const { begin, end, lowest, highest } = extentOf(layouts);
   const [{ capacity, snapshotWidth }] = layouts;
   if (lowest > begin || highest < end || end - begin > capacity) return null;
-  for (const isStacked of layouts.every(({ isTall }) => isTall) ? [false, true] : [false]) {
+  const canStack = layouts.every(({ isTall }) => isTall);
+  for (const isStacked of canStack ? [false, true] : [false]) {
     for (const layout of layouts) layout.isStacked = isStacked;
     const columns = range(lowest, end).map((index) => {
       if (index < begin) return { index, width: snapshotWidth, isSnapshot: true };
       return { index, width: Math.max(...layouts.map((layout) => layout.commandWidth(index))) };
     });
-    const spare = roomOf(layouts) - sum(columns.map(({ width }) => width));
-    if (spare >= 0) return widened(columns, spare);
+    const spareWidth = roomOf(layouts) - sum(columns.map(({ width }) => width));
+    if (spareWidth >= 0) return widenColumns(columns, spareWidth);
   }
   return null;
 }
 
 /**
- * Sets columns of equal width around the cursor. They include the indexes at which logs part, if those fit.
+ * Gives the layouts columns of equal width around the cursor. They include the indexes at which the
+ * logs diverge, if those fit.
  * @param {LogLayout[]} layouts @param {number} cursor
  */
 function setTermColumns(layouts, cursor) {
@@ -144,7 +148,8 @@ function setTermColumns(layouts, cursor) {
   const widthOf = (/** @type {number} */ index) => (index < begin ? snapshotWidth : width);
   const labelWidth = text.measure(`${end}`) + 2 * GAP_PX;
   const overhang = Math.max(0, labelWidth - 2 * GAP_PX - width) / 2;
-  for (const layout of layouts) layout.fixed.name += overhang; // the first label must not reach the title
+  // The first index label must not reach the title.
+  for (const layout of layouts) layout.fixed.name += overhang;
   const indexesIn = (/** @type {number} */ room) => {
     const count = Math.max(1, Math.floor(room / width));
     const first = Math.min(
@@ -178,7 +183,7 @@ function setTermColumns(layouts, cursor) {
 export class LogLayout {
   /** @type {Column[]} */
   columns = [];
-  /** The width after the columns in which a row says how far its log continues; 0 if none does. */
+  /** The width, after the columns, for saying how far a log continues. It is 0 if none does. */
   continuationWidth = 0;
   /** Whether a cell has its key above its value. */
   isStacked = false;
@@ -187,7 +192,11 @@ export class LogLayout {
   /** Only one index in this many has a label. */
   labelStep = 1;
 
-  /** @param {LogState} state @param {Box} box @param {{ title: string, showsProgress: boolean }} wanted */
+  /**
+   * @param {LogState} state
+   * @param {Box} box
+   * @param {{ title: string, showsProgress: boolean }} options
+   */
   constructor(state, box, { title, showsProgress }) {
     this.state = state;
     this.box = box;
@@ -224,27 +233,33 @@ export class LogLayout {
     return Math.max(1, columns, Math.floor(this.box.height / LINE_PX));
   }
 
-  /** Whether the kernel has sent all that could be shown. */
+  /** Whether the kernel has sent every entry that could be shown. */
   get isWindowFull() {
     const { begin, end, first, last } = this.state;
     return last - first + 1 >= Math.min(this.capacity, end - begin + 1);
   }
 
-  /** The height of a row, if this much is left below the rows. @param {number} below */
-  heightOfRows(below) {
-    return (this.box.height - HEAD_PX - below) / this.state.servers.length;
+  /**
+   * The height of each row if `footerHeight` is left below the rows.
+   * @param {number} footerHeight
+   */
+  heightOfRows(footerHeight) {
+    return (this.box.height - HEAD_PX - footerHeight) / this.state.servers.length;
   }
 
-  /** The list gets the lines that it wants while the rows can be read, and always one. */
+  /**
+   * Divides the height between rows and list. The list gets at least one line, and more as long as
+   * the rows stay readable.
+   */
   shareHeight() {
-    const rowsWith = (/** @type {number} */ lines) =>
+    const rowHeightWith = (/** @type {number} */ lines) =>
       this.heightOfRows(SLIDER_PX + lines * LINE_PX);
     let lines = WANTED_LINES;
-    while (lines > 1 && rowsWith(lines) < LOWEST_ROW_PX) lines -= 1;
+    while (lines > 1 && rowHeightWith(lines) < LOWEST_ROW_PX) lines -= 1;
     const wantedRow = this.state.servers.length < MANY_SERVERS ? TERM_ROW_PX : CROWDED_ROW_PX;
-    while (rowsWith(lines + 1) >= wantedRow) lines += 1;
+    while (rowHeightWith(lines + 1) >= wantedRow) lines += 1;
     this.listRows = lines;
-    this.rowHeight = Math.min(TERM_ROW_PX, rowsWith(lines));
+    this.rowHeight = Math.min(TERM_ROW_PX, rowHeightWith(lines));
   }
 
   // ---- columns
@@ -266,12 +281,16 @@ export class LogLayout {
   /** @param {LogRowState} server */
   nameWidth(server) {
     const note = this.text.measure(this.serverNote(server));
-    // a crash must not move the columns
+    // Reserve room for "halted", so that a crash does not move the columns.
     if (this.isTall) return Math.max(note, this.text.measure("halted")) + GAP_PX;
-    return note && note + GAP_PX + (server.role === "leader" ? NAME_PX : NAME_BEFORE_NOTE_PX);
+    if (!note) return 0;
+    return note + GAP_PX + (server.role === "leader" ? NAME_PX : NAME_BEFORE_NOTE_PX);
   }
 
-  /** What is special about a server, if there is room to say it. @param {LogRowState} server */
+  /**
+   * A word on a server's condition, such as "paused", or "" if there is no room.
+   * @param {LogRowState} server
+   */
   serverNote({ alive, halted, paused, place }) {
     if (!alive && this.isTall) return halted ? "halted" : "down";
     if (!alive || this.box.width < NARROW_BOX_PX) return "";
@@ -299,12 +318,16 @@ export class LogLayout {
     return width + CELL_PADDING_PX;
   }
 
-  /** Whether an entry of a figure shows its term alone. @param {EntryState} entry */
+  /** Whether an entry shows only its term, as in the paper's figures. @param {EntryState} entry */
   isFiller(entry) {
     return this.state.is_figure && entry.kind === "filler";
   }
 
-  /** The two parts of a cell's command. A single one stands below the term. @param {EntryState} entry */
+  /**
+   * The two parts of a cell's command. In a stacked cell, a command with only one part goes below
+   * the term.
+   * @param {EntryState} entry
+   */
   cellParts(entry) {
     if (this.isFiller(entry)) return ["", ""];
     const [start, end] = entry.cell;
@@ -324,8 +347,8 @@ export class LogLayout {
 
   /** The widths of a line's index and term, each with the gap after it. */
   get lineHead() {
-    const terms = this.columns.flatMap(({ index }) => this.linesAt(index));
-    const term = Math.max(0, ...terms.map(({ entry }) => entry?.term ?? 0));
+    const lines = this.columns.flatMap(({ index }) => this.linesAt(index));
+    const term = Math.max(0, ...lines.map(({ entry }) => entry?.term ?? 0));
     return {
       index: this.text.measure(`${this.state.end}`) + GAP_PX,
       term: this.text.measure(`term ${term}`) + 2.5 * GAP_PX,
@@ -334,7 +357,11 @@ export class LogLayout {
 
   // ---- the state
 
-  /** One line for each distinct entry, the latest term first. @param {number} index @returns {Line[]} */
+  /**
+   * One line for each distinct entry, the latest term first.
+   * @param {number} index
+   * @returns {Line[]}
+   */
   linesAt(index) {
     /** @type {Map<EntryState, Line>} */
     const lines = new Map();
@@ -346,7 +373,7 @@ export class LogLayout {
       lines.set(entry, line);
     }
     if (!lines.size) return [{ index, holders: [], fate: "", note: "" }];
-    return [...lines].sort(([one], [other]) => other.term - one.term).map(([, line]) => line);
+    return [...lines].sort(([a], [b]) => b.term - a.term).map(([, line]) => line);
   }
 
   /** @param {number} index @param {LogRowState} server @returns {EntryState | undefined} */
@@ -357,10 +384,11 @@ export class LogLayout {
 
   /** @param {number} index @param {LogRowState} server */
   noteAt(index, server) {
-    const found = this.state.notes.find(
+    const coveringNote = this.state.notes.find(
       ([first, last, holders]) => first <= index && index <= last && holders.includes(server.id),
     );
-    return { fate: found?.[3] ?? "", note: found?.[4] ?? "" };
+    const [, , , fate = "", note = ""] = coveringNote ?? [];
+    return { fate, note };
   }
 
   /** The first wording that fits, or "". @param {string[]} wordings @param {number} width */
@@ -369,10 +397,14 @@ export class LogLayout {
   }
 }
 
-/** Shares the spare room among the narrow columns. @param {Column[]} columns @param {number} spare */
-function widened(columns, spare) {
+/**
+ * Shares the spare room among the narrow columns.
+ * @param {Column[]} columns
+ * @param {number} spareWidth
+ */
+function widenColumns(columns, spareWidth) {
   const narrow = columns.filter(({ width }) => width < ROOMY_PX);
-  const share = Math.floor(spare / narrow.length);
+  const share = Math.floor(spareWidth / narrow.length);
   for (const column of narrow) column.width = Math.min(ROOMY_PX, column.width + share);
   return columns;
 }

@@ -1,5 +1,5 @@
-// Chooses the lines of the list, and breaks them into rows. The browser breaks nothing itself, so
-// a line takes exactly the rows that are counted here.
+// Chooses the lines of the list below the logs, and wraps them into rows. The browser does no
+// wrapping of its own, so a line takes exactly the rows that are counted here.
 
 import { clip } from "../../js/text_fitter.js";
 import { LOG } from "../../text/views.js";
@@ -7,12 +7,12 @@ import { BOLD } from "./log_layout.js";
 
 /** @import { Line, LogLayout } from "./log_layout.js" */
 /**
- * `parts` has the rows of the command's start, of its value and of the note. A partial line only
- * uses up rows that are too few for all of its index.
+ * `parts` holds three lists of rows: the start of the command, its value, and the note. A partial
+ * line fills leftover rows that are too few to show its index in full.
  * @typedef {Line & { parts: string[][], rows: number, isPartial?: boolean }} FittedLine
  */
 
-/** A shorter command is shown whole. */
+/** Commands with fewer characters than this are never shortened. */
 const LONG_COMMAND = 60;
 const MAX_COMMAND_ROWS = 3;
 /** A value that would begin with less room begins on the next row. */
@@ -39,23 +39,29 @@ export class LogLines {
     if (state.first > state.last) return []; // only the other of two compared runs has entries
     const index = Math.max(state.first, Math.min(anchor, state.last));
     const lines = this.wholeAt(index, this.width);
-    const free = () => listRows - rowsOf(lines);
-    if (free() < 0) return this.wholeAt(index, this.width - SCROLL_BAR_PX);
-    const add = (/** @type {number} */ other) => {
-      if (lines.some((line) => line.index === other)) return true;
-      const more = this.wholeAt(other, this.width);
-      const fits = rowsOf(more) <= free();
-      if (fits) lines.push(...more);
+    const freeRows = () => listRows - rowsOf(lines);
+    if (freeRows() < 0) return this.wholeAt(index, this.width - SCROLL_BAR_PX);
+    const addIfFits = (/** @type {number} */ otherIndex) => {
+      if (lines.some((line) => line.index === otherIndex)) return true;
+      const newLines = this.wholeAt(otherIndex, this.width);
+      const fits = rowsOf(newLines) <= freeRows();
+      if (fits) lines.push(...newLines);
       return fits;
     };
-    if (anchor === state.newest) this.conflicts().every(add);
-    let before = index - 1;
-    while (before >= state.first && add(before)) before -= 1;
-    let after = index + 1;
-    while (after <= state.last && add(after)) after += 1;
-    for (const next of [before, after].filter((it) => state.first <= it && it <= state.last))
-      lines.push(...this.partialAt(next, free()));
-    return lines.sort((one, other) => one.index - other.index);
+    if (anchor === state.newest) {
+      for (const conflict of this.conflicts()) {
+        if (!addIfFits(conflict)) break;
+      }
+    }
+    let previousIndex = index - 1;
+    while (previousIndex >= state.first && addIfFits(previousIndex)) previousIndex -= 1;
+    let nextIndex = index + 1;
+    while (nextIndex <= state.last && addIfFits(nextIndex)) nextIndex += 1;
+    for (const neighbour of [previousIndex, nextIndex]) {
+      const isInWindow = state.first <= neighbour && neighbour <= state.last;
+      if (isInWindow) lines.push(...this.partialAt(neighbour, freeRows()));
+    }
+    return lines.sort((a, b) => a.index - b.index);
   }
 
   /** The indexes in view whose entries conflict, the newest first. */
@@ -65,65 +71,81 @@ export class LogLines {
   }
 
   /**
-   * The farthest position on the way to `target` that passes over no line unseen.
+   * How far the list can scroll towards `target` without skipping a line that was never shown.
    * @param {number} cursor @param {number} target
    */
   reach(cursor, target) {
     const step = Math.sign(target - cursor);
-    const seen = this.wholeIndexes(cursor);
-    let unseen = cursor;
-    while (seen.includes(unseen)) unseen += step;
-    let reached = cursor + step;
-    while (reached !== target) {
-      const next = reached + step;
-      const shown = [...seen, ...this.wholeIndexes(next)];
-      for (let index = unseen; (next - index) * step >= 0; index += step)
-        if (!shown.includes(index)) return reached;
-      reached = next;
+    const currentIndexes = this.wholeIndexes(cursor);
+    let firstHiddenIndex = cursor;
+    while (currentIndexes.includes(firstHiddenIndex)) firstHiddenIndex += step;
+    let position = cursor + step;
+    while (position !== target) {
+      const next = position + step;
+      const visibleIndexes = [...currentIndexes, ...this.wholeIndexes(next)];
+      for (let index = firstHiddenIndex; (next - index) * step >= 0; index += step)
+        if (!visibleIndexes.includes(index)) return position;
+      position = next;
     }
-    return reached;
+    return position;
   }
 
-  /** @param {number} anchor */
+  /** The indexes that are shown in full when the list ends at `anchor`. @param {number} anchor */
   wholeIndexes(anchor) {
-    const whole = this.around(anchor).filter(({ isPartial }) => !isPartial);
-    return whole.map(({ index }) => index);
+    const fullLines = this.around(anchor).filter(({ isPartial }) => !isPartial);
+    return fullLines.map(({ index }) => index);
   }
 
-  /** @param {number} index @param {number} width */
+  /**
+   * The lines of one index, each with all the rows that it needs.
+   * @param {number} index
+   * @param {number} width
+   */
   wholeAt(index, width) {
     return this.layout.linesAt(index).map((line) => this.fit(line, width));
   }
 
-  /** The notes matter most, and the last lines have them. @param {number} index @param {number} rows */
+  /**
+   * The lines of one index, cut to this many rows. The last lines are kept, because they have the
+   * notes.
+   * @param {number} index
+   * @param {number} rows
+   */
   partialAt(index, rows) {
     const lines = this.wholeAt(index, this.width).reverse().slice(0, rows);
-    let spare = rows - lines.length;
-    const partial = lines.map((line) => {
-      const room = Math.min(line.rows, 1 + spare);
-      spare -= room - 1;
+    let spareRows = rows - lines.length;
+    const partialLines = lines.map((line) => {
+      const room = Math.min(line.rows, 1 + spareRows);
+      spareRows -= room - 1;
       return { ...(room < line.rows ? this.squeeze(line, room) : line), isPartial: true };
     });
-    return partial.reverse();
+    return partialLines.reverse();
   }
 
-  /** A long value leaves half of the list to the others. @param {Line} line @param {number} width */
+  /**
+   * Wraps a line into rows. A long value takes at most about half of the list.
+   * @param {Line} line
+   * @param {number} width
+   */
   fit(line, width) {
     const { text, listRows } = this.layout;
     const [start, value] = commandOf(line);
-    const starts = this.wrap(start, 0, width, Infinity);
-    const used = text.measure(starts.at(-1) ?? "");
-    const share = Math.min(MAX_COMMAND_ROWS, Math.floor(listRows / 2));
-    const fewest = width - used < SHORTEST_VALUE_PX ? 2 : 1;
+    const startRows = this.wrap(start, 0, width, Infinity);
+    const usedWidth = text.measure(startRows.at(-1) ?? "");
+    const rowLimit = Math.min(MAX_COMMAND_ROWS, Math.floor(listRows / 2));
+    const minValueRows = width - usedWidth < SHORTEST_VALUE_PX ? 2 : 1;
     const isLong = start.length + value.length >= LONG_COMMAND;
-    const most = isLong ? Math.max(fewest, share - starts.length + 1) : Infinity;
+    const maxValueRows = isLong
+      ? Math.max(minValueRows, rowLimit - startRows.length + 1)
+      : Infinity;
     const weight = STRUCK_THROUGH.test(line.fate) ? undefined : BOLD;
-    const values = this.wrap(value, used, width, most, weight);
-    const end = text.measure(values.at(-1) ?? "", weight) + (values.length > 1 ? 0 : used);
-    const notes = this.wrap(line.note, 0, width, Infinity);
-    const sharesRow = !line.note || end + NOTE_GAP_PX + text.measure(line.note) <= width;
-    const rows = starts.length + values.length - 1 + (sharesRow ? 0 : notes.length);
-    return { ...line, parts: [starts, values, notes], rows };
+    const valueRows = this.wrap(value, usedWidth, width, maxValueRows, weight);
+    const lastRowWidth =
+      text.measure(valueRows.at(-1) ?? "", weight) + (valueRows.length > 1 ? 0 : usedWidth);
+    const noteRows = this.wrap(line.note, 0, width, Infinity);
+    const sharesRow = !line.note || lastRowWidth + NOTE_GAP_PX + text.measure(line.note) <= width;
+    const rows = startRows.length + valueRows.length - 1 + (sharesRow ? 0 : noteRows.length);
+    return { ...line, parts: [startRows, valueRows, noteRows], rows };
   }
 
   /** Cuts a line to fewer rows than it needs. @param {Line} line @param {number} rows */
@@ -132,33 +154,36 @@ export class LogLines {
     const note = text.fit(line.note, this.width - SHORTEST_VALUE_PX);
     const command = commandOf(line).join("");
     const width = note && rows === 1 ? this.width - text.measure(note) - NOTE_GAP_PX : this.width;
-    const starts = this.wrap(command, 0, width, note ? Math.max(1, rows - 1) : rows);
-    return { ...line, parts: [starts, [""], [note]], rows };
+    const startRows = this.wrap(command, 0, width, note ? Math.max(1, rows - 1) : rows);
+    return { ...line, parts: [startRows, [""], [note]], rows };
   }
 
   /**
    * Breaks a text after spaces, and within a word only if it is wider than a row.
-   * @param {string} words @param {number} used What the first row has already.
-   * @param {number} width @param {number} most The last of this many rows is cut.
+   * @param {string} words
+   * @param {number} usedWidth The width that is already taken in the first row.
+   * @param {number} width
+   * @param {number} maxRows The last row is cut if the text needs more.
    * @param {number} [weight]
    */
-  wrap(words, used, width, most, weight) {
+  wrap(words, usedWidth, width, maxRows, weight) {
     const { text } = this.layout;
     const rows = [];
     let rest = words;
-    let free = width - used;
-    while (rows.length + 1 < most && rest.length > 1 && text.measure(rest, weight) > free) {
-      const fits = (/** @type {string} */ cut) => text.measure(cut.slice(0, -1), weight) <= free;
-      const fitting = clip(`${rest}…`, fits).slice(0, -1);
-      const wordStart = fitting.lastIndexOf(" ") + 1;
+    let freeWidth = width - usedWidth;
+    while (rows.length + 1 < maxRows && rest.length > 1 && text.measure(rest, weight) > freeWidth) {
+      const fits = (/** @type {string} */ candidate) =>
+        text.measure(candidate.slice(0, -1), weight) <= freeWidth;
+      const prefix = clip(`${rest}…`, fits).slice(0, -1);
+      const wordStart = prefix.lastIndexOf(" ") + 1;
       const [word] = rest.slice(wordStart).match(/^[^ ]* ?/) ?? [""];
-      const row = text.measure(word, weight) <= width ? rest.slice(0, wordStart) : fitting;
-      if (!row && free === width) break; // not even a letter fits
+      const row = text.measure(word, weight) <= width ? rest.slice(0, wordStart) : prefix;
+      if (!row && freeWidth === width) break; // Not even one letter fits.
       rows.push(row);
       rest = rest.slice(row.length);
-      free = width;
+      freeWidth = width;
     }
-    return [...rows, rest && text.fit(rest, free, weight)];
+    return [...rows, rest && text.fit(rest, freeWidth, weight)];
   }
 }
 

@@ -1,4 +1,4 @@
-// The list below the logs: each command once, with a note if its entry is an exception.
+// The list below the logs. It shows each command once, with a note if its entry is unusual.
 
 import { html, reconcile, setAttributes, termClass } from "../../js/nodes.js";
 import { LOG } from "../../text/views.js";
@@ -11,7 +11,7 @@ import { classes, fateClass, scaled } from "./log_row.js";
 /**
  * @param {Element} list @param {LogLines} source
  * @param {number} cursor The index to end with.
- * @param {number | null} pointed An index to mark, and to show in any case.
+ * @param {number | null} pointed The hovered index, which is marked and always shown.
  */
 export function updateList(list, source, cursor, pointed) {
   const { head, layout } = source;
@@ -60,8 +60,8 @@ const drawnRows = new WeakMap();
 
 /** @param {Element} node @param {string[]} rows */
 function setRows(node, rows) {
-  const joined = rows.join("\n");
-  if (drawnRows.get(node) === joined) return;
-  drawnRows.set(node, joined);
+  const text = rows.join("\n");
+  if (drawnRows.get(node) === text) return;
+  drawnRows.set(node, text);
   node.replaceChildren(...rows.flatMap((row) => [html("br"), row]).slice(1));
 }

@@ -1,6 +1,7 @@
-"""The notes of the list, for runs of indexes that have the same ones.
+"""The notes in the list below the logs, grouped into ranges of indexes that share them.
 
-A run is found by bisection, so a page can have the notes of a whole log at every moment.
+The ranges are found by bisection. That is fast enough for an exported page to hold the notes of a
+whole log at every moment.
 """
 
 from collections.abc import Iterator
@@ -14,46 +15,58 @@ from widgets.views.log.state import NoteState
 
 
 def unsettled_notes(view: ClusterView, indexes: range) -> list[NoteState]:
-    """The notes on those entries that are not simply committed or skipped."""
-    return [
-        (run[0], run[-1], list(line.holders), line.fate.value if line.fate else "", line.note)
-        for span in _unsettled_spans(view, indexes)
-        for run, lines in _runs(view, span)
-        for line in lines
-        if _note_of(line)
-    ]
+    """The notes on entries that are neither plainly committed nor skipped."""
+    notes: list[NoteState] = []
+    for span in _unsettled_spans(view, indexes):
+        for part, lines in _uniform_parts(view, span):
+            for line in lines:
+                if _note_of(line):
+                    fate = line.fate.value if line.fate else ""
+                    notes.append((part[0], part[-1], list(line.holders), fate, line.note))
+    return notes
 
 
 def skipped_note(view: ClusterView, index: Index) -> NoteState:
-    """It names all servers. One that has another entry there has an earlier note, which applies."""
+    """The note on an entry that the state machine skipped.
+
+    It names all servers. A server with a different entry at this index has a note earlier in the
+    list, which takes precedence.
+    """
     return index, index, list(view.servers), Fate.SKIPPED.value, SKIPPED_NOTE
 
 
 def _unsettled_spans(view: ClusterView, indexes: range) -> Iterator[range]:
     """The indexes that may have notes, split wherever a log begins or ends."""
     servers = view.servers.values()
-    committed = max((server.commit_index for server in servers if server.alive), default=0)
-    tails = [(min(it.known_committed, committed), it.log.last_index) for it in servers]
+    commit_index = max((server.commit_index for server in servers if server.alive), default=0)
+    # Each tail is a server's last settled index and its last index.
+    tails = [
+        (min(server.known_committed, commit_index), server.log.last_index) for server in servers
+    ]
     bounds = {bound for tail in tails for bound in tail}
     bounds.update(server.log.base_index for server in servers)
-    for before, last in pairwise(sorted(bounds)):
-        span = range(max(before + 1, indexes.start), min(last + 1, indexes.stop))
-        if span and any(settled < last <= end for settled, end in tails):
+    for previous_bound, last in pairwise(sorted(bounds)):
+        span = range(max(previous_bound + 1, indexes.start), min(last + 1, indexes.stop))
+        if span and any(settled_index < last <= end for settled_index, end in tails):
             yield span
 
 
-def _runs(view: ClusterView, span: range) -> Iterator[tuple[range, list[LogLine]]]:
-    """Parts of the span in which only the commands differ, each with the lines of one index."""
+def _uniform_parts(view: ClusterView, span: range) -> Iterator[tuple[range, list[LogLine]]]:
+    """Split the span into parts in which only the commands differ.
+
+    Each part comes with the lines of its first index.
+    """
     lines = log_lines(view, span[:1])
     if len(span) == 1 or _outline(lines) == _outline(log_lines(view, span[-1:])):
         yield span, lines
         return
     middle = len(span) // 2
-    yield from _runs(view, span[:middle])
-    yield from _runs(view, span[middle:])
+    yield from _uniform_parts(view, span[:middle])
+    yield from _uniform_parts(view, span[middle:])
 
 
 def _outline(lines: list[LogLine]) -> list[object]:
+    """Everything about these lines except their index and commands, for comparison."""
     return [(line.entry.term, line.holders, _note_of(line)) for line in lines]
 
 

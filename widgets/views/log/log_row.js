@@ -7,7 +7,7 @@ import { ENTRY, LOG } from "../../text/views.js";
 /** @typedef {{ servers: string[], index: number }} Highlight */
 /** @typedef {{ highlighted?: Highlight, pointed: number | null }} Marks */
 /**
- * An entry's cell is its index. The others have a name.
+ * A cell of a row. An entry's cell is identified by its index, and the other cells by a name.
  * @typedef {number | "name" | "notes" | "snapshot" | "end" | "continuation"} Cell
  */
 
@@ -20,14 +20,14 @@ export function scaled(pixels) {
 
 /**
  * The attributes of a cell that may be clickable.
- * @param {Element} box @param {string | false} label False if it is not.
+ * @param {Element} box @param {string | false} label False if the cell is not clickable.
  */
 function buttonRole(box, label) {
   const isButton = label !== false;
   return {
     "aria-label": label,
     role: isButton && "button",
-    tabindex: isButton && (box.getAttribute("tabindex") ?? "-1"), // one of them is the Tab stop
+    tabindex: isButton && (box.getAttribute("tabindex") ?? "-1"), // This keeps the Tab stop.
     "data-lm-suppress-shortcuts": isButton && "true",
   };
 }
@@ -37,24 +37,31 @@ export function classes(...names) {
   return names.filter(Boolean).join(" ");
 }
 
-/** @param {Element} row @param {LogRowState} server @param {LogLayout} layout @param {Marks} marks */
+/**
+ * @param {Element} row
+ * @param {LogRowState} server
+ * @param {LogLayout} layout
+ * @param {Marks} marks
+ */
 export function updateLogRow(row, server, layout, marks) {
   const { columns, fixed, state } = layout;
-  const violated = state.violated?.includes(server.id);
-  setAttributes(row, { class: classes(!server.alive && "rl-crashed", violated && "rl-violated") });
-  const covered = columns.filter(({ index }) => index <= (server.snapshot?.index ?? 0));
+  const isViolated = state.violated?.includes(server.id);
+  setAttributes(row, {
+    class: classes(!server.alive && "rl-crashed", isViolated && "rl-violated"),
+  });
+  const snapshotColumns = columns.filter(({ index }) => index <= (server.snapshot?.index ?? 0));
   const cells = /** @type {Cell[]} */ (Object.keys(fixed));
   const endsBefore = columns.length > 0 && columns[0].index > Math.max(1, server.last);
   if (endsBefore) cells.push("end");
   else {
-    if (covered.length) cells.push("snapshot");
-    cells.push(...columns.slice(covered.length).map(({ index }) => index));
+    if (snapshotColumns.length) cells.push("snapshot");
+    cells.push(...columns.slice(snapshotColumns.length).map(({ index }) => index));
   }
   if (server.last > (columns.at(-1)?.index ?? Infinity)) cells.push("continuation");
   reconcile(row, cells, String, makeCell, (node, cell) => {
     if (cell === "name") updateName(node, server, layout.serverNote(server));
     else if (cell === "notes") updateNotes(node, server);
-    else if (cell === "snapshot") updateSnapshot(node, server, covered, layout);
+    else if (cell === "snapshot") updateSnapshot(node, server, snapshotColumns, layout);
     else if (cell === "end") updateEnd(node, server, layout);
     else if (cell === "continuation") updateContinuation(node, server);
     else updateEntry(node, cell, server, layout, marks);
@@ -70,10 +77,10 @@ function makeCell(cell) {
 }
 
 /** @param {Element} cell @param {LogRowState} server @param {string} note */
-function updateName(cell, { id, alive, halted, role, lacks_majority, sent }, note) {
+function updateName(cell, { id, alive, halted, role, lacks_majority, progress_tooltip }, note) {
   const [name, small] = cell.children;
-  const about = lacks_majority ? LOG.lacksMajority : sent;
-  setAttributes(cell, { title: alive ? about || null : halted || "crashed" });
+  const tooltip = lacks_majority ? LOG.lacksMajority : progress_tooltip;
+  setAttributes(cell, { title: alive ? tooltip || null : halted || "crashed" });
   setAttributes(name, {
     text: id,
     class: classes(alive && role === "leader" && "rl-lead", lacks_majority && "rl-hollow"),
@@ -82,11 +89,12 @@ function updateName(cell, { id, alive, halted, role, lacks_majority, sent }, not
 }
 
 /** The leader's matchIndex and nextIndex. @param {Element} cell @param {LogRowState} server */
-function updateNotes(cell, { sending, sent, match, next }) {
-  const lines = sending === "snapshot" ? ["snapshot", ""] : [`${match ?? "?"}`, `${next ?? "?"}`];
-  setAttributes(cell, { title: sent || null });
+function updateNotes(cell, { progress_state, progress_tooltip, match, next }) {
+  const lines =
+    progress_state === "snapshot" ? ["snapshot", ""] : [`${match ?? "?"}`, `${next ?? "?"}`];
+  setAttributes(cell, { title: progress_tooltip || null });
   for (const [place, line] of lines.entries())
-    setAttributes(cell.children[place], { text: sending && line });
+    setAttributes(cell.children[place], { text: progress_state && line });
 }
 
 /** @param {Column[]} columns */
@@ -94,25 +102,35 @@ function blockWidth(columns) {
   return columns.reduce((total, { width }) => total + width, -BLOCK_PADDING_PX);
 }
 
-/** @param {Element} cell @param {LogRowState} server @param {Column[]} covered @param {LogLayout} layout */
-function updateSnapshot(cell, { id, alive, commit, snapshot }, covered, layout) {
+/**
+ * @param {Element} cell
+ * @param {LogRowState} server
+ * @param {Column[]} snapshotColumns
+ * @param {LogLayout} layout
+ */
+function updateSnapshot(cell, { id, alive, commit, snapshot }, snapshotColumns, layout) {
   if (!snapshot) return;
   const [box] = cell.children;
-  const endsInView = covered.at(-1)?.index === snapshot.index;
+  const endsInView = snapshotColumns.at(-1)?.index === snapshot.index;
   setAttributes(cell, {
-    colspan: covered.length,
+    colspan: snapshotColumns.length,
     "data-commit": alive && endsInView && commit === snapshot.index,
   });
   setAttributes(box, {
     ...buttonRole(box, `${id}: snapshot to ${snapshot.index}`),
     class: `rl-entry rl-block ${termClass(snapshot.term)}`,
-    text: layout.choose(LOG.snapshot(snapshot.index), blockWidth(covered)),
+    text: layout.choose(LOG.snapshot(snapshot.index), blockWidth(snapshotColumns)),
     title: snapshot.text,
     "data-snapshot": snapshot.index,
   });
 }
 
-/** A log that ends left of the columns. @param {Element} cell @param {LogRowState} server @param {LogLayout} layout */
+/**
+ * A log that ends left of the columns.
+ * @param {Element} cell
+ * @param {LogRowState} server
+ * @param {LogLayout} layout
+ */
 function updateEnd(cell, { id, last, end_text }, layout) {
   const [box] = cell.children;
   const title = end_text || LOG.endsAt(last);
@@ -142,23 +160,25 @@ function updateContinuation(cell, { id, last }) {
 const drawnFrom = new WeakMap();
 
 /**
- * Most cells stay as they are from one state to the next, and there are many of them.
+ * Updates an entry's cell. It does nothing if the inputs are unchanged, as they are for most cells.
  * @param {Element} cell @param {number} index @param {LogRowState} server
  * @param {LogLayout} layout @param {Marks} marks
  */
 function updateEntry(cell, index, server, layout, { highlighted, pointed }) {
   const entry = layout.entryAt(index, server);
-  const { servers = [], index: told = 0 } = highlighted ?? {};
-  const isTold = entry && index === told && (!servers[0] || servers.includes(server.id));
+  const { servers = [], index: highlightedIndex = 0 } = highlighted ?? {};
+  // A highlight that names no server applies to all of them.
+  const includesServer = !servers[0] || servers.includes(server.id);
+  const isHighlighted = entry && index === highlightedIndex && includesServer;
   const [start, end] = entry && !layout.hasList ? layout.cellParts(entry) : ["", ""];
   const facts = {
     fate: layout.noteAt(index, server).fate,
     status: entryNote(index, server),
-    broken: layout.state.evidence?.[server.id]?.[index]?.join(", ") ?? "",
-    asks: Boolean(layout.state.can_ask),
+    violations: layout.state.evidence?.[server.id]?.[index]?.join(", ") ?? "",
+    canAsk: Boolean(layout.state.can_ask),
   };
   const marks = {
-    class: isTold ? "rl-highlighted" : null,
+    class: isHighlighted ? "rl-highlighted" : null,
     "data-commit": server.alive && index === server.commit,
     "data-pointed": index === pointed,
   };
@@ -194,22 +214,27 @@ function writeEntry(box, term, start, end) {
 
 /**
  * @param {EntryState} entry @param {number} index @param {LogRowState} server
- * @param {{ fate: string, status: string, broken: string, asks: boolean }} facts
+ * @param {{ fate: string, status: string, violations: string, canAsk: boolean }} facts
  */
-function entryAttributes({ term, text, kind }, index, server, { fate, status, broken, asks }) {
-  const evidence = broken && `, part of a violation: ${broken}`;
+function entryAttributes(
+  { term, text, kind },
+  index,
+  server,
+  { fate, status, violations, canAsk },
+) {
+  const evidence = violations && `, part of a violation: ${violations}`;
   const isOpen = index > server.commit;
   const note = fate ? `${status}, ${ENTRY.fates[fate]}` : status;
   const marks = [isOpen && "rl-open", fateClass(fate), `rl-is-${kind}`, evidence && "rl-shows"];
   return {
     class: classes("rl-entry", termClass(term), ...marks),
-    title: `${index}: ${text} (${note})${evidence}${asks && isOpen ? " — click: why?" : ""}`,
+    title: `${index}: ${text} (${note})${evidence}${canAsk && isOpen ? " — click: why?" : ""}`,
     label: `entry ${index} of ${server.id} is ${note}: ${text}${evidence}`,
   };
 }
 
 /**
- * What a server knows of an entry. A crashed one is shown as it was.
+ * Whether the server has committed or synced an entry. For a crashed server, as of the crash.
  * @param {number} index @param {LogRowState} server
  */
 function entryNote(index, server) {

@@ -14,11 +14,11 @@ const NARROWEST_THUMB = 0.1;
 const KEY_STEPS = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1 };
 
 export class LogScroll {
-  /** @type {number | null} Null while the logs follow the newest entry. */
-  wanted = null;
-  /** The last window that was asked for. */
-  asked = "";
-  /** What a wheel or a finger has moved since the last step. */
+  /** @type {number | null} The index scrolled to, or null while following the newest entry. */
+  targetIndex = null;
+  /** The window that was last requested from the kernel. */
+  lastRequest = "";
+  /** How far a wheel or a finger has moved since the last step. */
   movedPx = 0;
   begin = 1;
   end = 0;
@@ -49,7 +49,7 @@ export class LogScroll {
   }
 
   get cursor() {
-    return this.clamp(this.wanted ?? this.newest);
+    return this.clamp(this.targetIndex ?? this.newest);
   }
 
   get isAtNewest() {
@@ -63,12 +63,15 @@ export class LogScroll {
 
   /** @param {number} index */
   scrollTo(index) {
-    this.wanted = this.clamp(index);
-    if (this.isAtNewest) this.wanted = null;
+    this.targetIndex = this.clamp(index);
+    if (this.isAtNewest) this.targetIndex = null;
     this.draw();
   }
 
-  /** The slider and the cells have their own use for the arrows. @param {KeyboardEvent} event */
+  /**
+   * Scrolls with the arrow keys, unless the slider or a cell has the focus.
+   * @param {KeyboardEvent} event
+   */
   onKey(event) {
     const step = KEY_STEPS[event.key];
     const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey;
@@ -110,22 +113,28 @@ export class LogScroll {
     setAttributes(this.slider, { min: this.begin, max: this.end, style: `--thumb: ${thumb}%` });
     this.slider.value = `${this.cursor}`;
     const { last, count } = this.windowFor(capacity);
-    if (this.asked === `${last} ${count}`) return;
-    this.asked = `${last} ${count}`;
+    if (this.lastRequest === `${last} ${count}`) return;
+    this.lastRequest = `${last} ${count}`;
     this.send({ type: "ScrollLog", last, count });
   }
 
   /** The entries that the kernel must send. @param {number} capacity */
   windowFor(capacity) {
-    // While scrolling, a boxful on each side is at hand before the kernel answers.
-    if (this.wanted !== null) return { last: this.wanted + capacity, count: 3 * capacity };
+    // While scrolling, ask for an extra boxful on each side, to show before the kernel answers.
+    if (this.targetIndex !== null)
+      return { last: this.targetIndex + capacity, count: 3 * capacity };
     if (!this.isCompared) return { last: null, count: capacity };
     // A compared run follows the selected one, and asks only once for each boxful.
     return { last: (Math.ceil(this.newest / capacity) + 2) * capacity, count: 4 * capacity };
   }
 }
 
-/** @param {Element} list @param {number} down */
-function canScroll({ scrollTop, scrollHeight, clientHeight }, down) {
-  return down < 0 ? scrollTop > 0 : down > 0 && scrollTop + clientHeight < scrollHeight - 1;
+/**
+ * Whether the list can scroll further in this direction.
+ * @param {Element} list
+ * @param {number} deltaY
+ */
+function canScroll({ scrollTop, scrollHeight, clientHeight }, deltaY) {
+  if (deltaY < 0) return scrollTop > 0;
+  return deltaY > 0 && scrollTop + clientHeight < scrollHeight - 1;
 }

@@ -1,6 +1,6 @@
 """What the browser gets to draw the logs.
 
-What is NotRequired is absent in an exported page.
+An exported page omits the fields that are NotRequired.
 """
 
 from typing import Literal, NotRequired, TypeAlias, TypedDict
@@ -10,11 +10,11 @@ from widgets.views.ring.state import RoleName, ServerPlace
 
 
 class EntryState(TypedDict):
-    """An entry, wherever it is.
+    """A log entry. It is sent once, however many servers have it.
 
     Attributes:
         cell, line: Its command in a cell and in the list, each in two parts.
-        text: All that is known of it.
+        text: Its full description, for tooltips.
     """
 
     term: Term
@@ -41,10 +41,11 @@ class LogRowState(TypedDict):
 
     Attributes:
         lacks_majority: Whether it is a leader that can't commit.
-        commit: Its commit index; of a crashed server, the one that it had.
+        commit: Its commit index. For a crashed server, the one that it had before the crash.
         end_text: What the row says while its log ends left of the columns; "" if no log is longer.
         match, next: The latest leader's matchIndex and nextIndex for it.
-        sending, sent: How the leader replicates to it, in a word and in sentences.
+        progress_state: How the leader replicates to it, such as "probe"; "" if not applicable.
+        progress_tooltip: The leader's progress for it, in sentences.
     """
 
     id: ServerId
@@ -61,8 +62,8 @@ class LogRowState(TypedDict):
     end_text: str
     match: Index | None
     next: Index | None
-    sending: str
-    sent: str
+    progress_state: str
+    progress_tooltip: str
 
 
 class CopiesState(TypedDict):
@@ -80,15 +81,15 @@ class LogSummary(TypedDict):
     Attributes:
         begin, end: The first and the last index over all logs.
         newest: The end of the most up-to-date log (§5.4.1).
-        first_conflicts: The indexes at which other logs part from that one, in ascending order.
+        first_conflicts: The indexes at which other logs diverge from that log, in ascending order.
         leader: The latest leader, or "".
-        is_figure: Whether fillers show their term alone.
-        fate: The fate that matters most, or "".
-        fate_wordings: Increasingly short sentences about it.
+        is_figure: Whether no-ops and made-up commands show only their term, as in the paper.
+        fate: The most important fate of an entry, such as "will be overwritten", or "".
+        fate_wordings: Sentences about that fate, from longest to shortest.
         source: Whether the rows show the logs that the servers report, the logs that they have
             saved, or the entries that they have applied.
         copies: The number of replicas of each index that is not known to be committed.
-        notes: Of several that cover an entry, the first one applies.
+        notes: Remarks on unusual entries. If several cover an entry, the first one applies.
     """
 
     begin: Index
@@ -113,7 +114,10 @@ class LogState(LogSummary):
         cells: For each server and each index of the window, a position in `entries`, or None.
         discontinuity: Counts the jumps in time and between runs.
         returns: Counts how often the logs have returned to the newest entry by themselves.
+        can_ask: Whether a click on an uncommitted entry asks why it is not committed.
+        violated: The servers that are involved in a violation.
         violated_index: The index of the latest violation that has one, or 0.
+        evidence: The violated properties that each entry shows, by server and then by index.
     """
 
     first: Index

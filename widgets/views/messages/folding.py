@@ -28,55 +28,55 @@ REPEAT = "repeats a listed one"
 def fold_reasons(view: ClusterView, messages: Iterable[MessageSent]) -> dict[int, str]:
     """For each message by id, why it is folded, or "".
 
-    Of equal ones the first is listed. One that a person holds is never folded.
+    Of identical messages, only the first is listed. A message that the user holds is never folded.
     """
     reasons = {}
-    listed: set[Hashable] = set()
-    for sent in messages:
-        if sent.id in view.held_ms:
-            reasons[sent.id] = ""
+    known_contents: set[Hashable] = set()
+    for event in messages:
+        if event.id in view.held_ms:
+            reasons[event.id] = ""
             continue
-        content = sent.source, sent.target, repeat_key(sent.message)
-        reasons[sent.id] = (
-            why_outdated(view, sent)
-            or why_blocked(view, sent)
-            or (REPEAT if content in listed else "")
+        content = event.source, event.target, repeat_key(event.message)
+        reasons[event.id] = (
+            why_outdated(view, event)
+            or why_blocked(view, event)
+            or (REPEAT if content in known_contents else "")
         )
-        listed.add(content)
+        known_contents.add(content)
     return reasons
 
 
-def why_outdated(view: ClusterView, sent: MessageSent) -> str:
-    """How a message is behind its receiver or its election, or ""."""
-    message = sent.message
-    receiver = view.servers.get(sent.target)
+def why_outdated(view: ClusterView, event: MessageSent) -> str:
+    """Why a message is outdated for its receiver or its election, or ""."""
+    message = event.message
+    receiver = view.servers.get(event.target)
     if receiver is None:
         return ""
-    # These have no term, or one that does not by itself make them outdated.
+    # These messages have no term, or one that does not by itself make them outdated.
     if isinstance(message, ClientRequest | ClientReply | PreVote | PreVoteReply):
         return ""
     if 0 < message.term < receiver.current_term:
         return OLDER_TERM
     if isinstance(message, RequestVote):
-        candidate = view.servers.get(sent.source)
+        candidate = view.servers.get(event.source)
     elif isinstance(message, RequestVoteReply) and message.term == receiver.current_term:
-        # a later term would depose its receiver
+        # A reply with a later term still matters, because it makes its receiver step down.
         candidate = receiver
     else:
         return ""
-    still_asks = (
+    is_campaigning = (
         candidate
         and candidate.alive
         and candidate.role is Role.CANDIDATE
         and candidate.current_term == message.term
     )
-    return "" if still_asks else ELECTION_OVER
+    return "" if is_campaigning else ELECTION_OVER
 
 
-def why_blocked(view: ClusterView, sent: MessageSent) -> str:
+def why_blocked(view: ClusterView, event: MessageSent) -> str:
     """Why a message would be lost if it arrived now, or ""."""
-    receiver = view.servers.get(sent.target)
-    link = view.links.get((sent.source, sent.target))
+    receiver = view.servers.get(event.target)
+    link = view.links.get((event.source, event.target))
     if receiver and not receiver.alive:
         return RECEIVER_DOWN
     return LINK_CUT if link and not link.up else ""

@@ -1,5 +1,5 @@
-// The messages that have not arrived: held ones first, folded ones (folding.py) on request.
-// A selected one shows its rarer actions, and is marked in the other views.
+// The messages that have not arrived yet, held ones first. Folded ones (folding.py) are shown on
+// request. A selected message shows its rarer actions, and is marked in the other views.
 
 import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
@@ -60,7 +60,7 @@ class MessagesPanel {
   }
 
   /**
-   * Lets new messages take so long that a person must deliver them, or restores the usual delay.
+   * Switches to delivery by hand, by making new messages very slow, or restores the usual delay.
    */
   toggleByHand() {
     const { servers, healthy_delay_ms } = this.state;
@@ -94,25 +94,26 @@ class MessagesPanel {
   update(state) {
     this.state = state;
     const { messages, playing, more } = state;
-    const held = messages.filter((message) => message.deliver_ms === null).length;
-    setAttributes(this.holdAll, { disabled: held === messages.length && more === 0 });
-    setHidden(this.releaseAll, held === 0);
+    const heldCount = messages.filter((message) => message.deliver_ms === null).length;
+    setAttributes(this.holdAll, { disabled: heldCount === messages.length && more === 0 });
+    setHidden(this.releaseAll, heldCount === 0);
     setAttributes(this.byHand, { "aria-pressed": String(this.isByHand) });
-    const hint =
-      messages.length === 0 ? MESSAGES.none : playing && !this.isByHand ? MESSAGES.pauseFirst : "";
+    let hint = "";
+    if (messages.length === 0) hint = MESSAGES.none;
+    else if (playing && !this.isByHand) hint = MESSAGES.pauseFirst;
     setAttributes(this.hint, { text: hint, hidden: !hint });
-    const folded = messages.filter((message) => message.folded).length;
+    const foldedCount = messages.filter((message) => message.folded).length;
     setAttributes(this.unfold, {
-      text: MESSAGES.folded.label(folded),
+      text: MESSAGES.folded.label(foldedCount),
       "aria-expanded": String(this.showsFolded),
     });
-    setHidden(this.unfold, folded === 0);
+    setHidden(this.unfold, foldedCount === 0);
     reconcile(
       this.list,
       messages.filter(
         (message) => this.showsFolded || !message.folded || message.id === this.selected,
       ),
-      // another run has another message with this number
+      // The key includes the content, because another run has a different message with this id.
       (message) =>
         `${message.id} ${message.source} ${message.target} ${message.text} ${message.details}`,
       (message) => this.makeRow(message),
@@ -129,7 +130,7 @@ class MessagesPanel {
     const name = [ends, text, details].filter(Boolean).join(", ");
     const onclick = () =>
       shareInLab(this.root, "rl-select-message", this.selected === id ? null : id);
-    const choose = button(ends, {
+    const selectButton = button(ends, {
       class: "rl-list-text rl-message",
       "aria-label": name,
       "data-message": id,
@@ -151,22 +152,29 @@ class MessagesPanel {
       html("small", {}, details),
       html("small", { class: "rl-fold-reason" }),
     );
-    const usual = actions.slice(0, -RARE.size);
-    return html("li", {}, choose, ...usual, description, ...actions.slice(usual.length));
+    const commonActions = actions.slice(0, -RARE.size);
+    return html(
+      "li",
+      {},
+      selectButton,
+      ...commonActions,
+      description,
+      ...actions.slice(commonActions.length),
+    );
   }
 
   /** @param {Element} row @param {MessageState} message */
   updateRow(row, { id, deliver_ms, folded }) {
-    const [choose, ...actions] = row.querySelectorAll("button");
-    const [when, reason] = row.querySelectorAll(".rl-when, .rl-fold-reason");
+    const [selectButton, ...actions] = row.querySelectorAll("button");
+    const [arrival, reason] = row.querySelectorAll(".rl-when, .rl-fold-reason");
     const isHeld = deliver_ms === null;
     const isSelected = id === this.selected;
     setAttributes(row, { class: isSelected ? "rl-selected" : null });
-    setAttributes(when, {
+    setAttributes(arrival, {
       text: whenText(deliver_ms, this.state.now_ms),
       class: isHeld ? "rl-when rl-held" : "rl-when",
     });
-    setAttributes(choose, { "aria-pressed": String(isSelected) });
+    setAttributes(selectButton, { "aria-pressed": String(isSelected) });
     setAttributes(reason, { text: folded });
     for (const action of actions) {
       const name = /** @type {string} */ (action.getAttribute("data-do"));
@@ -187,8 +195,8 @@ class MessagesPanel {
 /** @param {number | null} deliver_ms @param {number} now_ms */
 function whenText(deliver_ms, now_ms) {
   if (deliver_ms === null) return MESSAGES.held;
-  const left = Math.max(0, Math.ceil(deliver_ms - now_ms));
-  return left > BY_HAND_MS / 2 ? MESSAGES.waits : `in ${left} ms`;
+  const remaining_ms = Math.max(0, Math.ceil(deliver_ms - now_ms));
+  return remaining_ms > BY_HAND_MS / 2 ? MESSAGES.waits : `in ${remaining_ms} ms`;
 }
 
 export default defineView("messages", (root, send) => new MessagesPanel(root, send));

@@ -1,4 +1,4 @@
-"""The messages panel: those in flight and those held, each with what a person can do to it."""
+"""The messages panel: the messages that are in flight or held, each with its actions."""
 
 from raftcore.vocabulary.events import MessageSent
 from widgets.assets import read_assets
@@ -19,16 +19,20 @@ class MessagesPanel(View):
 
     def view_state(self, frame: Frame) -> MessagesState:
         view = frame.view
-        held = [view.messages[number] for number in sorted(view.held_ms)]
-        flying = (sent for number, sent in view.messages.items() if number not in view.held_ms)
-        in_order = [*held, *sorted(flying, key=lambda sent: (sent.deliver_at_ms, sent.id))]
-        folded = fold_reasons(view, in_order)
-        shown = sorted(in_order, key=lambda sent: folded[sent.id] != "")[:MAX_ROWS]
+        held_messages = [view.messages[number] for number in sorted(view.held_ms)]
+        moving_messages = [
+            event for number, event in view.messages.items() if number not in view.held_ms
+        ]
+        moving_messages.sort(key=lambda event: (event.deliver_at_ms, event.id))
+        messages = [*held_messages, *moving_messages]
+        reasons = fold_reasons(view, messages)
+        messages.sort(key=lambda event: reasons[event.id] != "")  # Folded messages come last.
         return {
             "now_ms": view.at_ms,
             "playing": frame.lab.playing,
             "messages": [
-                message_state(sent, folded[sent.id], held=sent.id in view.held_ms) for sent in shown
+                message_state(event, reasons[event.id], is_held=event.id in view.held_ms)
+                for event in messages[:MAX_ROWS]
             ],
             "more": max(0, len(view.messages) - MAX_ROWS),
             "servers": list(view.servers),
@@ -37,13 +41,13 @@ class MessagesPanel(View):
         }
 
 
-def message_state(sent: MessageSent, folded: str, *, held: bool) -> MessageState:
+def message_state(event: MessageSent, fold_reason: str, *, is_held: bool) -> MessageState:
     return {
-        "id": sent.id,
-        "source": sent.source,
-        "target": sent.target,
-        "text": message_summary(sent.message),
-        "details": message_details(sent.message),
-        "deliver_ms": None if held else sent.deliver_at_ms,
-        "folded": folded,
+        "id": event.id,
+        "source": event.source,
+        "target": event.target,
+        "text": message_summary(event.message),
+        "details": message_details(event.message),
+        "deliver_ms": None if is_held else event.deliver_at_ms,
+        "folded": fold_reason,
     }

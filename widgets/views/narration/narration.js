@@ -1,5 +1,5 @@
-// The narration. While time passes, sentences follow each other without flicker, and a screen
-// reader hears only some of them.
+// The narration line. While the run plays, each sentence stays long enough not to flicker, and a
+// screen reader speaks only some of them.
 
 import { button, html, icon, setAttributes, setAvailability } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
@@ -10,15 +10,15 @@ import { NARRATION } from "../../text/views.js";
 /** @import { Send } from "../../js/runtime.js" */
 
 /**
- * The shortest time that a message takes at the default speed. A longer one would leave the
- * sentence behind the picture.
+ * How long a sentence stays at least. This is the fastest message's flight at the default speed;
+ * any longer, and the sentence would lag behind the picture.
  */
 export const VISIBLE_MS = 300;
 const SPEAKING_MS = 8000;
 
 /**
- * Shows texts that each stay for some time while the run plays. A later text replaces one that
- * still waits.
+ * Shows each text for a minimum time while the run plays. A newer text replaces one that is still
+ * waiting to be shown.
  */
 export class HeldText {
   /** @param {number} hold_ms @param {(text: string) => void} show */
@@ -26,7 +26,7 @@ export class HeldText {
     this.hold_ms = hold_ms;
     this.show = show;
     this.text = "";
-    this.until = 0; // when the text may be replaced
+    this.heldUntil = 0; // The time from which the text may be replaced.
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     this.timer = undefined;
   }
@@ -35,13 +35,13 @@ export class HeldText {
   update(text, playing) {
     clearTimeout(this.timer);
     if (text === this.text) return;
-    const left = playing ? this.until - performance.now() : 0;
-    if (left > 0) {
-      this.timer = setTimeout(() => this.update(text, false), left);
+    const remaining_ms = playing ? this.heldUntil - performance.now() : 0;
+    if (remaining_ms > 0) {
+      this.timer = setTimeout(() => this.update(text, false), remaining_ms);
       return;
     }
     this.text = text;
-    this.until = performance.now() + this.hold_ms;
+    this.heldUntil = performance.now() + this.hold_ms;
     this.show(text);
   }
 
@@ -52,7 +52,7 @@ export class HeldText {
 
 /** @param {HTMLElement} root @param {Send} send */
 function startNarration(root, send) {
-  const step = (
+  const makeStepButton = (
     /** @type {"PreviousNotable" | "NextNotable"} */ type,
     /** @type {"back" | "on"} */ name,
     /** @type {string} */ label,
@@ -67,21 +67,21 @@ function startNarration(root, send) {
       },
       icon(name),
     );
-  const previous = step("PreviousNotable", "back", NARRATION.previous);
-  const next = step("NextNotable", "on", NARRATION.next);
+  const previous = makeStepButton("PreviousNotable", "back", NARRATION.previous);
+  const next = makeStepButton("NextNotable", "on", NARRATION.next);
   const text = html("p", { class: "rl-sentence", "aria-hidden": "true" });
-  const spoken = html("span", { class: "rl-spoken", role: "status", "aria-live": "polite" });
-  root.append(previous, next, text, spoken);
+  const liveRegion = html("span", { class: "rl-spoken", role: "status", "aria-live": "polite" });
+  root.append(previous, next, text, liveRegion);
   const refreshTabStop = shareTabStop(root, "[data-do]");
   const row = new Sentence(root, text, "narration");
-  const visible = new HeldText(VISIBLE_MS, (sentence) => {
+  const visibleText = new HeldText(VISIBLE_MS, (sentence) => {
     setAttributes(text, { text: sentence });
     row.offer(sentence);
   });
-  const audible = new HeldText(SPEAKING_MS, (sentence) =>
-    setAttributes(spoken, { text: sentence }),
+  const spokenText = new HeldText(SPEAKING_MS, (sentence) =>
+    setAttributes(liveRegion, { text: sentence }),
   );
-  let highlighted = "";
+  let lastHighlightKey = "";
 
   /** @param {NarrationState} state */
   function highlight({ playing, servers, message, entry }) {
@@ -93,16 +93,16 @@ function startNarration(root, send) {
           entry: entry ? { servers: [servers[0]], index: entry } : null,
         };
     const key = JSON.stringify(detail);
-    // a story highlights what its caption is about
+    // In a story, the caption decides what is highlighted.
     if (root.closest("[data-story=story], [data-story=introduction]")) return;
-    if (key !== highlighted) shareInLab(root, "rl-highlight", detail);
-    highlighted = key;
+    if (key !== lastHighlightKey) shareInLab(root, "rl-highlight", detail);
+    lastHighlightKey = key;
   }
 
   /** @param {NarrationState} state */
   function update(state) {
-    visible.update(state.text, state.playing);
-    if (state.text) audible.update(state.text, state.playing);
+    visibleText.update(state.text, state.playing);
+    if (state.text) spokenText.update(state.text, state.playing);
     setAvailability(previous, state.has_previous ? "" : NARRATION.atBeginning, NARRATION.previous);
     setAvailability(next, state.has_next ? "" : NARRATION.atEnd, NARRATION.next);
     refreshTabStop();
@@ -113,8 +113,8 @@ function startNarration(root, send) {
     update,
     stop: () => {
       row.stop();
-      visible.stop();
-      audible.stop();
+      visibleText.stop();
+      spokenText.stop();
     },
   };
 }

@@ -14,7 +14,7 @@ from widgets.text.narration import Narration, beginning, narrate
 from widgets.views.base import View
 from widgets.views.narration.state import NarrationState
 
-LONGEST = 200
+MAX_LENGTH = 200
 RECENT_MS = 150.0
 """How long a sentence stays, in simulated time: three seconds at the default speed."""
 
@@ -33,7 +33,7 @@ class NarrationLine(View):
             frame.lab.notice,
             frame.lab.playing,
             frame.view.at_ms > 0,
-            can_go_on(frame),
+            has_next_event(frame),
         )
 
     def view_state(self, frame: Frame) -> NarrationState:
@@ -46,7 +46,7 @@ class NarrationLine(View):
             "entry": narration.entry,
             "playing": frame.lab.playing,
             "has_previous": frame.view.at_ms > 0,
-            "has_next": can_go_on(frame),
+            "has_next": has_next_event(frame),
         }
 
 
@@ -67,16 +67,16 @@ def narration_span_ms(view: ClusterView) -> float:
 def narrated_position(frame: Frame) -> int:
     """The position in the trace just after the events to narrate; 0 if there are none.
 
-    Routine events, such as heartbeats, are told only to a person who steps to them.
+    Routine events, such as heartbeats, are narrated only if the user steps to them.
     """
     if frame.is_paused_at_event:
         return frame.position
-    notable = frame.notable_events.before(frame.position)
-    return max(frame.paused_position, frame.trace.position_at(notable.at_ms) if notable else 0)
+    event = frame.notable_events.before(frame.position)
+    return max(frame.paused_position, frame.trace.position_at(event.at_ms) if event else 0)
 
 
 def narration_of(frame: Frame) -> Narration:
-    """What to tell in this frame.
+    """The narration for this frame.
 
     A violation, or the cause of a failure, is more important than anything else at its time.
     """
@@ -87,20 +87,20 @@ def narration_of(frame: Frame) -> Narration:
     failure = frame.check_report.failure
     cause = failure.cause if failure else None
     if cause and cause.servers and cause.at_ms == at_ms:
-        return Narration(clip(f"{cause.sentence}.", LONGEST), cause.servers)
+        return Narration(clip(f"{cause.sentence}.", MAX_LENGTH), cause.servers)
     begin = frame.trace.position_before(at_ms)
     for report in frame.check_report.first_violations:
         if begin <= report.detected_at_position < position:
-            return _violation(report)
+            return _violation_narration(report)
     return narrate(frame.trace, position)
 
 
-def _violation(report: ViolationReport) -> Narration:
+def _violation_narration(report: ViolationReport) -> Narration:
     return Narration(
-        clip(violation_text(report.violation), LONGEST), tuple(report.violation.servers)
+        clip(violation_text(report.violation), MAX_LENGTH), tuple(report.violation.servers)
     )
 
 
-def can_go_on(frame: Frame) -> bool:
-    """Whether something notable follows; a cluster can continue until it does."""
+def has_next_event(frame: Frame) -> bool:
+    """Whether a notable event follows. A cluster can always continue until one happens."""
     return frame.can_continue or frame.notable_events.after(frame.position) is not None

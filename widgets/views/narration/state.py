@@ -4,7 +4,7 @@ from typing import TypedDict
 
 
 class NarrationState(TypedDict):
-    """What has just happened, and what that is about.
+    """A sentence on what has just happened, and the things to highlight for it.
 
     Attributes:
         text: The sentence. If it is "", the status is shown instead.

@@ -10,17 +10,17 @@ const INTERVAL_FRAMES = 3;
 const TIMED_FRAMES = 5;
 
 /**
- * Returns what to call with each frame. Confirming needs no timer: browsers slow down those of tabs
- * in the background.
+ * Returns a function to call with each frame's number. It confirms frames without a timer, because
+ * browsers slow down the timers of background tabs.
  * @param {Model} model @param {HTMLElement} root
  */
 export function confirmFrames(model, root) {
   let confirmedAt = Number.NEGATIVE_INFINITY;
-  let confirmed = 0;
+  let confirmedFrame = 0;
   /** How long the latest frames took, oldest first. */
   const durations = Array(TIMED_FRAMES).fill(0);
 
-  /** From the start of this animation frame until the page is painted, when timers run again. */
+  /** Measures from the start of this animation frame until the page has been painted. */
   function timeFrame() {
     const start = Number(document.timeline.currentTime);
     setTimeout(() => {
@@ -32,12 +32,13 @@ export function confirmFrames(model, root) {
   return (/** @type {number} */ frame) => {
     if (!document.hidden) timeFrame();
     const now = performance.now();
-    const isDue = now - confirmedAt >= INTERVAL_MS || frame - confirmed >= INTERVAL_FRAMES;
+    const isDue = now - confirmedAt >= INTERVAL_MS || frame - confirmedFrame >= INTERVAL_FRAMES;
     if (!isDue || !isOpenInPage(root)) return;
     confirmedAt = now;
-    confirmed = frame;
-    // the median, since one stall does not make a browser slow
-    const sorted = [...durations].sort((one, other) => one - other);
-    model.send({ type: "ConfirmFrame", frame, draw_ms: sorted[Math.floor(TIMED_FRAMES / 2)] });
+    confirmedFrame = frame;
+    // Use the median, because one stall does not mean that the browser is slow.
+    const sortedDurations = [...durations].sort((a, b) => a - b);
+    const draw_ms = sortedDurations[Math.floor(TIMED_FRAMES / 2)];
+    model.send({ type: "ConfirmFrame", frame, draw_ms });
   };
 }

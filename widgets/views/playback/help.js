@@ -1,4 +1,4 @@
-// "?": all shortcuts, and what the shapes mean.
+// The help panel, which "?" opens. It lists the shortcuts and explains the shapes.
 
 import { button, html } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
@@ -16,12 +16,12 @@ function makeList(title, entries) {
 
 /** @param {boolean} canAct Whether to list the keys that change the run. */
 export function makeHelp(canAct) {
-  const works = (/** @type {{ acts?: boolean }} */ { acts }) => canAct || !acts;
+  const isAvailable = (/** @type {{ acts?: boolean }} */ { acts }) => canAct || !acts;
   const opener = button("Shortcuts", { "data-do": "help", title: `${HELP.name} (?)` });
   const lists = [
-    makeList("Shortcuts", SHORTCUTS.filter(works)),
+    makeList("Shortcuts", SHORTCUTS.filter(isAvailable)),
     makeList("Shapes", HELP.shapes),
-    makeList("With the focus on a control", CONTROL_KEYS.filter(works)),
+    makeList("With the focus on a control", CONTROL_KEYS.filter(isAvailable)),
   ];
   const panel = makePopover(opener, html("div", { class: "rl-help" }, ...lists));
   return { opener, panel };

@@ -6,10 +6,10 @@ import { makeSelect } from "./speed.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-/** The level of a load of client programs, which have no rate. */
+/** The level that stands for a workload of client programs, which has no rate. */
 export const PROGRAMS = -1;
 
-/** A choice of numbers, in which 0 is off. */
+/** A dropdown of numeric levels, in which 0 means off. */
 class LevelSelect {
   /**
    * @param {string} label
@@ -24,14 +24,15 @@ class LevelSelect {
     this.text = (level) => `${label}: ${level ? text(level) : "off"}`;
     this.level = 0;
     const options = levels.map((level) => html("option", { value: level }, this.text(level)));
-    this.custom = new Option(); // a cell may choose any level
-    this.custom.hidden = true;
+    this.customOption = new Option(); // Python code may choose a level that is not listed.
+    this.customOption.hidden = true;
     const onchange = () => {
       choose(Number(this.node.value));
-      this.node.value = String(this.level); // the action may be refused
+      // Show the old level until the kernel confirms, since it may refuse the action.
+      this.node.value = String(this.level);
     };
     const attributes = { "aria-label": label, "data-do": label.toLowerCase(), onchange };
-    this.node = makeSelect(attributes, ...options, this.custom);
+    this.node = makeSelect(attributes, ...options, this.customOption);
   }
 
   /** @param {number} level @param {boolean} canContinue */
@@ -40,8 +41,8 @@ class LevelSelect {
     if (level === this.level) return;
     this.level = level;
     setAttributes(this.node, { class: level ? "rl-on" : null });
-    this.custom.text = this.text(level);
-    this.custom.value = String(level);
+    this.customOption.text = this.text(level);
+    this.customOption.value = String(level);
     this.node.value = String(level);
   }
 }

@@ -24,7 +24,7 @@ export class MaximiseButton {
     this.lab.popover = "manual";
     this.lab.showPopover();
     // The browser closes a popover silently when JupyterLab takes it out of the page.
-    this.resizes.observe(this.lab);
+    this.resizeObserver.observe(this.lab);
     addEventListener("keydown", this.onKey);
     setAttributes(this.node, { "aria-pressed": "true" });
   }
@@ -32,12 +32,12 @@ export class MaximiseButton {
   restore() {
     this.lab?.removeAttribute("popover");
     this.lab = null;
-    this.resizes.disconnect();
+    this.resizeObserver.disconnect();
     removeEventListener("keydown", this.onKey);
     setAttributes(this.node, { "aria-pressed": "false" });
   }
 
-  resizes = new ResizeObserver(() => {
+  resizeObserver = new ResizeObserver(() => {
     if (!this.lab?.matches(":popover-open")) requestAnimationFrame(() => this.restore());
   });
 

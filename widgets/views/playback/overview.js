@@ -19,13 +19,14 @@ const MARKS = { fault: "M-3 2h6l-3 5z", violation: "M0 1l5 6.5-5 6.5-5-6.5z" };
 function drawSpan(time, begin, end, attributes) {
   const left = Math.max(0, time.x(begin));
   const right = Math.min(time.width, time.x(end));
-  return right < 0 || left > time.width || right < left
-    ? []
-    : [svg("rect", { ...attributes, x: left, width: Math.max(right - left, 1) })];
+  const isOutside = right < 0 || left > time.width || right < left;
+  if (isOutside) return [];
+  return [svg("rect", { ...attributes, x: left, width: Math.max(right - left, 1) })];
 }
 
 /**
- * What began earlier is drawn up to the window's end: the future covers it.
+ * The shapes of the overview. A span that has not ended reaches to the right edge, where the
+ * scrubber covers the part after the run's end.
  * @param {TimeWindow} time @param {OverviewState} overview
  */
 export function drawOverview(time, { terms, periods, omitted, marks }) {
@@ -53,7 +54,7 @@ export function drawOverview(time, { terms, periods, omitted, marks }) {
 }
 
 /**
- * The mark next to a moment, if one is this near.
+ * The mark nearest to a moment, or undefined if none is within `near_ms`.
  * @param {OverviewState} overview @param {number} ms @param {number} near_ms
  */
 export function nearestMark({ marks }, ms, near_ms) {
@@ -66,7 +67,7 @@ export function nearestMark({ marks }, ms, near_ms) {
 }
 
 /**
- * What there is at a moment, in words.
+ * Describes a moment for a tooltip: a nearby mark, or else who leads.
  * @param {OverviewState} overview @param {number} ms @param {number} near_ms
  */
 export function momentText(overview, ms, near_ms) {

@@ -70,7 +70,7 @@ class Overview:
         self.omitted: list[Span] = []
         self._position = 0
         self._view: ClusterView | None = None
-        """A view of only the QUORUM_EVENTS. The trace's own views would fold every event again."""
+        """A view built from the QUORUM_EVENTS alone. The trace's views would apply every event."""
 
     def follow(self, trace: Trace, end_ms: float) -> None:
         """Read the new events of the trace, up to this time."""
@@ -108,14 +108,16 @@ class Overview:
             self._thin_out()
 
     def _thin_out(self) -> None:
-        """Keep the extremes of the periods, and of the gaps before them."""
+        """Drop about half of the periods, but keep those with an extreme length or gap."""
         spans = {period.span for period in self.periods}
         gaps = gaps_before([*spans, *self.omitted])
 
-        def values(period: CommitPeriod) -> Values:
+        def measures(period: CommitPeriod) -> Values:
             return {"length": period.to_ms - period.from_ms, "gap": gaps[period.from_ms]}
 
-        self.periods = thinned(self.periods, MAX_SPANS // 2, lambda period: period.from_ms, values)
+        self.periods = thinned(
+            self.periods, MAX_SPANS // 2, lambda period: period.from_ms, measures
+        )
         self._omit(spans - {period.span for period in self.periods})
 
     def _omit(self, spans: set[Span]) -> None:

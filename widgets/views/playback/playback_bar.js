@@ -1,5 +1,6 @@
-// The playback bar: play and pause, single events, speed, the scrubber, and what concerns the
-// whole run. It shows the kernel's state, even after a click.
+// The playback bar: play and pause, single steps, speed, the scrubber, and actions on the whole
+// run. It always shows the kernel's state, so a click has no visible effect until the kernel
+// answers.
 
 import { button, explainRefusal, html, icon, setAvailability } from "../../js/nodes.js";
 import { keepOnePane } from "../../js/one_pane.js";
@@ -18,35 +19,35 @@ import { PlayButton, SpeedSelect } from "./speed.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
 
-/** Whether the lab is a page of its own. It has no files then. */
+/** Whether the lab is a standalone page, which can't save files. */
 const IS_PAGE = document.documentElement.hasAttribute("data-rl-standalone");
 
 class PlaybackBar {
   /** @param {HTMLElement} root @param {Send} send @param {Model} model */
   constructor(root, send, model) {
     this.play = new PlayButton((playing) => send({ type: playing ? "PlayRun" : "PauseRun" }));
-    // Keys that act everywhere in the lab replace these two, so Tab passes them.
-    const back = {
+    // The arrow keys do the same anywhere in the lab, so these two buttons are not Tab stops.
+    const backAttributes = {
       "data-do": "back",
       tabindex: "-1",
       "aria-label": "One event back",
       onclick: () => send({ type: "StepBack" }),
     };
-    this.back = button("", back, icon("stepback"));
-    const step = {
+    this.back = button("", backAttributes, icon("stepback"));
+    const stepAttributes = {
       "data-do": "step",
       tabindex: "-1",
       "aria-label": "One event forward",
       onclick: () => send({ type: "StepForward" }),
     };
-    this.step = button("", step, icon("step"));
+    this.step = button("", stepAttributes, icon("step"));
     this.speed = new SpeedSelect((speed) => send({ type: "SetSpeed", speed }));
     this.scrubber = new Scrubber(send, model);
     this.shareMenu = new ShareMenu(send);
     this.load = loadSelect(send);
     this.faults = faultsSelect(send);
     this.recipes = new Recipes(model.get("recipes") ?? [], send);
-    const isLive = model.get("ended") !== undefined; // and no exported page
+    const isLive = model.get("ended") !== undefined; // An exported page has no "ended".
     this.help = makeHelp(isLive);
     this.undo = button("Undo", {
       "data-do": "undo",
@@ -64,7 +65,7 @@ class PlaybackBar {
       hidden: IS_PAGE,
       onclick: () => send({ type: "SaveRun" }),
     });
-    const time = html(
+    const timeControls = html(
       "div",
       { class: "rl-time" },
       this.play.node,
@@ -72,10 +73,10 @@ class PlaybackBar {
       this.step,
       this.speed.node,
     );
-    // What needs a cluster; an exported page hides it.
+    // These controls need a cluster, so an exported page hides them.
     const recipes = [this.recipes.opener, this.recipes.panel];
     const share = [this.shareMenu.opener, this.shareMenu.panel];
-    const run = html(
+    const runButtons = html(
       "div",
       { class: "rl-run-buttons" },
       ...recipes,
@@ -86,10 +87,10 @@ class PlaybackBar {
       this.faults.node,
     );
     const opener = button("More", { "data-do": "more-controls", title: PLAYBACK.more });
-    const more = makePopover(opener, run, this.help.opener, this.help.panel);
+    const more = makePopover(opener, runButtons, this.help.opener, this.help.panel);
     this.more = more;
     more.classList.add("rl-more-controls");
-    // The menu would cover what these report.
+    // Close the menu after these actions, since it would cover their messages.
     for (const node of [fork, save, this.recipes.panel])
       node.addEventListener("click", () => more.hidePopover());
     this.opener = opener;
@@ -97,7 +98,7 @@ class PlaybackBar {
     const bar = html(
       "div",
       { class: "rl-bar" },
-      time,
+      timeControls,
       this.scrubber.node,
       this.undo,
       opener,
@@ -114,16 +115,10 @@ class PlaybackBar {
   update(state) {
     this.play.update(state.playing);
     const atEnd = !state.can_continue && !state.past;
-    setAvailability(
-      this.step,
-      state.playing ? PLAYBACK.pauseFirst : atEnd ? PLAYBACK.recordingEnds : "",
-      PLAYBACK.forward,
-    );
-    setAvailability(
-      this.back,
-      state.playing ? PLAYBACK.pauseFirst : state.now_ms > 0 ? "" : PLAYBACK.atBeginning,
-      PLAYBACK.back,
-    );
+    const stepRefusal = atEnd ? PLAYBACK.recordingEnds : "";
+    setAvailability(this.step, state.playing ? PLAYBACK.pauseFirst : stepRefusal, PLAYBACK.forward);
+    const backRefusal = state.now_ms > 0 ? "" : PLAYBACK.atBeginning;
+    setAvailability(this.back, state.playing ? PLAYBACK.pauseFirst : backRefusal, PLAYBACK.back);
     this.speed.update(state.is_real_time ? 1 : state.speed);
     setAvailability(
       this.speed.node,
@@ -139,7 +134,7 @@ class PlaybackBar {
     this.confirmFrame(state.frame);
   }
 
-  /** @param {string} name */
+  /** Handles a shortcut key, and returns whether it was one. @param {string} name */
   key(name) {
     if (name === " ") this.play.toggle();
     else if (name === "ArrowLeft") clickOrExplain(this.back);
@@ -150,7 +145,7 @@ class PlaybackBar {
     return true;
   }
 
-  /** Its button may be in the menu. */
+  /** Opens or closes the help. If its button is hidden in the More menu, that opens first. */
   toggleHelp() {
     if (!this.help.opener.checkVisibility()) this.more.showPopover();
     this.help.opener.click();

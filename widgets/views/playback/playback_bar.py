@@ -99,7 +99,7 @@ class PlaybackBar(View, PlayerTraits):
         self._sent_overview: Overview | None = None
         self._next_overview_frame = 0
         """While the run plays, the same overview is not sent again before this frame."""
-        self._confirmed: int | None = None
+        self._confirmed_frame: int | None = None
         """The latest frame that the browser has confirmed; None while there is no browser."""
         self._waiting_s = 0
         """How long the bar has been waiting for the next confirmation."""
@@ -113,13 +113,15 @@ class PlaybackBar(View, PlayerTraits):
 
     def show(self, frame: Frame) -> None:
         """Send the moment, and the overview if it has changed."""
-        with self._lock, self.hold_sync():  # one message
+        with self._lock, self.hold_sync():  # This sends both traits in one message.
             self._send_overview(frame)
             super().show(frame)
 
     def _send_overview(self, frame: Frame) -> None:
         self._overviews = {
-            trace: known for trace, known in self._overviews.items() if trace() is not None
+            trace_ref: overview
+            for trace_ref, overview in self._overviews.items()
+            if trace_ref() is not None
         }
         overview = self._overviews.setdefault(ref(frame.trace), Overview())
         overview.follow(frame.trace, frame.end_ms)
@@ -137,20 +139,18 @@ class PlaybackBar(View, PlayerTraits):
         if self.is_behind:
             self._waiting_s += 1
             if self._waiting_s > MAX_WAIT_S:
-                self._confirmed = None
+                self._confirmed_frame = None
 
     def release(self) -> None:
         """Leave the player, and pause it unless it has another playback bar.
 
-        Other views can't stop time.
+        Without a playback bar, the user would have no way to pause the run.
         """
         player = self._player
         super().release()
-        if (
-            player
-            and not player.closed
-            and not any(isinstance(other, PlaybackBar) for other in player.playhead.observers)
-        ):
+        if player is None or player.closed:
+            return
+        if not any(isinstance(observer, PlaybackBar) for observer in player.playhead.observers):
             player.set_visible(False)
 
     @property
@@ -159,13 +159,13 @@ class PlaybackBar(View, PlayerTraits):
 
         False while a cell runs, since the kernel may not receive confirmations then.
         """
-        latest = self._latest_frame
-        if latest is None or self._confirmed is None or cell_outputs.is_cell_running():
+        frame = self._latest_frame
+        if frame is None or self._confirmed_frame is None or cell_outputs.is_cell_running():
             return False
-        unconfirmed = latest.number - self._confirmed
-        will_confirm = unconfirmed >= FRAMES_PER_CONFIRMATION
-        takes_long = unconfirmed * self._draw_s > MAX_BACKLOG_S
-        return unconfirmed > MAX_UNCONFIRMED or (will_confirm and takes_long)
+        unconfirmed_count = frame.number - self._confirmed_frame
+        will_confirm = unconfirmed_count >= FRAMES_PER_CONFIRMATION
+        takes_long = unconfirmed_count * self._draw_s > MAX_BACKLOG_S
+        return unconfirmed_count > MAX_UNCONFIRMED or (will_confirm and takes_long)
 
     @property
     def draw_s(self) -> float:
@@ -176,7 +176,7 @@ class PlaybackBar(View, PlayerTraits):
         match content:
             case {"type": "ConfirmFrame", "frame": int(number), **details}:
                 presence.hear(cell_outputs.current_page())
-                self._confirmed = number
+                self._confirmed_frame = number
                 self._waiting_s = 0
                 draw_ms = details.get("draw_ms")
                 if isinstance(draw_ms, int | float):
@@ -201,14 +201,14 @@ class PlaybackBar(View, PlayerTraits):
             "nemesis_every_ms": frame.view.nemesis.every_ms if frame.view.nemesis else 0,
             "seed": "" if frame.seed is None else str(frame.seed),
             "recipe": next(
-                (one.recipe for one in frame.lab.branches if one.number == frame.run), ""
+                (branch.recipe for branch in frame.lab.branches if branch.number == frame.run), ""
             ),
             "clipboard": {"text": frame.lab.clipboard.text, "number": frame.lab.clipboard.number},
         }
 
 
 def overview_state(
-    trace: Trace, overview: Overview, faults: Iterable[NotableEvent], checked: CheckReport
+    trace: Trace, overview: Overview, faults: Iterable[NotableEvent], check_report: CheckReport
 ) -> OverviewState:
     """What the scrubber shows: terms, who can commit, and a mark for each fault and violation."""
     periods = [
@@ -225,7 +225,7 @@ def overview_state(
     for fault in faults:
         text = event_text(cast("AnyEvent", trace[fault.position]), view)
         state["marks"].append((fault.at_ms, "fault", text))
-    for report in checked.first_violations:
+    for report in check_report.first_violations:
         text = report.violation.headline()
         state["marks"].append((report.violation.at_ms, "violation", text))
     return state

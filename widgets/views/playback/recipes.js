@@ -23,14 +23,14 @@ export class Recipes {
       ...groups.map((group) => this.makeGroup(group)),
     );
     this.panel = makePopover(this.opener, menu);
-    // Not by "autofocus": the panel is hidden until it has its place.
+    // "autofocus" would not work, because the panel is hidden until it has been positioned.
     this.panel.addEventListener("toggle", (/** @type {any} */ event) => {
       if (event.newState === "open") menu.querySelector("button")?.focus();
     });
     shareTabStop(menu, "button")();
     this.title = html("b", { class: "rl-long-form" });
     this.watch = html("span");
-    const close = {
+    const closeAttributes = {
       class: "rl-row-button",
       "data-do": "recipe-close",
       "aria-label": RECIPES.close,
@@ -38,7 +38,7 @@ export class Recipes {
     };
     const closeNote = button(
       "",
-      { ...close, onclick: () => this.showNote(undefined) },
+      { ...closeAttributes, onclick: () => this.showNote(undefined) },
       icon("close"),
     );
     const attributes = {
@@ -51,12 +51,12 @@ export class Recipes {
     this.note = html("div", attributes, text, closeNote);
     this.noteBox = html("div", {}, this.note);
     this.sentence = new Sentence(this.note, text, "recipe");
-    // The first state may come before the bar is in its lab.
-    this.resizes = new ResizeObserver(() => requestAnimationFrame(() => this.placeNote()));
-    this.resizes.observe(this.note);
+    // The first state may arrive before the bar has been placed in its lab.
+    this.resizeObserver = new ResizeObserver(() => requestAnimationFrame(() => this.placeNote()));
+    this.resizeObserver.observe(this.note);
   }
 
-  /** In a lab, the note is in the sentence's row. */
+  /** In a lab, moves the note into the narration's row. */
   placeNote() {
     const row = this.noteBox.closest(".rl-lab")?.querySelector(".rl-lab-narration");
     if (row && !row.contains(this.noteBox)) row.firstElementChild?.after(this.noteBox);
@@ -77,7 +77,7 @@ export class Recipes {
   makeChoice({ name, watch }) {
     const open = () => {
       this.panel.hidePopover();
-      this.name = ""; // the note returns, even if the same recipe is chosen again
+      this.name = ""; // This shows the note again, even if the same recipe is chosen twice.
       this.send({ type: "OpenRecipe", name });
     };
     return button(
@@ -88,11 +88,12 @@ export class Recipes {
     );
   }
 
-  /** @param {string} name That of the recipe or the challenge with which the run began, or "". */
+  /** @param {string} name The recipe or challenge that the run began with, or "". */
   update(name) {
     if (name === this.name) return;
     this.name = name;
-    this.showNote(this.recipes.find((one) => one.name === name)); // none of a challenge
+    // A challenge is not in the list, so it gets no note.
+    this.showNote(this.recipes.find((recipe) => recipe.name === name));
   }
 
   /** @param {RecipeState | undefined} recipe */
@@ -105,7 +106,7 @@ export class Recipes {
   }
 
   stop() {
-    this.resizes.disconnect();
+    this.resizeObserver.disconnect();
     this.sentence.stop();
     this.noteBox.remove();
   }

@@ -11,7 +11,8 @@ import { BAND, drawOverview, HEIGHT, momentText, nearestMark } from "./overview.
 const SCRUB_MS = 60;
 const NEAR_PX = 4;
 const ZOOM_STEP = 2;
-const FOLLOW_SHARE = 0.5; // of the width: where a moment that left the window appears again
+// When the moment shown leaves the window, it reappears at this share of the width.
+const FOLLOW_SHARE = 0.5;
 
 export class Scrubber {
   /** @type {PlaybackState} */
@@ -23,16 +24,16 @@ export class Scrubber {
     this.model = model;
     this.timer = 0;
     this.time = new TimeWindow();
-    this.isWhole = true; // until somebody zooms
+    this.showsWholeRun = true; // This becomes false when the user zooms in.
     /** @type {unknown[]} */
-    this.drawn = [];
+    this.drawnInputs = [];
     this.slider = html("input", {
       type: "range",
       step: "any",
       "aria-label": "moment",
       "data-do": "go",
       oninput: () => this.scrub(),
-      onchange: () => this.flush(), // when it is released
+      onchange: () => this.flush(), // The slider has been released.
       onkeydown: (/** @type {KeyboardEvent} */ event) => this.key(event),
       onpointermove: (/** @type {PointerEvent} */ event) => this.showTitle(event),
     });
@@ -51,16 +52,16 @@ export class Scrubber {
       picture,
       this.slider,
     );
-    const byKey = { tabindex: "-1" }; // the slider's keys do the same
+    const noTabStop = { tabindex: "-1" }; // The slider has keys for zooming.
     const zoomOut = button("−", {
       "data-do": "scrubber-out",
-      ...byKey,
+      ...noTabStop,
       ...SCRUBBER.zoomOut,
       onclick: () => this.zoom(ZOOM_STEP),
     });
     const zoomIn = button("+", {
       "data-do": "scrubber-in",
-      ...byKey,
+      ...noTabStop,
       ...SCRUBBER.zoomIn,
       onclick: () => this.zoom(1 / ZOOM_STEP),
     });
@@ -72,31 +73,31 @@ export class Scrubber {
       zoom,
       html("div", { class: "rl-when" }, this.clock, this.seed),
     );
-    this.resizes = this.time.measure(this.track, () => this.draw());
+    this.resizeObserver = this.time.measure(this.track, () => this.draw());
   }
 
   // ---- moving
 
   /**
-   * While the slider is dragged, its moments are requested at most every SCRUB_MS; the last one
-   * always is.
+   * Handles a drag of the slider. Moments are requested at most every SCRUB_MS, and the last one is
+   * always requested.
    */
   scrub() {
-    this.showTime(this.wanted);
+    this.showTime(this.targetTime);
     if (!this.timer) this.timer = setTimeout(() => this.flush(), SCRUB_MS);
   }
 
   /** The slider's moment, or that of a mark beside it. */
-  get wanted() {
+  get targetTime() {
     const at_ms = this.slider.valueAsNumber;
     return nearestMark(this.overview, at_ms, this.near_ms)?.[0] ?? at_ms;
   }
 
-  /** Requests the slider's moment if that is still to be done. */
+  /** Sends the pending request for the slider's moment, if there is one. */
   flush() {
     if (!this.timer) return;
     this.stopTimer();
-    this.go(this.wanted);
+    this.go(this.targetTime);
   }
 
   /** @param {number} at_ms */
@@ -131,20 +132,16 @@ export class Scrubber {
   // ---- zoom
 
   /**
-   * The moment at `x` stays there; without one the moment shown does.
+   * Zooms around the position `x`, or by default around the moment shown.
    * @param {number} factor @param {number} [x]
    */
   zoom(factor, x) {
     const { time, room, state } = this;
-    if (time.span * factor >= room) this.isWhole = true;
+    if (time.span * factor >= room) this.showsWholeRun = true;
     else {
-      time.zoom(
-        factor,
-        x ?? time.x(time.shows(state.now_ms) ? state.now_ms : time.begin + time.span / 2),
-        0,
-        room,
-      );
-      this.isWhole = false;
+      const centre_ms = time.shows(state.now_ms) ? state.now_ms : time.begin + time.span / 2;
+      time.zoom(factor, x ?? time.x(centre_ms), 0, room);
+      this.showsWholeRun = false;
     }
     this.follow(state);
   }
@@ -154,11 +151,11 @@ export class Scrubber {
     return this.state.can_continue ? roomFor(this.state.end_ms) : Math.max(this.state.end_ms, 1);
   }
 
-  /** As on a map: Ctrl and the wheel, or two fingers, zoom. @param {WheelEvent} event */
+  /** Ctrl with the wheel, or a pinch, zooms. Scrolling sideways pans. @param {WheelEvent} event */
   turnWheel(event) {
     if (event.ctrlKey || event.metaKey)
       this.zoom(2 ** (event.deltaY / 200), event.clientX - this.track.getBoundingClientRect().left);
-    else if (!this.isWhole && Math.abs(event.deltaX) > Math.abs(event.deltaY))
+    else if (!this.showsWholeRun && Math.abs(event.deltaX) > Math.abs(event.deltaY))
       this.pan(this.time.ms(event.deltaX));
     else return;
     event.preventDefault();
@@ -174,19 +171,19 @@ export class Scrubber {
 
   /** @param {PlaybackState} state */
   update(state) {
-    const before = this.state ?? state;
+    const previous = this.state ?? state;
     this.state = state;
     // While the slider is dragged, an older state must not move it back.
-    if (!this.timer && !this.slider.matches(":active")) this.follow(before);
+    if (!this.timer && !this.slider.matches(":active")) this.follow(previous);
   }
 
   /**
    * Shows the current moment, unless a person has moved the window away from it.
-   * @param {PlaybackState} before
+   * @param {PlaybackState} previous
    */
-  follow(before) {
-    if (this.isWhole) Object.assign(this.time, { begin: 0, span: this.room });
-    else if (this.time.shows(before.now_ms)) this.time.follow(this.state.now_ms, FOLLOW_SHARE, 0);
+  follow(previous) {
+    if (this.showsWholeRun) Object.assign(this.time, { begin: 0, span: this.room });
+    else if (this.time.shows(previous.now_ms)) this.time.follow(this.state.now_ms, FOLLOW_SHARE, 0);
     this.show();
   }
 
@@ -221,9 +218,9 @@ export class Scrubber {
     const { time, overview } = this;
     if (!time.width || !this.state) return;
     const inputs = [overview, time.begin, time.span, time.width];
-    if (inputs.some((input, place) => input !== this.drawn[place]))
+    if (inputs.some((input, place) => input !== this.drawnInputs[place]))
       setChildren(this.shapes, drawOverview(time, overview));
-    this.drawn = inputs;
+    this.drawnInputs = inputs;
     const end = Math.min(Math.max(0, time.x(this.state.end_ms)), time.width);
     setAttributes(this.future, { x: end, width: time.width - end });
   }
@@ -247,6 +244,6 @@ export class Scrubber {
 
   stop() {
     this.stopTimer();
-    this.resizes.disconnect();
+    this.resizeObserver.disconnect();
   }
 }

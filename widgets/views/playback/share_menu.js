@@ -1,4 +1,4 @@
-// The run as a link, as code or as a test.
+// The Share menu, which copies the run as a link, as code or as a test.
 
 import { button, html, setAttributes } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
@@ -6,7 +6,7 @@ import { SHARE } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-/** The relative address of the page that opens links. Only the pages of a site name it. */
+/** The relative address of the page that opens shared links. It is null outside a site. */
 const PAGE = document.documentElement.getAttribute("data-rl-page");
 
 /** @type {{ label: string, what: "link" | "code" | "test", title: string }[]} */
@@ -27,9 +27,9 @@ export class ShareMenu {
       "aria-label": "the run as text",
       hidden: true,
     });
-    this.result = html("span", { class: "rl-soft", role: "status" });
+    this.status = html("span", { class: "rl-soft", role: "status" });
     const caption = html("input", {
-      maxlength: "500", // LONGEST_CAPTION of shared_run.py
+      maxlength: "500", // This matches LONGEST_CAPTION in shared_run.py.
       placeholder: SHARE.caption,
       "aria-label": SHARE.caption,
     });
@@ -43,30 +43,33 @@ export class ShareMenu {
         },
       }),
     );
-    const row = html("div", { class: "rl-row" }, ...copies, this.result);
+    const row = html("div", { class: "rl-row" }, ...copies, this.status);
     this.panel = makePopover(
       this.opener,
       html("div", { class: "rl-share" }, caption, row, this.text),
     );
-    this.number = 0; // of the text that was copied last
+    this.copyNumber = 0; // The number of the text that was copied last.
     /** @type {((text: string) => Promise<void>) | undefined} Completes the latest click's copy. */
     this.write = undefined;
   }
 
-  /** Safari lets only the click itself copy, but the text comes later, from Python. */
+  /**
+   * Starts a copy whose text follows later from Python, because Safari allows copying only during
+   * the click itself.
+   */
   reserveClipboard() {
-    setAttributes(this.result, { text: "" });
+    setAttributes(this.status, { text: "" });
     if (!navigator.clipboard?.write || !globalThis.ClipboardItem) return;
     /** @type {(content: Blob) => void} */
     let deliver;
     const content = new Promise((resolve) => {
       deliver = resolve;
     });
-    const written = navigator.clipboard.write([new ClipboardItem({ "text/plain": content })]);
-    written.catch(() => {}); // `copy` handles it, if a text comes
+    const pendingWrite = navigator.clipboard.write([new ClipboardItem({ "text/plain": content })]);
+    pendingWrite.catch(() => {}); // `copy` handles a failure once the text arrives.
     this.write = (text) => {
       deliver(new Blob([text], { type: "text/plain" }));
-      return written.catch(() => navigator.clipboard.writeText(text));
+      return pendingWrite.catch(() => navigator.clipboard.writeText(text));
     };
   }
 
@@ -75,26 +78,28 @@ export class ShareMenu {
    * @param {ClipboardState} clipboard
    */
   update({ text, number }) {
-    if (number === this.number) return;
-    this.number = number;
+    if (number === this.copyNumber) return;
+    this.copyNumber = number;
     setAttributes(this.text, { hidden: text === "" });
     const isFragment = /^#\S+$/.test(text);
     const isLink = isFragment && PAGE;
     this.text.value = isLink ? new URL(PAGE + text, location.href).href : text;
-    const done = isLink ? SHARE.copiedLink : isFragment ? SHARE.copiedFragment : SHARE.copied;
-    if (text && this.panel.matches(":popover-open")) this.copy(done);
+    let confirmation = SHARE.copied;
+    if (isLink) confirmation = SHARE.copiedLink;
+    else if (isFragment) confirmation = SHARE.copiedFragment;
+    if (text && this.panel.matches(":popover-open")) this.copy(confirmation);
   }
 
-  /** @param {string} done What it says then. */
-  async copy(done) {
+  /** @param {string} confirmation The message to show after copying. */
+  async copy(confirmation) {
     this.text.select();
     const { write } = this;
     this.write = undefined;
     try {
       await (write?.(this.text.value) ?? navigator.clipboard.writeText(this.text.value));
-      setAttributes(this.result, { text: done });
+      setAttributes(this.status, { text: confirmation });
     } catch {
-      setAttributes(this.result, { text: SHARE.refused });
+      setAttributes(this.status, { text: SHARE.refused });
     }
   }
 }

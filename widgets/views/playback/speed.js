@@ -78,7 +78,7 @@ export class PlayButton {
 export class SpeedSelect {
   /** @param {(speed: number) => void} change */
   constructor(change) {
-    this.other = html("option", { hidden: true }); // a speed that was set in Python
+    this.customOption = html("option", { hidden: true }); // For a speed that was set in Python.
     const options = SPEEDS.map((speed) => html("option", { value: speed }, speedText(speed)));
     const onchange = () => change(Number(this.node.value));
     const attributes = {
@@ -86,14 +86,14 @@ export class SpeedSelect {
       "data-do": "speed",
       onchange,
     };
-    this.node = makeSelect(attributes, ...options, this.other);
+    this.node = makeSelect(attributes, ...options, this.customOption);
   }
 
   /** @param {number} speed */
   update(speed) {
-    const known = SPEEDS.find((one) => Math.abs(one / speed - 1) < 0.001);
-    if (!known) setAttributes(this.other, { value: speed, text: speedText(speed) });
-    const value = String(known ?? speed);
+    const listedSpeed = SPEEDS.find((option) => Math.abs(option / speed - 1) < 0.001);
+    if (!listedSpeed) setAttributes(this.customOption, { value: speed, text: speedText(speed) });
+    const value = String(listedSpeed ?? speed);
     if (this.node.value !== value) this.node.value = value;
   }
 }

@@ -1,4 +1,4 @@
-"""What the browser gets to draw the toolbar."""
+"""What the browser gets to draw the playback bar."""
 
 from typing import Literal, TypedDict
 

@@ -1,9 +1,10 @@
-// The clients. A dotted line joins each to the server that has its request, or that answered it.
+// The clients beside the ring. A dotted line joins each client to the server that has its request,
+// or that answered it.
 
 import { reconcile, setAttributes, svg } from "../../js/nodes.js";
 import {
-  apart,
   CLIENT,
+  distanceBetween,
   pathBetween,
   pointOn,
   positionOf,
@@ -15,10 +16,14 @@ import { isAvailable } from "./server_controls.js";
 /** @import { Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
 
-const BENDS = [0, 1, -1, 2, -2, 3, -3, 4, -4]; // in radii of a server
+const BENDS = [0, 1, -1, 2, -2, 3, -3, 4, -4]; // How far a curve may bend, in server radii.
 const SAMPLES = Array.from({ length: 19 }, (_, step) => (step + 1) / 20);
 
-/** Those that have sent a command or are cut off, and C1 if a person can use it. @param {RingState} state */
+/**
+ * The clients to draw: any that has sent a command or is cut off, and C1 if the user can submit
+ * commands.
+ * @param {RingState} state
+ */
 export function shownClients(state) {
   return state.clients.filter(
     ({ id, status, reaches }) =>
@@ -62,24 +67,27 @@ function makeClient({ id }) {
 }
 
 /**
- * The straightest curve that passes the other servers. Behind one, it would seem to end there.
+ * The straightest curve that avoids the other servers. A curve that passed behind a server would
+ * seem to end there.
  * @param {Layout} ring @param {string} client @param {string} server
  */
 export function curveTo(ring, client, server) {
   const path = pathBetween(ring, client, server);
-  const [from, to] = [path.from, positionOf(ring, server)];
-  const others = [...ring.positions.values()].filter((one) => one !== to);
+  const { from } = path;
+  const to = positionOf(ring, server);
+  const otherServers = [...ring.positions.values()].filter((position) => position !== to);
   const isHidden = (/** @type {Point} */ point) =>
     point.x < 0 ||
     point.x > ring.width ||
     point.y < 0 ||
     point.y > ring.height ||
-    others.some((one) => apart(one, point) <= ring.edge);
+    otherServers.some((position) => distanceBetween(position, point) <= ring.edge);
   const bends = BENDS.flatMap((aside) =>
     [0.5, 0.1, 1].map((share) => pointOn(path, share, aside * ring.edge)),
   );
   const costs = bends.map(
-    (one) => SAMPLES.filter((share) => isHidden(onCurve([from, one, to], share))).length,
+    (candidate) =>
+      SAMPLES.filter((share) => isHidden(onCurve([from, candidate, to], share))).length,
   );
   const bend = bends[costs.indexOf(Math.min(...costs))];
   return `M${from.x} ${from.y}Q${bend.x} ${bend.y} ${to.x} ${to.y}`;

@@ -11,24 +11,29 @@ OUTCOME_MARKS = {True: "✓", False: "✗", None: "?"}
 
 def client_states(view: ClusterView) -> list[ClientState]:
     """C1, C2, and one state for all other active clients, which share a box (geometry.js)."""
-    own = ("C1", "C2")
-    others = sorted({*view.pending, *(done.client for done in view.completed)}.difference(own))
-    states = [client_state(view, client) for client in (*own, *others[:1])]
-    if len(others) > 1:
-        waiting = sum(client in view.pending for client in others)
-        reached = {server for client in others for server in reached_by(view, client)}
+    named_clients = ("C1", "C2")
+    active_clients = {*view.pending, *(completion.client for completion in view.completed)}
+    other_clients = sorted(active_clients.difference(named_clients))
+    states = [client_state(view, client) for client in (*named_clients, *other_clients[:1])]
+    if len(other_clients) > 1:
+        waiting_count = sum(client in view.pending for client in other_clients)
+        reachable_servers = {
+            server for client in other_clients for server in servers_reached_by(view, client)
+        }
         states[-1] = {
-            "id": others[0],
-            "status": "waiting" if waiting else "done",
+            "id": other_clients[0],
+            "status": "waiting" if waiting_count else "done",
             "labels": ["clients"],
-            "about": f"other clients: {waiting} waiting",
+            "about": f"other clients: {waiting_count} waiting",
             "server": None,
-            "reaches": [server for server in view.servers if server in reached],
+            "reaches": [server for server in view.servers if server in reachable_servers],
         }
     return states
 
 
-def reached_by(view: ClusterView, client: ClientId) -> list[ServerId]:
+def servers_reached_by(view: ClusterView, client: ClientId) -> list[ServerId]:
+    """The servers to which the client's link is up in at least one direction."""
+
     def is_up(source: str, target: str) -> bool:
         link = view.links.get((source, target))
         return link is None or link.up
@@ -43,28 +48,36 @@ def client_state(view: ClusterView, client: ClientId) -> ClientState:
         "labels": [client],
         "about": f"client {client}",
         "server": None,
-        "reaches": reached_by(view, client),
+        "reaches": servers_reached_by(view, client),
     }
     if operation := view.pending.get(client):
         state["status"] = "waiting"
         state["labels"].insert(0, f"{client} waits")
         state["about"] = f"{client} {command_text(operation.command)} → waiting"
-        latest = operation.latest
-        if isinstance(latest, MessageDelivered) and latest.target in view.servers:
-            state["server"] = latest.target
-    elif done := next((done for done in reversed(view.completed) if done.client == client), None):
+        latest_event = operation.latest
+        if isinstance(latest_event, MessageDelivered) and latest_event.target in view.servers:
+            state["server"] = latest_event.target
+    elif completion := latest_completion(view, client):
         state["status"] = "done"
-        state["about"] = outcome_text(done)
+        state["about"] = outcome_text(completion)
         # An answer from before a partition would seem to come from one of its sides.
-        if all(cut_ms < done.at_ms for cut_ms in view.cut_ms.values()):
-            show_answer(state, done, view.routes.get(client))
-    if cut_off := [server for server in view.servers if server not in state["reaches"]]:
-        state["about"] += f"; cut off from {', '.join(cut_off)}"
+        if all(cut_ms < completion.at_ms for cut_ms in view.cut_ms.values()):
+            add_answer(state, completion, view.routes.get(client))
+    if unreachable_servers := [server for server in view.servers if server not in state["reaches"]]:
+        state["about"] += f"; cut off from {', '.join(unreachable_servers)}"
     return state
 
 
-def show_answer(state: ClientState, done: Completed, route: RouteView | None) -> None:
-    outcome = f"{done.client} {OUTCOME_MARKS[done.ok]}"
+def latest_completion(view: ClusterView, client: ClientId) -> Completed | None:
+    for completion in reversed(view.completed):
+        if completion.client == client:
+            return completion
+    return None
+
+
+def add_answer(state: ClientState, completion: Completed, route: RouteView | None) -> None:
+    """Add the outcome of a command, and the server that answered it, to a client's state."""
+    outcome = f"{completion.client} {OUTCOME_MARKS[completion.ok]}"
     state["labels"].insert(0, outcome)
     if route:
         state["server"] = route.answered_by

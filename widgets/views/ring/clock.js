@@ -1,64 +1,76 @@
-// The clock of the moving messages. Between two states it runs on by itself, a little behind the
-// latest state.
+// The clock that moves the messages. Between two states from the kernel it keeps running, slightly
+// behind the latest state.
 
-// It lags by the time between two states, which is longer in a slow browser (play/schedule.py).
+// The lag is the time between two states, which is longer in a slow browser (play/schedule.py).
 const MIN_LAG_MS = 100;
 const MAX_LAG_MS = 500;
 const LAG_SMOOTHING = 0.3;
+// A state that is further ahead than this, in real time, counts as a jump.
+const MAX_LEAP_MS = 2000;
+// After a longer pause of the animation, the clock advances by only one frame.
+const MAX_FRAME_GAP_MS = 250;
+const FRAME_MS = 16;
+// Roughly how long the clock takes to correct its drift.
+const CORRECTION_MS = 160;
 
 /** @typedef {Pick<RingState, "now_ms" | "speed" | "playing" | "discontinuity">} ClockState */
 
 /**
- * Simulated time for each frame. Small corrections hide that states arrive unevenly; after a jump
- * in time it starts over.
+ * Makes a clock that gives the simulated time for each animation frame. Small corrections hide the
+ * uneven arrival of states. After a jump in time, the clock starts over.
  */
 export function makeClock() {
   /** @type {ClockState | null} */
-  let latest = null;
-  let shown = 0;
-  let arrived = 0;
-  let drawn = 0;
+  let latestState = null;
+  let shown_ms = 0;
+  let stateArrivedAt = 0;
+  let lastTickAt = 0;
   let lag = MIN_LAG_MS;
 
-  /** Whether the state jumped in time. @param {ClockState} state @param {number} now */
+  /**
+   * Takes a new state, and returns whether time has jumped.
+   * @param {ClockState} state
+   * @param {number} now
+   */
   function absorb(state, now) {
-    const isLeap = state.now_ms > shown + Math.max(2000 * state.speed, 1);
-    const jumped =
-      latest !== null &&
-      (state.discontinuity !== latest.discontinuity || state.now_ms < latest.now_ms || isLeap);
-    if (latest === null || jumped) shown = state.now_ms;
-    if (latest?.playing) {
-      const gap = Math.min(now - arrived, MAX_LAG_MS);
+    const isLeap = state.now_ms > shown_ms + Math.max(MAX_LEAP_MS * state.speed, 1);
+    const hasJumped =
+      latestState !== null &&
+      (state.discontinuity !== latestState.discontinuity ||
+        state.now_ms < latestState.now_ms ||
+        isLeap);
+    if (latestState === null || hasJumped) shown_ms = state.now_ms;
+    if (latestState?.playing) {
+      const gap = Math.min(now - stateArrivedAt, MAX_LAG_MS);
       lag = Math.max(MIN_LAG_MS, lag + (gap - lag) * LAG_SMOOTHING);
     }
-    latest = state;
-    arrived = now;
-    return jumped;
+    latestState = state;
+    stateArrivedAt = now;
+    return hasJumped;
   }
 
   /** The simulated time to show in this frame. @param {number} now */
   function tick(now) {
-    if (latest === null) return 0;
-    // after a pause of the animation: one frame, not the whole pause
-    const passed = now - drawn < 250 ? now - drawn : 16;
-    drawn = now;
-    const goal = latest.playing
-      ? latest.now_ms + latest.speed * Math.min(now - arrived - lag, lag)
-      : latest.now_ms;
-    if (latest.playing) shown += latest.speed * passed;
-    shown += (goal - shown) * Math.min(1, passed / 160);
-    if (!latest.playing && Math.abs(goal - shown) < 0.01) shown = goal;
-    return shown;
+    if (latestState === null) return 0;
+    const elapsed = now - lastTickAt < MAX_FRAME_GAP_MS ? now - lastTickAt : FRAME_MS;
+    lastTickAt = now;
+    const goal = latestState.playing
+      ? latestState.now_ms + latestState.speed * Math.min(now - stateArrivedAt - lag, lag)
+      : latestState.now_ms;
+    if (latestState.playing) shown_ms += latestState.speed * elapsed;
+    shown_ms += (goal - shown_ms) * Math.min(1, elapsed / CORRECTION_MS);
+    if (!latestState.playing && Math.abs(goal - shown_ms) < 0.01) shown_ms = goal;
+    return shown_ms;
   }
 
   function isSettled() {
-    return latest !== null && !latest.playing && shown === latest.now_ms;
+    return latestState !== null && !latestState.playing && shown_ms === latestState.now_ms;
   }
 
   /** Shows the latest state's time at once. */
   function catchUp() {
-    if (latest !== null) shown = latest.now_ms;
+    if (latestState !== null) shown_ms = latestState.now_ms;
   }
 
-  return { absorb, tick, isSettled, catchUp, shown: () => shown };
+  return { absorb, tick, isSettled, catchUp, shown: () => shown_ms };
 }

@@ -1,25 +1,26 @@
-// Ways between servers, and the places of what opens beside them, in pixels.
+// Geometry for the ring, in pixels: paths between servers, boxes, and the placement of popovers.
 
 /** @import { Layout } from "./layout.js" */
 /** @typedef {{ x: number, y: number }} Point */
 /** @typedef {{ left: number, top: number, width: number, height: number }} Box */
 /** @typedef {{ width: number, height: number }} Size */
 /**
- * @typedef {{ from: Point, unit: Point, start: number, end: number }} Path A direction, and the
- *   distances at which the way begins and ends.
+ * @typedef {{ from: Point, unit: Point, start: number, end: number }} Path A straight line from
+ *   `from` in the direction `unit`. It begins and ends at the distances `start` and `end`.
  */
 
 export const CLIENT = { width: 60, height: 20 };
+/** How far a message flies to the side of its link. */
 export const ASIDE = 5;
 
 /**
- * The way from edge to edge.
+ * The path from the edge of one server or client to the edge of another.
  * @param {Layout} ring @param {string} source @param {string} target @returns {Path}
  */
 export function pathBetween(ring, source, target) {
   const from = positionOf(ring, source);
   const to = positionOf(ring, target);
-  const length = apart(from, to);
+  const length = distanceBetween(from, to);
   const unit = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
   const clientEdge =
     Math.min(CLIENT.width / Math.abs(unit.x), CLIENT.height / Math.abs(unit.y)) / 2;
@@ -29,12 +30,12 @@ export function pathBetween(ring, source, target) {
 }
 
 /**
- * Who is drawn for a server or a client. Clients after C1 and C2 share a box (clients.py).
+ * The id under which a server or client is drawn. Clients after C1 and C2 share a box (clients.py).
  * @param {Layout} ring @param {string} id
  */
 export function standInFor({ positions, clients }, id) {
   if (positions.has(id) || clients.has(id)) return id;
-  return [...clients.keys()].find((one) => one !== "C1" && one !== "C2") ?? id;
+  return [...clients.keys()].find((client) => client !== "C1" && client !== "C2") ?? id;
 }
 
 /** A client that is not drawn is in the top left corner. @param {Layout} ring @param {string} id */
@@ -60,12 +61,12 @@ export function degrees(path) {
   return round((Math.atan2(path.unit.y, path.unit.x) * 180) / Math.PI);
 }
 
-/** @param {Point} one @param {Point} other */
-export function apart(one, other) {
-  return Math.sqrt((one.x - other.x) ** 2 + (one.y - other.y) ** 2);
+/** The distance between two points. @param {Point} a @param {Point} b */
+export function distanceBetween(a, b) {
+  return Math.sqrt((a.x - b.x) ** 2 + (a.y - b.y) ** 2);
 }
 
-/** @param {number} number */
+/** Rounds to one decimal place. @param {number} number */
 export function round(number) {
   return Math.round(number * 10) / 10;
 }
@@ -80,7 +81,12 @@ export function lineEnds(from, to) {
   return { x1: round(from.x), y1: round(from.y), x2: round(to.x), y2: round(to.y) };
 }
 
-/** @param {Box} box @param {Point} point @returns {Point} */
+/**
+ * The point of a box that is nearest to a point.
+ * @param {Box} box
+ * @param {Point} point
+ * @returns {Point}
+ */
 export function nearestIn({ left, top, width, height }, { x, y }) {
   return {
     x: Math.max(left, Math.min(x, left + width)),
@@ -88,9 +94,13 @@ export function nearestIn({ left, top, width, height }, { x, y }) {
   };
 }
 
-/** From a point to the nearest point of a box. @param {Point} point @param {Box} box */
+/**
+ * The distance from a point to the nearest point of a box.
+ * @param {Point} point
+ * @param {Box} box
+ */
 export function distanceTo(point, box) {
-  return apart(point, nearestIn(box, point));
+  return distanceBetween(point, nearestIn(box, point));
 }
 
 /** @param {Point} middle @param {Size} size @returns {Box} */
@@ -98,9 +108,17 @@ export function boxAround({ x, y }, { width, height }) {
   return { left: x - width / 2, top: y - height / 2, width, height };
 }
 
-/** A box without these margins. @param {Box} box @param {number} across @param {number} down */
-export function shrunk({ left, top, width, height }, across, down) {
-  const size = { width: Math.max(0, width - 2 * across), height: Math.max(0, height - 2 * down) };
+/**
+ * A box with these margins removed. Negative margins enlarge it.
+ * @param {Box} box
+ * @param {number} marginX
+ * @param {number} marginY
+ */
+export function insetBox({ left, top, width, height }, marginX, marginY) {
+  const size = {
+    width: Math.max(0, width - 2 * marginX),
+    height: Math.max(0, height - 2 * marginY),
+  };
   return boxAround({ x: left + width / 2, y: top + height / 2 }, size);
 }
 
@@ -124,32 +142,30 @@ export function textWidth(text) {
   return width;
 }
 
-/** The area that two boxes share. @param {Box} one @param {Box} other */
-export function overlap(one, other) {
-  const width =
-    Math.min(one.left + one.width, other.left + other.width) - Math.max(one.left, other.left);
-  const height =
-    Math.min(one.top + one.height, other.top + other.height) - Math.max(one.top, other.top);
+/** The area that two boxes share. @param {Box} a @param {Box} b */
+export function overlap(a, b) {
+  const width = Math.min(a.left + a.width, b.left + b.width) - Math.max(a.left, b.left);
+  const height = Math.min(a.top + a.height, b.top + b.height) - Math.max(a.top, b.top);
   return Math.max(0, width) * Math.max(0, height);
 }
 
-// ---- what opens beside something
+// ---- popovers
 
 const GAP = 8;
 const ANCHOR_COST = 20;
 
 /**
- * Where a panel of this size goes: at one side of the anchor or else of all obstacles, within the
- * room, where it covers least of the obstacles.
+ * Chooses where a panel of this size goes: beside the anchor, or else beside all the obstacles. The
+ * panel stays within the room, and covers as little of the obstacles as possible.
  * @param {Box} anchor @param {Size} size @param {Box} room @param {Box[]} obstacles @returns {Box}
  */
 export function placeBeside(anchor, size, room, obstacles) {
   const alignments = [0.5, 0, 1];
   const lefts = alignments.map((share) => anchor.left + share * (anchor.width - size.width));
   const tops = alignments.map((share) => anchor.top + share * (anchor.height - size.height));
-  const all = [anchor, ...obstacles];
-  const leftOfAll = Math.min(...all.map(({ left }) => left)) - GAP - size.width;
-  const rightOfAll = Math.max(...all.map(({ left, width }) => left + width)) + GAP;
+  const boxes = [anchor, ...obstacles];
+  const leftOfAll = Math.min(...boxes.map(({ left }) => left)) - GAP - size.width;
+  const rightOfAll = Math.max(...boxes.map(({ left, width }) => left + width)) + GAP;
   const isOnTheLeft =
     anchor.left - leftOfAll - size.width < rightOfAll - anchor.left - anchor.width;
   const farLefts = isOnTheLeft ? [leftOfAll, rightOfAll] : [rightOfAll, leftOfAll];
@@ -159,15 +175,23 @@ export function placeBeside(anchor, size, room, obstacles) {
     ...tops.map((top) => ({ left: anchor.left - GAP - size.width, top })),
     ...lefts.map((left) => ({ left, top: anchor.top - GAP - size.height })),
     ...farLefts.map((left) => ({ left, top: tops[0] })),
-  ].map((corner) => movedInto({ ...corner, ...size }, room));
+  ].map((corner) => moveInto({ ...corner, ...size }, room));
   const costs = places.map((place) =>
-    obstacles.reduce((sum, one) => sum + overlap(place, one), ANCHOR_COST * overlap(place, anchor)),
+    obstacles.reduce(
+      (sum, obstacle) => sum + overlap(place, obstacle),
+      ANCHOR_COST * overlap(place, anchor),
+    ),
   );
   return places[costs.indexOf(Math.min(...costs))];
 }
 
-/** @param {Box} box @param {Box} room @returns {Box} */
-export function movedInto(box, room) {
+/**
+ * The box, moved as little as possible to lie within the room.
+ * @param {Box} box
+ * @param {Box} room
+ * @returns {Box}
+ */
+export function moveInto(box, room) {
   const left = Math.max(room.left, Math.min(box.left, room.left + room.width - box.width));
   const top = Math.max(room.top, Math.min(box.top, room.top + room.height - box.height));
   return { ...box, left, top };

@@ -1,15 +1,16 @@
-// Where servers and clients stand, in pixels. The servers of each side stand clockwise on a curve
-// that fills its room. No server touches another one, a client or a line, and no note covers them.
+// The positions of servers and clients, in pixels. The servers on each side of a partition stand
+// clockwise on an ellipse that fills that side's box. No server touches another server, a client or
+// a dividing line, and no note covers them.
 
 import {
-  apart,
   boxAround,
   CLIENT,
+  distanceBetween,
   distanceTo,
-  movedInto,
+  insetBox,
+  moveInto,
   nearestIn,
   overlap,
-  shrunk,
   standInFor,
 } from "./geometry.js";
 import { divideRoom } from "./sides.js";
@@ -18,13 +19,13 @@ import { divideRoom } from "./sides.js";
 /** @import { Client, Side } from "./sides.js" */
 /** @typedef {Size & { sides: Side[], clients: Map<string, Point> }} Room */
 /**
- * disc, edge: the radii of a server without and with its timer.
+ * `disc` is the radius of a server, and `edge` its radius including the timer's arc.
  * @typedef {Room & { positions: Map<string, Point>, disc: number, edge: number }} Layout
  */
 
 /**
- * The radii of discs, each with the shortest link that it must leave for messages. Large discs also
- * need a height, or they would lie on their neighbours' links.
+ * The possible radii of servers, largest first. `link` is the shortest link that must remain for
+ * messages. Large discs also need a minimum `height`, or they would cover their neighbours' links.
  */
 const DISCS = [
   { disc: 30, link: 90, height: 260 },
@@ -37,7 +38,7 @@ const DISCS = [
 ];
 const TIMER_PX = 5;
 const MARGIN_PX = 3;
-const PADDING_SHARE = 0.09; // of a side's width, at its left and at its right
+const PADDING_SHARE = 0.09; // The padding at a side's left and right, as a share of its width.
 const MAX_FLATNESS = 1.8;
 const CURVE_POINTS = 40;
 const SEPARATION_ROUNDS = 30;
@@ -46,7 +47,7 @@ const LEGEND = { width: 50, height: 20 };
 
 /**
  * The layout with the largest discs that fit.
- * @param {string[][]} groups The servers that links connect.
+ * @param {string[][]} groups The groups of servers that can reach each other.
  * @param {Client[]} clients At most three. @param {Size} size @returns {Layout}
  */
 export function ringLayout(groups, clients, size) {
@@ -60,86 +61,102 @@ export function ringLayout(groups, clients, size) {
   return arrange(room, DISCS[DISCS.length - 1]);
 }
 
-/** Undefined for a client that stands on the line. @param {Layout} ring @param {string} id */
+/**
+ * The side of a partition that a server or client is on. It is undefined for a client that reaches
+ * several sides.
+ * @param {Layout} ring
+ * @param {string} id
+ */
 export function sideOf(ring, id) {
-  const shown = standInFor(ring, id);
+  const drawnId = standInFor(ring, id);
   return ring.sides.find(
-    ({ servers, clients }) => servers.includes(shown) || clients.includes(shown),
+    ({ servers, clients }) => servers.includes(drawnId) || clients.includes(drawnId),
   );
 }
 
-/** The boxes of Legend and of the clients. @param {Pick<Room, "width" | "clients">} room @returns {Box[]} */
+/**
+ * The boxes of the Legend button and of the clients.
+ * @param {Pick<Room, "width" | "clients">} room
+ * @returns {Box[]}
+ */
 export function reservedBoxes({ width, clients }) {
   const legend = { left: width - LEGEND.width, top: 0, ...LEGEND };
   return [legend, ...[...clients.values()].map((point) => boxAround(point, CLIENT))];
 }
 
 /**
- * A client stands in a corner of its side, or at an end of the line if it reaches several sides.
- * @param {Client[]} all @param {Side[]} sides @param {Size} size
+ * Places each client in a corner of its side, or at an end of the dividing line if it reaches
+ * several sides.
+ * @param {Client[]} allClients @param {Side[]} sides @param {Size} size
  */
-function placeClients(all, sides, { width, height }) {
+function placeClients(allClients, sides, { width, height }) {
   const line = { left: sides[sides.length - 1].box.left, top: 0, width: 0, height };
   const boxOf = (/** @type {string} */ id) =>
     sides.find((side) => side.clients.includes(id))?.box ?? line;
-  const ids = all.map(({ id }) => id).sort((one, other) => boxOf(one).height - boxOf(other).height);
+  const ids = allClients.map(({ id }) => id).sort((a, b) => boxOf(a).height - boxOf(b).height);
   /** @type {Map<string, Point>} */
   const clients = new Map();
   for (const id of ids) {
-    const taken = reservedBoxes({ width, clients });
+    const occupiedBoxes = reservedBoxes({ width, clients });
     const seats = clientSeats(boxOf(id));
-    const free = seats.find((seat) =>
-      taken.every((box) => overlap(box, boxAround(seat, CLIENT)) === 0),
+    const freeSeat = seats.find((seat) =>
+      occupiedBoxes.every((box) => overlap(box, boxAround(seat, CLIENT)) === 0),
     );
-    clients.set(id, free ?? seats[0]);
+    clients.set(id, freeSeat ?? seats[0]);
   }
   return clients;
 }
 
 /** The corners of a box, and then the places above the lower ones. @param {Box} box */
 function clientSeats(box) {
-  const { left, top, width, height } = shrunk(
+  const { left, top, width, height } = insetBox(
     box,
     CLIENT.width / 2 + MARGIN_PX,
     CLIENT.height / 2 + 1,
   );
   const xs = box.left > 0 ? [left + width, left] : [left, left + width];
-  const [bottom, step] = [top + height, CLIENT.height + MARGIN_PX];
+  const bottom = top + height;
+  const step = CLIENT.height + MARGIN_PX;
   return [bottom, top, bottom - step, bottom - 2 * step].flatMap((y) => xs.map((x) => ({ x, y })));
 }
 
 /** @param {Room} room @param {{ disc: number, link: number }} choice @returns {Layout} */
 function arrange(room, { disc, link }) {
   const edge = disc + TIMER_PX;
-  const reserved = reservedBoxes(room);
+  const obstacles = reservedBoxes(room);
   const positions = new Map();
   for (const { servers, box } of room.sides) {
-    const inner = shrunk(box, edge + MARGIN_PX, edge + MARGIN_PX);
-    const points = seatsIn(inner, servers.length, room.sides.length > 1);
-    separate(points, inner, reserved, { edge, link });
+    const innerBox = insetBox(box, edge + MARGIN_PX, edge + MARGIN_PX);
+    const points = seatsIn(innerBox, servers.length, room.sides.length > 1);
+    separate(points, innerBox, obstacles, { edge, link });
     for (const [place, id] of servers.entries()) positions.set(id, points[place]);
   }
   return { ...room, positions, disc, edge };
 }
 
 /**
- * Points on a curve in the box. Those of a side are turned so that two of them face the left.
+ * The positions of `count` servers on an ellipse in the box. On one side of a partition, they are
+ * rotated so that two of them face left.
  * @param {Box} box @param {number} count @param {boolean} isSide
  */
 function seatsIn(box, count, isSide) {
   if (count < 2) return count ? [middleOf(box)] : [];
-  // The client on the line stands below the sides.
-  const above = { ...box, height: box.height * (isSide && count > 2 ? 0.86 : 1) };
-  const isPair = count === 2; // it leaves room for notes above and below
-  const padded = shrunk(above, PADDING_SHARE * box.width, isPair ? 0.15 * box.height : MARGIN_PX);
+  // Leave room below for a client that stands on the dividing line.
+  const upperBox = { ...box, height: box.height * (isSide && count > 2 ? 0.86 : 1) };
+  const isPair = count === 2; // A pair leaves room for notes above and below.
+  const paddedBox = insetBox(
+    upperBox,
+    PADDING_SHARE * box.width,
+    isPair ? 0.15 * box.height : MARGIN_PX,
+  );
   const size = {
-    width: Math.min(padded.width, padded.height * MAX_FLATNESS),
-    height: padded.height,
+    width: Math.min(paddedBox.width, paddedBox.height * MAX_FLATNESS),
+    height: paddedBox.height,
   };
-  const at = curveOf({ width: size.width || 1, height: size.height || 1 });
+  const pointAt = curveOf({ width: size.width || 1, height: size.height || 1 });
   const first = isSide ? 0.75 + 0.5 / count : 0;
-  const points = Array.from({ length: count }, (_, place) => at(first + place / count));
-  const middle = middleOf(padded);
+  const points = Array.from({ length: count }, (_, place) => pointAt(first + place / count));
+  const middle = middleOf(paddedBox);
   return points
     .map(stretchTo(points, size))
     .map(({ x, y }) => ({ x: middle.x + x, y: middle.y + y }));
@@ -147,30 +164,36 @@ function seatsIn(box, count, isSide) {
 
 /**
  * Moves servers away from each other and from the reserved boxes, until they come to rest.
- * @param {Point[]} points @param {Box} room @param {Box[]} reserved
+ * @param {Point[]} points @param {Box} room @param {Box[]} obstacles
  * @param {{ edge: number, link: number }} distances
  */
-function separate(points, room, reserved, { edge, link }) {
-  let moved = Infinity;
-  for (let round = 0; round < SEPARATION_ROUNDS && moved > AT_REST_PX; round++) {
-    moved = 0;
+function separate(points, room, obstacles, { edge, link }) {
+  let totalMovement = Infinity;
+  for (let round = 0; round < SEPARATION_ROUNDS && totalMovement > AT_REST_PX; round++) {
+    totalMovement = 0;
     for (const point of points) {
-      const before = { ...point };
-      for (const other of points) if (other !== point) pushAway(point, other, 2 * edge + link + 1);
-      for (const box of reserved) pushOutOf(point, box, edge + MARGIN_PX, room);
+      const previousPosition = { ...point };
+      for (const neighbour of points)
+        if (neighbour !== point) pushAway(point, neighbour, 2 * edge + link + 1);
+      for (const box of obstacles) pushOutOf(point, box, edge + MARGIN_PX, room);
       Object.assign(point, nearestIn(room, point));
-      moved += apart(before, point);
+      totalMovement += distanceBetween(previousPosition, point);
     }
   }
 }
 
-/** Moves a point halfway to this distance. @param {Point} point @param {Point} other @param {number} distance */
-function pushAway(point, other, distance) {
-  const missing = distance - apart(point, other);
-  if (missing <= 0) return;
-  const angle = Math.atan2(point.y - other.y, point.x - other.x);
-  point.x += (missing / 2) * Math.cos(angle);
-  point.y += (missing / 2) * Math.sin(angle);
+/**
+ * Moves a point half of the way to being `distance` from a neighbour.
+ * @param {Point} point
+ * @param {Point} neighbour
+ * @param {number} distance
+ */
+function pushAway(point, neighbour, distance) {
+  const shortfall = distance - distanceBetween(point, neighbour);
+  if (shortfall <= 0) return;
+  const angle = Math.atan2(point.y - neighbour.y, point.x - neighbour.x);
+  point.x += (shortfall / 2) * Math.cos(angle);
+  point.y += (shortfall / 2) * Math.sin(angle);
 }
 
 /**
@@ -181,20 +204,21 @@ function pushOutOf(point, box, distance, room) {
   const { x, y } = nearestIn(room, point);
   if (distanceTo({ x, y }, box) >= distance) return;
   const nearest = nearestIn(box, { x, y });
-  const across = Math.sqrt(distance ** 2 - (y - nearest.y) ** 2);
-  const down = Math.sqrt(distance ** 2 - (x - nearest.x) ** 2);
+  const dx = Math.sqrt(distance ** 2 - (y - nearest.y) ** 2);
+  const dy = Math.sqrt(distance ** 2 - (x - nearest.x) ** 2);
   const exits = [
-    { x: box.left - across, y },
-    { x: box.left + box.width + across, y },
-    { x, y: box.top - down },
-    { x, y: box.top + box.height + down },
+    { x: box.left - dx, y },
+    { x: box.left + box.width + dx, y },
+    { x, y: box.top - dy },
+    { x, y: box.top + box.height + dy },
   ].filter((exit) => distanceTo(exit, room) < MARGIN_PX + TIMER_PX);
-  exits.sort((one, other) => apart(one, point) - apart(other, point));
+  exits.sort((a, b) => distanceBetween(a, point) - distanceBetween(b, point));
   Object.assign(point, exits[0]);
 }
 
 /**
- * An ellipse around the origin: the point at a share of its length, clockwise from the top.
+ * Returns a function that gives the point at a share of an ellipse's circumference, clockwise from
+ * the top. The ellipse is centred on the origin.
  * @param {Size} size
  */
 function curveOf({ width, height }) {
@@ -205,53 +229,64 @@ function curveOf({ width, height }) {
   const points = Array.from({ length: CURVE_POINTS + 1 }, (_, step) => pointAt(step));
   let length = 0;
   const lengths = points.map((point, step) => {
-    length += step && apart(point, points[step - 1]);
+    if (step > 0) length += distanceBetween(point, points[step - 1]);
     return length;
   });
   return (/** @type {number} */ share) => {
     const goal = (share % 1) * length;
-    const next = lengths.findIndex((one) => one > goal);
+    const next = lengths.findIndex((distance) => distance > goal);
     return pointAt(next - (lengths[next] - goal) / (lengths[next] - lengths[next - 1]));
   };
 }
 
 /**
- * Moves points so that these ones fill the size, around the origin.
+ * Returns a function that moves and scales points so that `points` fill the size, centred on the
+ * origin.
  * @param {Point[]} points @param {Size} size
  */
 function stretchTo(points, { width, height }) {
-  const along = (/** @type {number[]} */ values, /** @type {number} */ length) => {
-    const [least, most] = [Math.min(...values), Math.max(...values)];
-    // one or two servers fill nothing
-    const factor = most - least > length / 2 ? length / (most - least) : 1;
-    return (/** @type {number} */ value) => (value - (least + most) / 2) * factor;
+  const scaleAxis = (/** @type {number[]} */ values, /** @type {number} */ length) => {
+    const min = Math.min(...values);
+    const max = Math.max(...values);
+    // One or two servers may have almost no extent along an axis, and are not stretched then.
+    const factor = max - min > length / 2 ? length / (max - min) : 1;
+    return (/** @type {number} */ value) => (value - (min + max) / 2) * factor;
   };
-  const [xs, ys] = [points.map(({ x }) => x), points.map(({ y }) => y)];
-  const [across, down] = [along(xs, width), along(ys, height)];
-  return (/** @type {Point} */ { x, y }) => ({ x: across(x), y: down(y) });
+  const xs = points.map(({ x }) => x);
+  const ys = points.map(({ y }) => y);
+  const scaleX = scaleAxis(xs, width);
+  const scaleY = scaleAxis(ys, height);
+  return (/** @type {Point} */ { x, y }) => ({ x: scaleX(x), y: scaleY(y) });
 }
 
-/** @param {Layout} ring @param {number} link */
+/**
+ * Whether all servers fit their sides, avoid the reserved boxes, and are `link` apart.
+ * @param {Layout} ring
+ * @param {number} link
+ */
 function hasRoom(ring, link) {
   const { positions, edge, sides } = ring;
-  const reserved = reservedBoxes(ring);
+  const obstacles = reservedBoxes(ring);
   return sides.every(({ servers, box }) => {
     const points = servers.flatMap((id) => positions.get(id) ?? []);
     return points.every(
-      (one, place) =>
+      (point, place) =>
         Math.min(box.width, box.height) >= 2 * (edge + MARGIN_PX) &&
-        reserved.every((taken) => distanceTo(one, taken) >= edge) &&
-        points.slice(place + 1).every((other) => apart(one, other) >= 2 * edge + link),
+        obstacles.every((obstacle) => distanceTo(point, obstacle) >= edge) &&
+        points
+          .slice(place + 1)
+          .every((neighbour) => distanceBetween(point, neighbour) >= 2 * edge + link),
     );
   });
 }
 
-// ---- beside a server
+// ---- notes beside a server
 
 const CLEARLY_FARTHER_PX = 9;
-// to the middle of a box; a wide one seems to belong to a server only above or below it
+// The maximum distance to a note's middle. A wide note seems to belong to a server only if it is
+// above or below it.
 const REACH_PX = 32;
-const LINK_SHARES = [0.2, 0.3, 0.4, 0.5, 0.6]; // where a link is tested for lying under a box
+const LINK_SHARES = [0.2, 0.3, 0.4, 0.5, 0.6]; // The points of a link that a note should not cover.
 /** Notes that are closer than this would read as one. They keep twice as far apart if they can. */
 const BETWEEN_NOTES = { width: 8, height: 5 };
 const NEIGHBOUR_COST = 200;
@@ -264,53 +299,55 @@ export function middleOf({ left, top, width, height }) {
 }
 
 /**
- * A box at this distance from a server that covers nothing and is nearest to that server: of those,
- * one off its links, close to it and far from the middle. Undefined if there is none.
+ * Finds a box for a note at this distance from a server, or undefined if there is no room. The box
+ * covers nothing, and is nearer to this server than to any other. The best one is off the server's
+ * links, close to the server and far from the middle.
  * @param {Layout} ring
  * @param {string} id
  * @param {Size} size
  * @param {number} distance
- * @param {Box[]} taken
+ * @param {Box[]} noteBoxes
  */
-export function freeBoxBeside(ring, id, size, distance, taken) {
+export function freeBoxBeside(ring, id, size, distance, noteBoxes) {
   const server = /** @type {Point} */ (ring.positions.get(id));
-  const room = shrunk(/** @type {Side} */ (sideOf(ring, id)).box, 1, 1);
+  const room = insetBox(/** @type {Side} */ (sideOf(ring, id)).box, 1, 1);
   // A note right beside a client would seem to be about it.
   const obstacles = [
-    ...reservedBoxes(ring).map((box) => shrunk(box, -2 * CLEARLY_FARTHER_PX, 0)),
-    ...taken.map((box) => withGaps(box, 1)),
+    ...reservedBoxes(ring).map((box) => insetBox(box, -2 * CLEARLY_FARTHER_PX, 0)),
+    ...noteBoxes.map((box) => withGaps(box, 1)),
   ];
-  const others = [...ring.positions.values()].filter((other) => other !== server);
+  const otherServers = [...ring.positions.values()].filter((position) => position !== server);
   const isFree = (/** @type {Box} */ box) =>
     box.width <= room.width &&
     box.height <= room.height &&
     distanceTo(server, box) >= ring.edge + distance - 2 &&
-    apart(server, middleOf(box)) <= ring.edge + distance + REACH_PX &&
-    others.every(
-      (other) => distanceTo(other, box) > distanceTo(server, box) + CLEARLY_FARTHER_PX,
+    distanceBetween(server, middleOf(box)) <= ring.edge + distance + REACH_PX &&
+    otherServers.every(
+      (position) => distanceTo(position, box) > distanceTo(server, box) + CLEARLY_FARTHER_PX,
     ) &&
     obstacles.every((obstacle) => overlap(box, obstacle) === 0);
-  const free = DIRECTIONS.map((angle) =>
-    movedInto(boxAt(server, angle, ring.edge + distance, size), room),
+  const freeBoxes = DIRECTIONS.map((angle) =>
+    moveInto(boxAt(server, angle, ring.edge + distance, size), room),
   ).filter(isFree);
-  const onLinks = others.flatMap(({ x, y }) =>
+  const linkPoints = otherServers.flatMap(({ x, y }) =>
     LINK_SHARES.map((share) => ({
       x: server.x + share * (x - server.x),
       y: server.y + share * (y - server.y),
     })),
   );
-  const costs = free.map((box) => {
-    const covered = onLinks.filter((point) => distanceTo(point, box) < 3).length;
-    const neighbours = taken.filter((note) => overlap(box, withGaps(note, 2)) > 0).length;
-    const away = 3 * apart(middleOf(box), server) - apart(middleOf(box), middleOf(room));
-    return LINK_COST * covered + NEIGHBOUR_COST * neighbours + away;
+  const costs = freeBoxes.map((box) => {
+    const coveredCount = linkPoints.filter((point) => distanceTo(point, box) < 3).length;
+    const neighbourCount = noteBoxes.filter((note) => overlap(box, withGaps(note, 2)) > 0).length;
+    const distanceCost =
+      3 * distanceBetween(middleOf(box), server) - distanceBetween(middleOf(box), middleOf(room));
+    return LINK_COST * coveredCount + NEIGHBOUR_COST * neighbourCount + distanceCost;
   });
-  return free.at(costs.indexOf(Math.min(...costs)));
+  return freeBoxes.at(costs.indexOf(Math.min(...costs)));
 }
 
 /** A note's box, grown by this many gaps on each side. @param {Box} box @param {number} count */
 function withGaps(box, count) {
-  return shrunk(box, -count * BETWEEN_NOTES.width, -count * BETWEEN_NOTES.height);
+  return insetBox(box, -count * BETWEEN_NOTES.width, -count * BETWEEN_NOTES.height);
 }
 
 /**
@@ -318,12 +355,12 @@ function withGaps(box, count) {
  * @param {Point} point @param {number} angle @param {number} distance @param {Size} size
  */
 function boxAt(point, angle, distance, size) {
-  const at = (/** @type {number} */ way) => ({
-    left: point.x + way * Math.cos(angle) - size.width / 2,
-    top: point.y + way * Math.sin(angle) - size.height / 2,
+  const boxAtOffset = (/** @type {number} */ offset) => ({
+    left: point.x + offset * Math.cos(angle) - size.width / 2,
+    top: point.y + offset * Math.sin(angle) - size.height / 2,
     ...size,
   });
-  let way = distance;
-  while (distanceTo(point, at(way)) < distance) way += 1;
-  return at(way);
+  let offset = distance;
+  while (distanceTo(point, boxAtOffset(offset)) < distance) offset += 1;
+  return boxAtOffset(offset);
 }

@@ -1,5 +1,5 @@
-// The legend, behind a button: everything that the ring draws, except what this cluster can't
-// produce.
+// The ring's legend, which opens from a button. It explains every shape that can occur in this
+// cluster.
 
 import { button, html, reconcile, setAttributes, svg, termClass, viewOf } from "../../js/nodes.js";
 import { LEGEND, SHAPES } from "../../text/ring.js";
@@ -47,7 +47,7 @@ const message = (/** @type {Partial<Mark>} */ mark, isSeveral = false) => [
 ];
 
 /** @param {RingState} state @param {FlightState["kind"]} kind */
-function flies(state, kind) {
+function isInFlight(state, kind) {
   return state.flights.some((flight) => flight.kind === kind);
 }
 
@@ -57,7 +57,9 @@ const hasFigure2 = (/** @type {RingState} */ state) => state.reports_figure_2;
 /** @param {RingState} state */
 function hasPreVotes(state) {
   if (!state.reports_figure_2) return false;
-  return state.pre_vote || flies(state, "prevote") || state.servers.some((server) => server.asking);
+  return (
+    state.pre_vote || isInFlight(state, "prevote") || state.servers.some((server) => server.asking)
+  );
 }
 
 /** @param {RingState} state */
@@ -65,7 +67,7 @@ function hasTransfers(state) {
   if (!state.reports_figure_2) return false;
   return (
     isAvailable(state, "TransferLeadership") ||
-    flies(state, "timeout") ||
+    isInFlight(state, "timeout") ||
     state.servers.some((server) => server.transfer)
   );
 }
@@ -187,7 +189,7 @@ export function legendOf(state) {
 
 export function makeLegend() {
   /** @type {RingState} */
-  let latest;
+  let latestState;
   let isOpen = false;
   const opener = button(LEGEND.open, { "data-do": "legend" });
   const sections = html("div", { class: "rl-legend" });
@@ -195,19 +197,19 @@ export function makeLegend() {
   const panel = html("div", { class: "rl-popover", popover: "auto" }, sections, hint);
   opener.popoverTargetElement = panel;
   panel.addEventListener("toggle", () => {
-    if (isOpen)
-      // not over the picture that it explains
+    if (isOpen) {
+      // Open it beside the ring, so that it does not cover the picture that it explains.
       showBeside(panel, viewOf(panel).getBoundingClientRect(), []);
-    else panel.style.translate = "";
+    } else panel.style.translate = "";
   });
   panel.addEventListener("beforetoggle", (/** @type {any} */ event) => {
     isOpen = event.newState === "open";
-    update(latest);
+    update(latestState);
   });
 
   /** A closed legend has no nodes. @param {RingState} state */
   function update(state) {
-    latest = state;
+    latestState = state;
     setAttributes(hint, { hidden: !isAvailable(state) });
     reconcile(
       sections,

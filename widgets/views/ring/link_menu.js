@@ -1,4 +1,5 @@
-// The actions on the selected link, which open beside it: both directions, and the numbers of each.
+// The menu of the selected link. It cuts or restores the link, and sets each direction's loss and
+// delay.
 
 import { button, html, setAttributes } from "../../js/nodes.js";
 import { LINK_MENU } from "../../text/controls.js";
@@ -8,7 +9,7 @@ import { linkName } from "./links.js";
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { LinkPair } from "./links.js" */
 
-const ROWS = 3; // losses and delays; the links panel has all numbers
+const ROWS = 3; // Only loss and delays. The links panel has all the settings.
 
 /** @param {Send} send @param {() => void} close */
 export function makeLinkMenu(send, close) {
@@ -16,7 +17,7 @@ export function makeLinkMenu(send, close) {
   let links = [];
   const setBoth = (/** @type {boolean} */ up) => () => {
     const actions = links.map(({ source, target }) => ({ type: "SetLink", source, target, up }));
-    // one command, which can be undone at once
+    // Send one command, so that one Undo reverts both directions.
     send({ type: "TakeActions", actions, what: LINK_MENU.done(links[0], up) });
     close();
   };
@@ -74,9 +75,9 @@ function makeDirection(send) {
   const toggle = button("", { onclick: () => sendChange(send, link, { up: !link.up }) });
   const numbers = makeLinkNumbers(send);
 
-  /** @param {LinkState} next */
-  function update(next) {
-    link = next;
+  /** @param {LinkState} newLink */
+  function update(newLink) {
+    link = newLink;
     const direction = `${link.source} → ${link.target}`;
     const verb = link.up ? LINK_MENU.cutOne : LINK_MENU.restoreOne;
     setAttributes(name, { text: direction });

@@ -1,5 +1,5 @@
-// The links. A line has two halves: the half at a server is the direction that leaves it, with its
-// own state.
+// The links of the ring. Each line has two halves, and the half next to a server shows the
+// direction that leaves that server.
 
 import { setAttributes, svg } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
@@ -22,9 +22,11 @@ export function linkName(source, target) {
 
 /** All pairs of servers. @param {ClusterState} state @returns {LinkPair[]} */
 export function pairsOf(state) {
-  const changed = new Map(state.links.map((link) => [linkName(link.source, link.target), link]));
+  const faultyLinks = new Map(
+    state.links.map((link) => [linkName(link.source, link.target), link]),
+  );
   const direction = (/** @type {string} */ source, /** @type {string} */ target) =>
-    changed.get(linkName(source, target)) ?? {
+    faultyLinks.get(linkName(source, target)) ?? {
       ...HEALTHY,
       source,
       target,
@@ -32,11 +34,11 @@ export function pairsOf(state) {
       loss: state.healthy_loss,
     };
   const ids = state.servers.map((server) => server.id);
-  return ids.flatMap((one, place) =>
-    ids.slice(place + 1).map((other) => ({
-      name: linkName(one, other),
-      there: direction(one, other),
-      back: direction(other, one),
+  return ids.flatMap((first, place) =>
+    ids.slice(place + 1).map((second) => ({
+      name: linkName(first, second),
+      there: direction(first, second),
+      back: direction(second, first),
     })),
   );
 }
@@ -58,7 +60,8 @@ export function updateLine(node, { there, back }, ring, { selected, state }) {
   const isWithinSide = state.sides.some(
     (side) => side.includes(there.source) && side.includes(there.target),
   );
-  setAttributes(node, { class: selected ? "link chosen" : isWithinSide ? "link" : "link across" });
+  const className = isWithinSide ? "link" : "link across";
+  setAttributes(node, { class: selected ? "link chosen" : className });
   [there, back].forEach((link, place) =>
     updateHalf(
       node.children[place],
@@ -70,15 +73,15 @@ export function updateLine(node, { there, back }, ring, { selected, state }) {
 }
 
 /**
- * Red: messages are lost, copied or reordered. Heavy: they are slow. The numbers are in the tip.
+ * The CSS classes of one direction. It is red if messages are lost, duplicated or reordered, and
+ * thick if they are slow.
  * @param {LinkState} link @param {ClusterState} state
  */
 function halfClass(link, { healthy_loss, healthy_delay_ms }) {
   if (!link.up) return "half cut";
   const isLossy = link.loss > healthy_loss || link.duplication + link.reordering > 0;
-  return ["half", isLossy ? "lossy" : "", link.delay_ms[1] > healthy_delay_ms[1] ? "slow" : ""]
-    .filter(Boolean)
-    .join(" ");
+  const isSlow = link.delay_ms[1] > healthy_delay_ms[1];
+  return ["half", isLossy ? "lossy" : "", isSlow ? "slow" : ""].filter(Boolean).join(" ");
 }
 
 /**

@@ -24,8 +24,9 @@ const SHAPE_PX = 7;
  * @param {boolean} isSeveral Whether it stands for several messages.
  */
 export function makeMark(mark, heading, isSeveral = false) {
-  const side = mark.reply ? "reply" : mark.hollow ? "request hollow" : "request";
-  const node = svg("g", { class: `flight ${mark.kind ?? ""} ${side}` }, markShape(mark));
+  const requestClass = mark.hollow ? "request hollow" : "request";
+  const direction = mark.reply ? "reply" : requestClass;
+  const node = svg("g", { class: `flight ${mark.kind ?? ""} ${direction}` }, markShape(mark));
   if (isSeveral) node.prepend(markShape(mark, "translate(-3,-3)"));
   if (heading !== null) node.prepend(makeHead(heading, SHAPE_PX));
   if (mark.ok !== null)

@@ -5,6 +5,9 @@ import { ASIDE, degrees, lineEnds, pathBetween, pointOn, translateTo } from "./g
 
 /** @import { Layout } from "./layout.js" */
 
+/** Arrows run beside the link, clear of its messages. */
+const ARROW_OFFSET = -ASIDE - 7;
+
 /** @param {Element} layer @param {ServerState[]} leaders @param {Layout} ring */
 export function updateTransfers(layer, leaders, ring) {
   const transfers = leaders.flatMap(({ id, transfer }) =>
@@ -23,8 +26,8 @@ export function updateTransfers(layer, leaders, ring) {
       ),
     (node, { id, target }) => {
       const path = pathBetween(ring, id, target);
-      const end = pointOn(path, 1, -ASIDE - 7);
-      setAttributes(node.children[0], lineEnds(pointOn(path, 0, -ASIDE - 7), end));
+      const end = pointOn(path, 1, ARROW_OFFSET);
+      setAttributes(node.children[0], lineEnds(pointOn(path, 0, ARROW_OFFSET), end));
       setAttributes(node.children[1], {
         transform: `${translateTo(end)} rotate(${degrees(path)})`,
       });
@@ -33,7 +36,7 @@ export function updateTransfers(layer, leaders, ring) {
 }
 
 /**
- * In a joint configuration, a line for each group: it needs a majority of its own (§6).
+ * Shows a line for each group of a joint configuration, since each needs its own majority (§6).
  * @param {HTMLElement} node @param {MembershipState} membership
  */
 export function updateQuorums(node, membership) {

@@ -1,13 +1,12 @@
-// A panel with the actions on what is selected. It opens beside it, above the whole page.
+// The frame of the ring's menus. It opens beside the selection, on top of the whole page.
 
 import { button, html, icon, setAttributes, viewOf } from "../../js/nodes.js";
 import { MENU } from "../../text/controls.js";
 import { showBeside } from "./geometry.js";
 
 /**
- * What the menu shows, and where.
- * @typedef {{ title: string, content: HTMLElement, anchor: Element, key: string }} Opened key:
- *   names what is selected.
+ * What the menu shows, and beside which element. `key` identifies the selection.
+ * @typedef {{ title: string, content: HTMLElement, anchor: Element, key: string }} MenuSubject
  */
 
 /** @param {Element} node */
@@ -15,7 +14,7 @@ function boxOf(node) {
   if (!node.matches(".link-target"))
     return (node.querySelector(".disc, .shape, rect") ?? node).getBoundingClientRect();
   const { left, top, width, height } = node.getBoundingClientRect();
-  // the middle of a link
+  // For a link, use a small box around its middle.
   return { left: left + width / 2 - 9, top: top + height / 2 - 9, width: 18, height: 18 };
 }
 
@@ -26,17 +25,17 @@ export class Menu {
   constructor(root, contents, close) {
     this.root = root;
     this.contents = contents;
-    /** @type {Opened | null} */
-    this.opened = null;
+    /** @type {MenuSubject | null} */
+    this.subject = null;
     this.title = html("b");
     const label = { "data-do": "close-menu", "aria-label": MENU.close, title: MENU.close };
-    const shut = button("", { class: "rl-plain", ...label, onclick: close }, icon("close"));
+    const closeButton = button("", { class: "rl-plain", ...label, onclick: close }, icon("close"));
     const head = html(
       "div",
       { class: "rl-row rl-menu-title" },
       this.title,
       html("span", { class: "rl-grow" }),
-      shut,
+      closeButton,
     );
     this.node = html(
       "div",
@@ -45,30 +44,30 @@ export class Menu {
       ...contents,
     );
     root.append(this.node);
-    this.resizes = new ResizeObserver(() => this.place());
-    this.resizes.observe(this.node);
-    // With Shift, a person selects more servers, including those behind the menu.
+    this.resizeObserver = new ResizeObserver(() => this.place());
+    this.resizeObserver.observe(this.node);
+    // Shift selects more servers, so the menu must let the user see and click those behind it.
     const seeThrough = (/** @type {PointerEvent | KeyboardEvent} */ { shiftKey }) =>
       this.node.classList.toggle("rl-see-through", shiftKey);
     root.addEventListener("pointermove", seeThrough);
     root.addEventListener("keyup", seeThrough);
   }
 
-  /** @param {Opened | null} opened */
-  update(opened) {
-    const before = this.opened;
-    this.opened = opened;
-    if (!opened) {
-      if (before) this.hide(before.anchor);
+  /** @param {MenuSubject | null} subject */
+  update(subject) {
+    const previous = this.subject;
+    this.subject = subject;
+    if (!subject) {
+      if (previous) this.hide(previous.anchor);
       return;
     }
-    setAttributes(this.node, { "aria-label": opened.title });
-    setAttributes(this.title, { text: opened.title });
+    setAttributes(this.node, { "aria-label": subject.title });
+    setAttributes(this.title, { text: subject.title });
     for (const content of this.contents)
-      setAttributes(content, { hidden: content !== opened.content });
-    if (before?.key === opened.key) return;
+      setAttributes(content, { hidden: content !== subject.content });
+    if (previous?.key === subject.key) return;
     this.place();
-    if (opened.anchor === document.activeElement) this.focusFirst(opened.content);
+    if (subject.anchor === document.activeElement) this.focusFirst(subject.content);
   }
 
   /** @param {HTMLElement} content */
@@ -78,7 +77,7 @@ export class Menu {
     first?.focus({ preventScroll: true });
   }
 
-  /** @param {Element} anchor It gets the focus back. */
+  /** Closes the menu, and returns the focus to its anchor. @param {Element} anchor */
   hide(anchor) {
     const hadFocus = this.node.contains(document.activeElement);
     if (this.node.matches(":popover-open")) this.node.hidePopover();
@@ -86,16 +85,19 @@ export class Menu {
     if (hadFocus) /** @type {HTMLElement} */ (next).focus({ preventScroll: true });
   }
 
-  /** Moves it beside what is selected, to where it covers no server if that is possible. */
+  /** Moves the menu beside the selection, if possible where it covers no server. */
   place() {
-    if (!this.opened) return;
+    if (!this.subject) return;
     const discs = [...this.root.querySelectorAll(".server .disc")].map((disc) =>
       disc.getBoundingClientRect(),
     );
-    showBeside(this.node, boxOf(this.opened.anchor), discs, this.topOfLogs());
+    showBeside(this.node, boxOf(this.subject.anchor), discs, this.topOfLogs());
   }
 
-  /** The menu must not cover the logs: they show more about what is selected, such as matchIndex. */
+  /**
+   * The y that the menu must stay above, because the logs show more about the selection, such as
+   * matchIndex.
+   */
   topOfLogs() {
     const logs = this.root.closest(".rl-lab-run")?.querySelector(".rl-log");
     return logs?.checkVisibility() ? logs.getBoundingClientRect().top : Infinity;

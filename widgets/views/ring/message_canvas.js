@@ -1,11 +1,11 @@
-// Draws the messages while they move. In each frame, an SVG node that moves is styled, laid out and
-// painted again, and with it the lines that it crosses. So each look of a message is copied from its
-// SVG node once, and then only this picture moves, in a canvas.
+// Draws moving messages on a canvas. Moving an SVG node makes the browser style, lay out and paint
+// it in every frame, along with the lines that it crosses. So each kind of mark is copied from SVG
+// to a bitmap once, and only the bitmap moves.
 
 /** @import { Point, Size } from "./geometry.js" */
 
-const BORDER = 2; // for strokes
-const THEME_INTERVAL_MS = 500; // reading a style is too slow for each frame
+const BORDER = 2; // Room for the strokes around a bitmap.
+const THEME_INTERVAL_MS = 500; // Reading the theme's style in every frame would be too slow.
 
 /**
  * Empties a canvas, and gives it this size in the ring's pixels.
@@ -14,7 +14,8 @@ const THEME_INTERVAL_MS = 500; // reading a style is too slow for each frame
  */
 export function beginFrame(context, { size, density }, isEmpty = false) {
   const { canvas } = context;
-  const [width, height] = [Math.round(size.width * density), Math.round(size.height * density)];
+  const width = Math.round(size.width * density);
+  const height = Math.round(size.height * density);
   if (canvas.width !== width || canvas.height !== height) Object.assign(canvas, { width, height });
   else if (!isEmpty) context.clearRect(0, 0, width / density, height / density);
   context.setTransform(density, 0, 0, density, 0, 0);
@@ -28,10 +29,10 @@ export class MessageCanvas {
     this.context = /** @type {CanvasRenderingContext2D} */ (this.node.getContext("2d"));
     this.isEmpty = true;
     this.size = { width: 0, height: 0 };
-    this.refreshed = -Infinity;
-    this.scale = 1; // CSS pixels for each of the ring
-    this.density = 1; // pixels of the screen for each of the ring
-    this.appearance = ""; // what all pictures depend on
+    this.refreshedAt = -Infinity;
+    this.scale = 1; // CSS pixels per ring pixel.
+    this.density = 1; // Screen pixels per ring pixel.
+    this.appearance = ""; // The colour and density that the cached pictures were made for.
     /** @type {Map<string, { canvas: HTMLCanvasElement, half: number }>} */
     this.pictures = new Map();
   }
@@ -40,7 +41,7 @@ export class MessageCanvas {
   resize(size, scale) {
     this.size = size;
     this.scale = scale;
-    this.refreshed = -Infinity;
+    this.refreshedAt = -Infinity;
   }
 
   /** Makes new pictures after a change of the theme or of the zoom. */
@@ -52,10 +53,14 @@ export class MessageCanvas {
     this.pictures.clear();
   }
 
-  /** Begins a frame. @param {number} now @param {boolean} isSmooth Whether to draw between pixels. */
+  /**
+   * Begins a frame.
+   * @param {number} now
+   * @param {boolean} isSmooth Whether to draw between pixels.
+   */
   clear(now, isSmooth) {
-    if (now - this.refreshed > THEME_INTERVAL_MS) {
-      this.refreshed = now;
+    if (now - this.refreshedAt > THEME_INTERVAL_MS) {
+      this.refreshedAt = now;
       this.refresh();
     }
     beginFrame(this.context, this, this.isEmpty);
@@ -64,28 +69,32 @@ export class MessageCanvas {
   }
 
   /**
-   * Draws what `make` returns.
-   * @param {string} look Names the picture.
+   * Draws a mark. `make` is called only if its picture is not cached yet.
+   * @param {string} look The picture's key in the cache.
    * @param {() => SVGGraphicsElement} make
    * @param {Point} point
    */
   draw(look, make, { x, y }, opacity = 1) {
     const picture = this.pictures.get(look) ?? this.copy(make());
     const { canvas, half } = picture;
-    if (half === BORDER) return; // while the page is hidden, no node has a size
+    if (half === BORDER) return; // While the page is hidden, nodes have no size.
     this.pictures.set(look, picture);
     this.isEmpty = false;
     this.context.globalAlpha = opacity;
     this.context.drawImage(canvas, x - half, y - half, 2 * half, 2 * half);
   }
 
-  /** @param {SVGGraphicsElement} node */
+  /**
+   * Copies an SVG node to a square bitmap, whose side is twice `half`.
+   * @param {SVGGraphicsElement} node
+   */
   copy(node) {
-    this.layer.append(node); // its styles are those of this place
+    this.layer.append(node); // The node gets its styles from the layer.
     const { x, y, width, height } = node.getBBox();
     const half = BORDER + Math.ceil(Math.max(-x, -y, x + width, y + height));
     const canvas = document.createElement("canvas");
-    canvas.width = canvas.height = Math.ceil(2 * half * this.density);
+    canvas.width = Math.ceil(2 * half * this.density);
+    canvas.height = canvas.width;
     const context = /** @type {CanvasRenderingContext2D} */ (canvas.getContext("2d"));
     context.scale(canvas.width / (2 * half), canvas.width / (2 * half));
     context.translate(half, half);
@@ -121,11 +130,9 @@ function copyPart(context, part) {
  * @param {CSSStyleDeclaration} style
  */
 function copyText(context, part, style) {
-  const [text, x, y] = [
-    part.textContent ?? "",
-    Number(part.getAttribute("x")),
-    Number(part.getAttribute("y")),
-  ];
+  const text = part.textContent ?? "";
+  const x = Number(part.getAttribute("x"));
+  const y = Number(part.getAttribute("y"));
   context.font = `${style.fontWeight} ${style.fontSize} ${style.fontFamily}`;
   context.textAlign = "center";
   context.fillText(text, x, y);

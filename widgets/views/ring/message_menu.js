@@ -1,5 +1,5 @@
-// The fields of the selected message and the actions on it, which open beside it while time stands
-// still.
+// The menu of the selected message, with its fields and actions. It opens only while the run is
+// paused.
 
 import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
 import { CONTROL_TEXTS, MENU } from "../../text/controls.js";
@@ -10,13 +10,18 @@ import { isAvailable } from "./server_controls.js";
 /** @import { Command, Send } from "../../js/runtime.js" */
 /** @import { ControlName } from "../../text/controls.js" */
 
-/** @type {{ name: ControlName, type: string, notIfHeld?: boolean, more?: object }[]} */
+/** @type {{ name: ControlName, type: string, notIfHeld?: boolean, extraFields?: object }[]} */
 const CONTROLS = [
   { name: "release_message", type: "ReleaseMessage" },
   { name: "hold_message", type: "HoldMessage", notIfHeld: true },
   { name: "drop_message", type: "DropMessage" },
   { name: "duplicate_message", type: "DuplicateMessage" },
-  { name: "delay_message", type: "DelayMessage", notIfHeld: true, more: { by_ms: DELAY_MS } },
+  {
+    name: "delay_message",
+    type: "DelayMessage",
+    notIfHeld: true,
+    extraFields: { by_ms: DELAY_MS },
+  },
 ];
 
 /** @param {Send} send @param {(id: number) => void} select */
@@ -25,32 +30,32 @@ export function makeMessageMenu(send, select) {
   let flight;
   const fields = html("p");
   const arrival = html("p", { class: "rl-soft" });
-  const buttons = CONTROLS.map(({ name, type, more }) => {
-    const act = () => send(/** @type {Command} */ ({ type, message: flight.id, ...more }));
+  const buttons = CONTROLS.map(({ name, type, extraFields }) => {
+    const act = () => send(/** @type {Command} */ ({ type, message: flight.id, ...extraFields }));
     return button(CONTROL_TEXTS[name].label, {
       "data-do": name,
       "aria-description": CONTROL_TEXTS[name].about,
       onclick: act,
     });
   });
-  const others = html("div", { class: "rl-others", role: "group", "aria-label": MENU.others });
+  const bundleList = html("div", { class: "rl-others", role: "group", "aria-label": MENU.others });
   const node = html(
     "div",
     { class: "rl-wide" },
     fields,
     arrival,
     html("div", { class: "rl-row rl-buttons" }, ...buttons),
-    others,
+    bundleList,
   );
 
   /**
-   * @param {FlightState} next
-   * @param {FlightState[]} bundled The others that can't be told apart from it.
+   * @param {FlightState} newFlight
+   * @param {FlightState[]} bundledFlights The other messages that are drawn at the same place.
    * @param {RingState} state
    */
-  function update(next, bundled, state) {
-    flight = next;
-    // the title names its ends
+  function update(newFlight, bundledFlights, state) {
+    flight = newFlight;
+    // The menu's title already names the sender and receiver.
     setAttributes(fields, { text: flight.label.replace(/^[^:]*: /, "") });
     setAttributes(arrival, { text: arrivalText(flight, state.now_ms) });
     const isHeld = flight.held_ms !== undefined;
@@ -58,10 +63,10 @@ export function makeMessageMenu(send, select) {
       setHidden(buttons[place], !isAvailable(state, type) || (isHeld && notIfHeld === true)),
     );
     reconcile(
-      others,
-      bundled,
-      (one) => one.id,
-      (one) => button(one.label, { onclick: () => select(one.id) }),
+      bundleList,
+      bundledFlights,
+      (bundledFlight) => bundledFlight.id,
+      (bundledFlight) => button(bundledFlight.label, { onclick: () => select(bundledFlight.id) }),
     );
   }
 

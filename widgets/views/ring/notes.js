@@ -19,16 +19,16 @@ const DISTANCE_PX = 5;
  */
 export function placeNotes(ring, notes) {
   /** @type {Box[]} */
-  const taken = [];
+  const noteBoxes = [];
   return notes.map(({ id, wordings }) => {
     for (const lines of wordings) {
       const size = {
         width: Math.max(...lines.map(textWidth)) + 4,
         height: LINE_PX * lines.length,
       };
-      const box = freeBoxBeside(ring, id, size, DISTANCE_PX, taken);
+      const box = freeBoxBeside(ring, id, size, DISTANCE_PX, noteBoxes);
       if (!box) continue;
-      taken.push(box);
+      noteBoxes.push(box);
       return { id, lines, box };
     }
     return { id, lines: [] };
@@ -38,7 +38,7 @@ export function placeNotes(ring, notes) {
 /** @param {ClusterState} state */
 export function notesOf({ servers, chances }) {
   const canWin = new Map(chances);
-  // the name of a Raft is worth its room only where it tells servers apart
+  // Name each server's Raft implementation only if the servers differ in it.
   const isMixed = servers.some(({ node }) => node !== servers[0].node);
   return servers.map((server) => ({
     id: server.id,
@@ -54,7 +54,8 @@ export function updateNotes(layer, notes) {
     ({ id }) => id,
     ({ id }) => svg("text", { "data-notes": id }),
     (node, { lines, box }) => {
-      const [x, top] = box ? [middleOf(box).x, box.top] : [0, 0];
+      const x = box ? middleOf(box).x : 0;
+      const top = box ? box.top : 0;
       reconcile(
         node,
         lines,

@@ -25,11 +25,12 @@ import { Traffic } from "./traffic.js";
 /** @import { Layout } from "./layout.js" */
 
 /**
- * What the keyboard reaches with one Tab stop and the arrow keys; messages while time stands still.
+ * The elements that share one Tab stop, and that the arrow keys reach. Messages are included only
+ * while the run is paused.
  */
 const REACHABLE = ".server, .link-target, .still .flight";
 
-/** The arcs of the timers shrink slowly. Between two states, they are drawn only after this time. */
+/** The timers' arcs shrink slowly, so between two states they are redrawn only this often. */
 const ARCS_INTERVAL_MS = 150;
 
 /**
@@ -54,18 +55,18 @@ class Ring {
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.root = root;
-    this.visible = true;
-    this.request = 0;
-    this.messagesDrawn = 0;
-    this.frameCost = 0; // milliseconds, a moving average
-    this.arcsDrawn = 0;
+    this.isVisible = true;
+    this.frameRequest = 0;
+    this.messagesDrawnAt = 0;
+    this.frameCost = 0; // A moving average, in milliseconds.
+    this.arcsDrawnAt = 0;
     this.size = { width: 0, height: 0 };
     /** @type {Map<string, string>} What each part of the picture was last drawn from. */
     this.drawnFrom = new Map();
     /** @type {string[]} */
-    this.highlightedServers = []; // those that the narration is about
+    this.highlightedServers = []; // The servers that the narration is about.
     /** @type {number | null} */
-    this.ownMessage = null; // the message that was selected here, not in another view
+    this.ownMessage = null; // The message that was selected here rather than in another view.
     this.reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
     this.clock = makeClock();
     this.selection = new Selection(() => this.onSelect());
@@ -144,11 +145,11 @@ class Ring {
 
   onSelect() {
     const { message } = this.selection;
-    const isOther = message !== this.ownMessage;
+    const hasMessageChanged = message !== this.ownMessage;
     this.ownMessage = message;
     this.tip.hide();
     this.refresh();
-    if (isOther) shareInLab(this.root, "rl-select-message", message);
+    if (hasMessageChanged) shareInLab(this.root, "rl-select-message", message);
     shareInLab(this.root, "rl-select-servers", [...this.selection.servers]);
   }
 
@@ -165,15 +166,14 @@ class Ring {
     this.requestFrame();
   }
 
-  /** @param {HTMLElement} box The room that the groups of a joint configuration leave. */
+  /** @param {HTMLElement} box The area above the lines of a joint configuration. */
   resize(box) {
     if (!box.clientWidth || !box.clientHeight) return;
     const scale = Number.parseFloat(getComputedStyle(this.root).fontSize) / UNSCALED_FONT_PX;
-    // not its size on the screen, since a story magnifies it
+    // Use the computed size rather than the size on screen, which a story magnifies.
     const style = getComputedStyle(this.svg);
-    const [width, height] = [style.width, style.height].map(
-      (length) => Number.parseFloat(length) / scale,
-    );
+    const width = Number.parseFloat(style.width) / scale;
+    const height = Number.parseFloat(style.height) / scale;
     setAttributes(this.svg, { viewBox: `0 0 ${width} ${height}` });
     this.traffic.canvas.resize({ width, height }, scale);
     this.size = { width, height: box.clientHeight / scale };
@@ -211,9 +211,9 @@ class Ring {
     this.redraw("clients", state.clients, () => updateClients(this.clients, state, this.ring));
     const notes = notesOf(state);
     this.redraw("notes", notes, () => {
-      const placed = placeNotes(this.ring, notes);
-      this.traffic.noteBoxes = placed.flatMap(({ box }) => box ?? []);
-      updateNotes(this.notes, placed);
+      const placedNotes = placeNotes(this.ring, notes);
+      this.traffic.noteBoxes = placedNotes.flatMap(({ box }) => box ?? []);
+      updateNotes(this.notes, placedNotes);
     });
     this.traffic.heldPlaces = this.routes.heldPlaces(state.flights, this.traffic.noteBoxes);
     const leaders = state.servers.filter((server) => server.alive && server.role === "leader");
@@ -242,7 +242,7 @@ class Ring {
       this.servers,
       state.servers,
       (server) => server.id,
-      (server) => makeServer(server, (id, adding) => this.selection.toggleServer(id, adding)),
+      (server) => makeServer(server, (id, isAdding) => this.selection.toggleServer(id, isAdding)),
       (node, server) => {
         const marks = {
           selected: this.selection.servers.has(server.id),
@@ -250,8 +250,9 @@ class Ring {
           highlighted: this.highlightedServers.includes(server.id),
           canWin: state.chances.find(([id]) => id === server.id)?.[1],
         };
-        const drawn = { ...server, timer: null, lease: null, followed: null };
-        this.redraw(server.id, [drawn, marks], () => updateServer(node, server, ring, marks));
+        // Timers, leases and progress change all the time, and are not part of the server's node.
+        const inputs = { ...server, timer: null, lease: null, progress: null };
+        this.redraw(server.id, [inputs, marks], () => updateServer(node, server, ring, marks));
       },
     );
   }
@@ -277,44 +278,47 @@ class Ring {
     );
   }
 
-  /** @param {boolean} visible */
-  setVisible(visible) {
-    this.visible = visible;
+  /** @param {boolean} isVisible */
+  setVisible(isVisible) {
+    this.isVisible = isVisible;
     this.requestFrame();
   }
 
   requestFrame() {
-    if (!this.request && this.visible)
-      this.request = requestAnimationFrame((now) => this.animate(now));
+    if (!this.frameRequest && this.isVisible)
+      this.frameRequest = requestAnimationFrame((now) => this.animate(now));
   }
 
   /** @param {number} now */
   animate(now) {
-    this.request = 0;
+    this.frameRequest = 0;
     if (!this.isLaidOut) return;
     const gap = Math.min(this.frameCost / ANIMATION_SHARE, MAX_FRAME_GAP_MS);
-    if (now - this.messagesDrawn < gap) {
+    if (now - this.messagesDrawnAt < gap) {
       this.requestFrame();
       return;
     }
-    this.messagesDrawn = now;
+    this.messagesDrawnAt = now;
     const reducedMotion = this.reducedMotion.matches;
     const shown_ms = reducedMotion ? this.state.now_ms : this.clock.tick(now);
     const start = performance.now();
     this.traffic.move(this.routes, shown_ms, now, reducedMotion);
     this.frameCost += (performance.now() - start - this.frameCost) * COST_SMOOTHING;
     const isMoving = !reducedMotion && !this.clock.isSettled();
-    if (!isMoving || now - this.arcsDrawn > ARCS_INTERVAL_MS) this.drawArcs(now);
+    if (!isMoving || now - this.arcsDrawnAt > ARCS_INTERVAL_MS) this.drawArcs(now);
     if (isMoving || this.traffic.busy) this.requestFrame();
   }
 
   /** @param {number} now */
   drawArcs(now) {
-    this.arcsDrawn = now;
+    this.arcsDrawnAt = now;
     this.arcs.draw(this.state.servers, this.ring, this.clock.shown(), this.traffic.canvas);
   }
 
-  /** @param {string} name */
+  /**
+   * Handles a shortcut key, and returns whether it was one. A digit selects a server.
+   * @param {string} name
+   */
   key(name) {
     if (!this.state) return false;
     const server = this.state.servers[Number(name) - 1];
@@ -324,8 +328,8 @@ class Ring {
 
   stop() {
     this.removeSplitters();
-    cancelAnimationFrame(this.request);
-    this.visible = false;
+    cancelAnimationFrame(this.frameRequest);
+    this.isVisible = false;
     this.menu.stop();
     this.tip.hide();
     for (const observer of this.observers) observer.disconnect();

@@ -94,18 +94,20 @@ class Ring(View):
 
     def view_state(self, frame: Frame) -> RingState:
         view = frame.view
-        sent = {}
-        # after a jump in time, events do not continue the last frame
+        new_messages = {}
+        # After a jump in time, the frame's events do not follow on from the previous frame.
         if frame.discontinuity == self._discontinuity:
-            sent = {event.id: event for event in frame.events if isinstance(event, MessageSent)}
-            self._remember_drops(frame, sent)
+            new_messages = {
+                event.id: event for event in frame.events if isinstance(event, MessageSent)
+            }
+            self._remember_drops(frame, new_messages)
         else:
             self._discontinuity = frame.discontinuity
             self._drops.clear()
             self._flights = {}
         self._in_flight = view.messages
         # A paused run shows only the messages that are still in flight.
-        self._update_flights(view, sent if frame.lab.playing else {})
+        self._update_flights(view, new_messages if frame.lab.playing else {})
         return {
             **ring_state(view, frame.syncing),
             "violated": sorted(
@@ -121,33 +123,33 @@ class Ring(View):
             "dropped": list(self._drops),
         }
 
-    def _update_flights(self, view: ClusterView, sent: dict[int, MessageSent]) -> None:
-        """Keep the latest MAX_FLIGHTS messages that are in flight or in `sent`."""
-        flying = {**sent, **view.messages}
-        numbers = sorted(number for number, event in flying.items() if on_ring(view, event))
-        previous = self._flights
+    def _update_flights(self, view: ClusterView, new_messages: dict[int, MessageSent]) -> None:
+        """Keep the latest MAX_FLIGHTS messages that are in flight or in `new_messages`."""
+        messages = {**new_messages, **view.messages}
+        numbers = sorted(number for number, event in messages.items() if is_on_ring(view, event))
+        previous_flights = self._flights
         self._flights = {}
         for number in numbers[-MAX_FLIGHTS:]:
-            state = previous.get(number)
-            if state is None or state["deliver_ms"] != flying[number].deliver_at_ms:
-                state = flight(flying[number])
+            state = previous_flights.get(number)
+            if state is None or state["deliver_ms"] != messages[number].deliver_at_ms:
+                state = flight(messages[number])
             self._flights[number] = state
 
     def _flight_states(self, held_ms: Mapping[int, float]) -> list[FlightState]:
         return [
-            {**one, "held_ms": held_ms[number]} if number in held_ms else one
-            for number, one in self._flights.items()
+            {**state, "held_ms": held_ms[number]} if number in held_ms else state
+            for number, state in self._flights.items()
         ]
 
-    def _remember_drops(self, frame: Frame, sent: dict[int, MessageSent]) -> None:
+    def _remember_drops(self, frame: Frame, new_messages: dict[int, MessageSent]) -> None:
         """Keep the latest drops with their flights, so the browser can show where each was lost."""
         for event in frame.events:
             if not isinstance(event, MessageDropped):
                 continue
-            flown = sent.get(event.id) or self._in_flight.get(event.id)
-            if flown and on_ring(frame.view, flown):
+            send_event = new_messages.get(event.id) or self._in_flight.get(event.id)
+            if send_event and is_on_ring(frame.view, send_event):
                 self._drops.append(
-                    {**flight(flown), "at_ms": event.at_ms, "reason": event.reason.value}
+                    {**flight(send_event), "at_ms": event.at_ms, "reason": event.reason.value}
                 )
         oldest_ms = frame.view.at_ms - DROPS_LAST_MS * frame.lab.speed
         self._drops = deque(
@@ -170,13 +172,13 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
         "election_timeout_ms": list(config.election_timeout_ms),
         "pre_vote": config.pre_vote,
         "leader_guard": config.leader_guard,
-        "has_snapshots": any(one.snapshots for one in view.servers.values()),
+        "has_snapshots": any(server.snapshots for server in view.servers.values()),
         "reports_figure_2": view.reports_roles and view.reports_logs,
         "sides": sides(view),
         "chances": list(chances(view).items()),
         "servers": [
-            server_state(view, one, configuration, config.sync_ms, one.id in syncing)
-            for one in view.servers.values()
+            server_state(view, server, configuration, config.sync_ms, server.id in syncing)
+            for server in view.servers.values()
         ],
         "clients": client_states(view),
         "membership": membership_state(view),
@@ -186,16 +188,18 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
 
 def links(view: ClusterView) -> list[LinkState]:
     """The directions of links that are not healthy."""
-    healthy = view.config.healthy_link
-    between_servers = sorted(ends for ends in view.links if view.servers.keys() >= {*ends})
-    shown = (link_state(*ends, view.links[ends], healthy) for ends in between_servers)
-    return [link for link in shown if link]
+    healthy_link = view.config.healthy_link
+    server_pairs = sorted(ends for ends in view.links if view.servers.keys() >= {*ends})
+    link_states = (link_state(*ends, view.links[ends], healthy_link) for ends in server_pairs)
+    return [link for link in link_states if link]
 
 
 @lru_cache(maxsize=1024)  # links seldom change, and nine servers have 72 directions
-def link_state(source: ServerId, target: ServerId, link: Link, healthy: Link) -> LinkState | None:
+def link_state(
+    source: ServerId, target: ServerId, link: Link, healthy_link: Link
+) -> LinkState | None:
     """One direction of a link; None for a healthy one."""
-    faults = link_fault_texts(link, healthy)
+    faults = link_fault_texts(link, healthy_link)
     if not faults:
         return None
     return {
@@ -210,24 +214,24 @@ def link_state(source: ServerId, target: ServerId, link: Link, healthy: Link) ->
     }
 
 
-def on_ring(view: ClusterView, sent: MessageSent) -> bool:
-    return sent.source in view.servers or sent.target in view.servers
+def is_on_ring(view: ClusterView, event: MessageSent) -> bool:
+    return event.source in view.servers or event.target in view.servers
 
 
-def flight(sent: MessageSent) -> FlightState:
-    message = sent.message
+def flight(event: MessageSent) -> FlightState:
+    message = event.message
     return {
-        "id": sent.id,
-        "source": sent.source,
-        "target": sent.target,
+        "id": event.id,
+        "source": event.source,
+        "target": event.target,
         "kind": message_kind(message),
         "reply": is_reply(message),
         "ok": is_success(message),
         "hollow": isinstance(message, AppendEntries) and not message.entries,
         "term": term_of(message),
-        "label": f"{sent.source} → {sent.target}: {message_text(message)}",
-        "sent_ms": sent.at_ms,
-        "deliver_ms": sent.deliver_at_ms,
+        "label": f"{event.source} → {event.target}: {message_text(message)}",
+        "sent_ms": event.at_ms,
+        "deliver_ms": event.deliver_at_ms,
     }
 
 

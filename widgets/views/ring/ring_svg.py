@@ -20,28 +20,28 @@ RING_HEIGHT = 395
 RADIUS = 130
 INNER_RADIUS = 85
 OUTER_RADIUS = 172
-"""Servers stand at RADIUS. The line of a partition passes them at the other two."""
+"""Servers stand at RADIUS. A partition's line passes inside and outside them, at these radii."""
 HELD_RADIUS = 10
 GAP = 0.8
-"""The extra space between two sides of a partition, as a share of that between two servers."""
+"""The extra gap between two sides of a partition, as a share of the gap between two servers."""
 MEMBER_NOTES = {"voter": (), "learner": ("learner",), "outsider": ("not a member",)}
 
 
 def ring_svg(view: ClusterView) -> str:
     """Servers, links, messages in flight, and the majorities."""
-    groups_apart = sides(view)
-    angles = angles_of(groups_apart)
+    partition_sides = sides(view)
+    angles = angles_of(partition_sides)
     seats = {server: on_circle(angle, RADIUS) for server, angle in angles.items()}
-    borders = list(partition_lines(groups_apart, angles))
+    borders = list(partition_lines(partition_sides, angles))
     dividers = [
         stroke(*ends, stroke=BAD, stroke_width=2, stroke_dasharray="6 4") for ends in borders
     ]
     lines = []
-    healthy = view.config.healthy_link
-    for side in groups_apart:
+    healthy_link = view.config.healthy_link
+    for side in partition_sides:
         for source, target in permutations(side, 2):
-            link = view.links.get((source, target), healthy)
-            lines.append(half_link(link, healthy, seats[source], seats[target]))
+            link = view.links.get((source, target), healthy_link)
+            lines.append(half_link(link, healthy_link, seats[source], seats[target]))
     flights = message_marks(view, seats, borders)
     configuration, verb, groups = current_quorums(view)
     is_mixed = len({server.node for server in view.servers.values()}) > 1
@@ -78,52 +78,64 @@ def partition_lines(
     """The segments of a line around each side except the largest."""
     margin = pi * (1 + GAP) / (len(angles) + GAP * len(groups))
     for side in sorted(groups, key=len)[:-1]:
-        first, last = angles[side[0]] - margin, angles[side[-1]] + margin
+        first = angles[side[0]] - margin
+        last = angles[side[-1]] + margin
         bend = INNER_RADIUS / max(cos((last - first) / 2), INNER_RADIUS / RADIUS)
         corners = [(first, OUTER_RADIUS), (first, bend), (last, bend), (last, OUTER_RADIUS)]
         yield from pairwise(on_circle(*corner) for corner in corners)
 
 
 def share_before(start: Point, end: Point, border: tuple[Point, Point]) -> float:
-    """The share of a way that lies before a segment; 1 if they do not cross."""
+    """The share of the path from `start` to `end` before it crosses `border`; 1 if it doesn't."""
 
-    def offset(point: Point, one: Point, other: Point) -> float:
-        right, down = other[0] - one[0], other[1] - one[1]
-        return right * (point[1] - one[1]) - down * (point[0] - one[0])
+    def offset(point: Point, line_start: Point, line_end: Point) -> float:
+        """A cross product, whose sign says on which side of the line the point is."""
+        dx = line_end[0] - line_start[0]
+        dy = line_end[1] - line_start[1]
+        return dx * (point[1] - line_start[1]) - dy * (point[0] - line_start[0])
 
-    before, after = offset(start, *border), offset(end, *border)
-    if before * after >= 0 or offset(border[0], start, end) * offset(border[1], start, end) > 0:
+    start_offset = offset(start, *border)
+    end_offset = offset(end, *border)
+    stays_on_one_side = start_offset * end_offset >= 0
+    misses_border = offset(border[0], start, end) * offset(border[1], start, end) > 0
+    if stays_on_one_side or misses_border:
         return 1
-    return before / (before - after)
+    return start_offset / (start_offset - end_offset)
 
 
 def message_marks(
     view: ClusterView, seats: dict[ServerId, Point], borders: list[tuple[Point, Point]]
 ) -> list[str]:
-    """An arrow for each moving message, at most up to a partition, and counts of the held ones."""
+    """An arrow for each moving message, and counts of held ones. Arrows stop at a partition."""
     arrows = []
-    held: Counter[tuple[Point, Point]] = Counter()
-    for sent in sorted(view.messages.values(), key=lambda sent: sent.id):
-        if sent.source not in seats or sent.target not in seats:
+    held_counts: Counter[tuple[Point, Point]] = Counter()
+    for event in sorted(view.messages.values(), key=lambda event: event.id):
+        if event.source not in seats or event.target not in seats:
             continue
-        start, end = seats[sent.source], seats[sent.target]
-        if sent.id in view.held_ms or sent.deliver_at_ms - sent.at_ms > HOLDING_DELAY_MS[0] / 2:
-            held[min(start, end), max(start, end)] += 1
+        start = seats[event.source]
+        end = seats[event.target]
+        awaits_delivery = event.deliver_at_ms - event.at_ms > HOLDING_DELAY_MS[0] / 2
+        if event.id in view.held_ms or awaits_delivery:
+            held_counts[min(start, end), max(start, end)] += 1
             continue
         stops = [share_before(start, end, border) - 9 / dist(start, end) for border in borders]
-        share = min([flown(sent.at_ms, sent.deliver_at_ms, view.at_ms), *stops])
+        share = min([flight_share(event.at_ms, event.deliver_at_ms, view.at_ms), *stops])
         arrows.append(arrow(start, end, share))
-    return [*arrows, *held_marks(held)]
+    return [*arrows, *held_marks(held_counts)]
 
 
-def held_marks(held: Counter[tuple[Point, Point]]) -> Iterator[str]:
+def held_marks(held_counts: Counter[tuple[Point, Point]]) -> Iterator[str]:
     """A count on each link, near its middle and clear of the other counts."""
-    taken: list[Point] = []
-    for ends, count in held.items():
+    used_places: list[Point] = []
+    for ends, count in held_counts.items():
         places = [between(*ends, share) for share in (0.5, 0.4, 0.6, 0.3, 0.7)]
-        free = (one for one in places if all(dist(one, other) > 2 * HELD_RADIUS for other in taken))
-        x, y = next(free, places[0])
-        taken.append((x, y))
+        free_places = (
+            point
+            for point in places
+            if all(dist(point, used_place) > 2 * HELD_RADIUS for used_place in used_places)
+        )
+        x, y = next(free_places, places[0])
+        used_places.append((x, y))
         yield circle(x, y, HELD_RADIUS, fill=INK)
         yield text(x, y + 4, str(count), size=11, bold=True, fill=PANEL)
 
@@ -138,7 +150,7 @@ def arrow(start: Point, end: Point, share: float) -> str:
     )
 
 
-def flown(sent_ms: float, deliver_ms: float, now_ms: float) -> float:
+def flight_share(sent_ms: float, deliver_ms: float, now_ms: float) -> float:
     """Where a message is, as a share of the distance between the centres of two servers.
 
     It goes from 0.25 to 0.75, so that the message stays outside their discs.
@@ -151,16 +163,16 @@ def between(start: Point, end: Point, share: float) -> Point:
     return start[0] + (end[0] - start[0]) * share, start[1] + (end[1] - start[1]) * share
 
 
-def half_link(link: Link, healthy: Link, start: Point, end: Point) -> str:
+def half_link(link: Link, healthy_link: Link, start: Point, end: Point) -> str:
     """The half of a link's line at `start`: the direction that leaves it.
 
     As in the lab, it is red if it loses messages, heavy if it is slow, and dotted if it is cut.
     """
     if not link.up:
         return stroke(start, between(start, end, 0.46), stroke=BAD, stroke_dasharray="3 5")
-    is_lossy = link.loss > healthy.loss or link.duplication + link.reordering > 0
+    is_lossy = link.loss > healthy_link.loss or link.duplication + link.reordering > 0
     colour = BAD if is_lossy else "#c9d0d8"
-    width = 2.5 if link.delay_ms[1] > healthy.delay_ms[1] else 1
+    width = 2.5 if link.delay_ms[1] > healthy_link.delay_ms[1] else 1
     return stroke(start, between(start, end, 0.5), stroke=colour, stroke_width=width)
 
 
@@ -174,8 +186,8 @@ def disc(
 ) -> str:
     """A server. Its colour shows the term and its border the role; only a voter is filled.
 
-    If the cluster `is_mixed` from several Rafts, a note names this server's. Another says whether
-    it `can_win` an election, unless that is None.
+    If the servers run different Rafts (`is_mixed`), a note names this server's. Another note says
+    whether it can win an election, unless `can_win` is None.
     """
     x, y = seat
     colour = term_colour(server.current_term)
@@ -187,7 +199,7 @@ def disc(
         notes.append(server.node)
     if can_win is not None:
         notes.append("can win" if can_win else "can't win")
-    below = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
+    note = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
     if server.role is None:
         body = circle(x, y, 31, fill="#f1f3f5", stroke="#a9b2bb")
         return (
@@ -196,7 +208,7 @@ def disc(
             + text(x, y + 14, "down", size=11, fill=SOFT)
             + circle(x - 25, y - 25, 10, fill=BAD)
             + text(x - 25, y - 21, "×", bold=True, fill=PANEL)
-            + below
+            + note
         )
     edge = {
         Role.LEADER: {"stroke": INK, "stroke_width": 4},
@@ -208,7 +220,7 @@ def disc(
         circle(x, y, 31, fill=term_tint(server.current_term) if is_voter else PANEL, **edge),
         text(x, y - 1, server.id, size=13, bold=True),
         text(x, y + 14, f"term {server.current_term}", size=11),
-        below,
+        note,
     ]
     if server.role is not Role.FOLLOWER:
         initial = server.role.value[0].upper()

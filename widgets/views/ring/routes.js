@@ -1,8 +1,16 @@
-// Where a message is drawn. It never crosses a partition or the gap of a cut link, and all that are
-// held on a link share one place.
+// Where messages are drawn. A message never crosses a partition or the gap in a cut link, and all
+// the messages that are held on a link share one mark.
 
 import { BY_HAND_MS } from "../../text/message_actions.js";
-import { ASIDE, apart, boxAround, degrees, overlap, pathBetween, pointOn } from "./geometry.js";
+import {
+  ASIDE,
+  boxAround,
+  degrees,
+  distanceBetween,
+  overlap,
+  pathBetween,
+  pointOn,
+} from "./geometry.js";
 import { reservedBoxes, sideOf } from "./layout.js";
 import { linkName } from "./links.js";
 
@@ -14,8 +22,8 @@ import { linkName } from "./links.js";
  * @typedef {Point & { heading: number | null, held?: number, isCramped?: boolean }} Place
  */
 
-const INSET_PX = 8; // at both ends of a way, so that a message covers no server and no line
-const HEADING_STEP = 10; // each heading of each mark is a picture of its own
+const INSET_PX = 8; // Left free at both ends of a path, so that a message covers no server.
+const HEADING_STEP = 10; // Headings are rounded, because each one needs its own cached picture.
 const HELD_SHARES = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8, 0.1, 0.9];
 
 /** @param {FlightState} flight */
@@ -23,7 +31,10 @@ export function isHeld({ held_ms, sent_ms, deliver_ms }) {
   return held_ms !== undefined || deliver_ms - sent_ms > BY_HAND_MS / 2;
 }
 
-/** The same name for both directions. @param {FlightState} flight */
+/**
+ * The name of a message's link, which is the same in both directions.
+ * @param {FlightState} flight
+ */
 export function linkOf({ source, target }) {
   return source < target ? linkName(source, target) : linkName(target, source);
 }
@@ -33,39 +44,43 @@ export function heldSize(count) {
   return { width: Math.max(18, 8 * String(count).length + 6), height: 18 };
 }
 
-/** The ways of messages, for one layout and one set of cut links. */
+/** The paths of messages, for one layout and one set of cut links. */
 export class Routes {
   /** @param {Layout} ring @param {LinkState[]} links */
   constructor(ring, links) {
     this.ring = ring;
-    this.cut = new Set(
-      links.filter(({ up }) => !up).map((one) => linkName(one.source, one.target)),
+    this.cutLinks = new Set(
+      links.filter(({ up }) => !up).map((link) => linkName(link.source, link.target)),
     );
     /** @type {WeakMap<FlightState, { path: Path, heading: number, isCut: boolean }>} */
-    this.known = new WeakMap();
+    this.cache = new WeakMap();
   }
 
   /** @param {FlightState} flight */
   routeOf(flight) {
-    const known = this.known.get(flight);
-    if (known) return known;
+    const cachedRoute = this.cache.get(flight);
+    if (cachedRoute) return cachedRoute;
     const { source, target } = flight;
     const name = linkName(source, target);
     const path = pathBetween(this.ring, source, target);
-    const [from, to] = [sideOf(this.ring, source), sideOf(this.ring, target)];
+    const from = sideOf(this.ring, source);
+    const to = sideOf(this.ring, target);
     const isAcross = from !== undefined && to !== undefined && from !== to;
     if (isAcross) path.end = distanceToBorder(path, from.box);
-    else if (this.cut.has(name)) path.end = (path.start + path.end) / 2;
+    else if (this.cutLinks.has(name)) path.end = (path.start + path.end) / 2;
     const inset = Math.min(INSET_PX, Math.abs(path.end - path.start) / 3);
     path.end -= inset;
     path.start = Math.min(path.start + inset, path.end);
     const heading = HEADING_STEP * Math.round(degrees(path) / HEADING_STEP);
-    const route = { path, heading, isCut: isAcross || this.cut.has(name) };
-    this.known.set(flight, route);
+    const route = { path, heading, isCut: isAcross || this.cutLinks.has(name) };
+    this.cache.set(flight, route);
     return route;
   }
 
-  /** Whether one of its ends is a server of the ring. @param {FlightState} flight */
+  /**
+   * Whether the message's sender or receiver is a server of the ring.
+   * @param {FlightState} flight
+   */
   has({ source, target }) {
     return this.ring.positions.has(source) || this.ring.positions.has(target);
   }
@@ -81,32 +96,34 @@ export class Routes {
   }
 
   /**
-   * A place for each link with held messages, by `linkOf`. It has a heading if they all agree.
+   * The place of each link's held messages, keyed by `linkOf`. It has a heading only if they all go
+   * the same way.
    * @param {FlightState[]} flights @param {Box[]} notes
    */
   heldPlaces(flights, notes) {
     const { positions, edge } = this.ring;
-    const taken = [...reservedBoxes(this.ring), ...notes];
+    const occupiedBoxes = [...reservedBoxes(this.ring), ...notes];
     /** @type {Map<string, FlightState[]>} */
     const byLink = new Map();
     for (const flight of flights.filter(isHeld))
       byLink.set(linkOf(flight), [...(byLink.get(linkOf(flight)) ?? []), flight]);
     /** @type {Map<string, Place>} */
     const places = new Map();
-    for (const [link, held] of byLink) {
-      const { path, heading } = this.routeOf(held[0]);
-      const size = heldSize(held.length);
+    for (const [link, heldFlights] of byLink) {
+      const { path, heading } = this.routeOf(heldFlights[0]);
+      const size = heldSize(heldFlights.length);
       const isFree = (/** @type {Point} */ point) =>
-        [...positions.values()].every((server) => apart(server, point) >= edge + size.width / 2) &&
-        taken.every((box) => overlap(box, boxAround(point, size)) === 0);
-      const free = HELD_SHARES.map((share) => pointOn(path, share)).find(isFree);
-      if (free) taken.push(boxAround(free, size));
-      const isOneWay = held.every(({ source }) => source === held[0].source);
+        [...positions.values()].every(
+          (server) => distanceBetween(server, point) >= edge + size.width / 2,
+        ) && occupiedBoxes.every((box) => overlap(box, boxAround(point, size)) === 0);
+      const freePoint = HELD_SHARES.map((share) => pointOn(path, share)).find(isFree);
+      if (freePoint) occupiedBoxes.push(boxAround(freePoint, size));
+      const isOneWay = heldFlights.every(({ source }) => source === heldFlights[0].source);
       places.set(link, {
-        ...(free ?? pointOn(path, 0.5)),
-        heading: free && isOneWay ? heading : null,
-        held: held.length,
-        isCramped: !free,
+        ...(freePoint ?? pointOn(path, 0.5)),
+        heading: freePoint && isOneWay ? heading : null,
+        held: heldFlights.length,
+        isCramped: !freePoint,
       });
     }
     return places;

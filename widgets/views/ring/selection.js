@@ -1,5 +1,4 @@
-// The person's selection on the ring: servers, one link, or one message. Its actions open beside
-// it.
+// What the user has selected on the ring: some servers, one link, or one message.
 
 export class Selection {
   /** @param {() => void} onChange */
@@ -27,9 +26,10 @@ export class Selection {
     this.onChange();
   }
 
-  /** After an action. Servers stay selected, so that keys still act on them. */
+  /** Closes the menu after an action. Servers stay selected, so that keys still act on them. */
   closeMenu() {
-    this.link = this.message = null;
+    this.link = null;
+    this.message = null;
     this.hasMenu = false;
     this.onChange();
   }
@@ -38,18 +38,19 @@ export class Selection {
     if (!this.isEmpty) this.set([]);
   }
 
-  /** Drops what has gone from the picture, without calling `onChange`. */
+  /** Clears the selection without calling `onChange`, for things that have left the picture. */
   forget() {
     this.servers = new Set();
-    this.link = this.message = null;
+    this.link = null;
+    this.message = null;
   }
 
-  /** @param {string} id @param {boolean} adding */
-  toggleServer(id, adding) {
-    const others = [...this.servers].filter((one) => one !== id);
+  /** @param {string} id @param {boolean} isAdding */
+  toggleServer(id, isAdding) {
+    const otherIds = [...this.servers].filter((selectedId) => selectedId !== id);
     const wasSelected = this.servers.has(id);
-    if (adding) this.set(wasSelected ? others : [...others, id]);
-    else this.set(wasSelected && this.hasMenu && others.length === 0 ? [] : [id]);
+    if (isAdding) this.set(wasSelected ? otherIds : [...otherIds, id]);
+    else this.set(wasSelected && this.hasMenu && otherIds.length === 0 ? [] : [id]);
   }
 
   /** @param {string} name */

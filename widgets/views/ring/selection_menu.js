@@ -1,4 +1,4 @@
-// Opens the menu of what is selected: servers, a link or a message.
+// Opens the right menu for the selection: that of the servers, of a link or of a message.
 
 import { makeLinkMenu } from "./link_menu.js";
 import { pairsOf } from "./links.js";
@@ -7,7 +7,7 @@ import { makeMessageMenu } from "./message_menu.js";
 import { ServerMenu } from "./server_menu.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-/** @import { Opened } from "./menu.js" */
+/** @import { MenuSubject } from "./menu.js" */
 /** @import { Selection } from "./selection.js" */
 /** @import { Traffic } from "./traffic.js" */
 
@@ -35,7 +35,7 @@ export class SelectionMenu {
   }
 
   /**
-   * A click elsewhere closes the menu. On another server, link or message it opens that one's.
+   * A click outside the menu closes it, unless it selects another server, link or message.
    * @param {PointerEvent} event
    */
   onPointerDown({ target }) {
@@ -47,17 +47,18 @@ export class SelectionMenu {
 
   /** @param {RingState} state @param {Traffic} traffic */
   update(state, traffic) {
-    const opened =
-      this.openedServers(state) ?? this.openedLink(state) ?? this.openedMessage(state, traffic);
-    this.menu.update(this.selection.hasMenu ? opened : null);
-    if (!opened) this.selection.forget();
-    if (!this.menu.opened) this.servers.page = "main";
+    const subject =
+      this.serversSubject(state) ?? this.linkSubject(state) ?? this.messageSubject(state, traffic);
+    this.menu.update(this.selection.hasMenu ? subject : null);
+    if (!subject) this.selection.forget();
+    if (!this.menu.subject) this.servers.page = "main";
   }
 
-  /** @param {RingState} state @returns {Opened | null} */
-  openedServers(state) {
-    const [last] = [...this.selection.servers].reverse();
-    const anchor = last && this.root.querySelector(`.server[data-server="${CSS.escape(last)}"]`);
+  /** @param {RingState} state @returns {MenuSubject | null} */
+  serversSubject(state) {
+    const lastId = [...this.selection.servers].at(-1);
+    const anchor =
+      lastId && this.root.querySelector(`.server[data-server="${CSS.escape(lastId)}"]`);
     if (!anchor) return null;
     this.servers.state = state;
     if (this.selection.hasMenu) this.servers.update();
@@ -69,10 +70,10 @@ export class SelectionMenu {
     };
   }
 
-  /** @param {RingState} state @returns {Opened | null} */
-  openedLink(state) {
+  /** @param {RingState} state @returns {MenuSubject | null} */
+  linkSubject(state) {
     if (this.selection.link === null) return null;
-    const pair = pairsOf(state).find((one) => one.name === this.selection.link);
+    const pair = pairsOf(state).find((candidate) => candidate.name === this.selection.link);
     const anchor =
       pair && this.root.querySelector(`.link-target[data-link="${CSS.escape(pair.name)}"]`);
     if (!anchor) return null;
@@ -85,10 +86,10 @@ export class SelectionMenu {
     };
   }
 
-  /** @param {RingState} state @param {Traffic} traffic @returns {Opened | null} */
-  openedMessage(state, traffic) {
+  /** @param {RingState} state @param {Traffic} traffic @returns {MenuSubject | null} */
+  messageSubject(state, traffic) {
     const id = this.selection.message;
-    const flight = state.flights.find((one) => one.id === id);
+    const flight = state.flights.find((candidate) => candidate.id === id);
     const anchor = id !== null && traffic.visibleFor(id)?.node;
     if (!flight || !anchor || state.playing) return null;
     this.message.update(flight, traffic.bundledWith(flight.id), state);
@@ -100,13 +101,17 @@ export class SelectionMenu {
     };
   }
 
-  /** Whether it handled the key. @param {string} name @param {RingState} state */
+  /**
+   * Handles a shortcut key, and returns whether it was one.
+   * @param {string} name
+   * @param {RingState} state
+   */
   key(name, state) {
     return this.servers.key(name, state);
   }
 
   stop() {
-    this.menu.resizes.disconnect();
+    this.menu.resizeObserver.disconnect();
     document.removeEventListener("pointerdown", this.closeOutside, true);
     document.removeEventListener("scroll", this.place, true);
   }

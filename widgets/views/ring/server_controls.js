@@ -1,29 +1,28 @@
-// What a person can do to the selected servers.
+// The actions that the user can take on the selected servers, and when each is possible.
 
 import { downText, PAUSED, REFUSALS } from "../../text/controls.js";
 
 /** @import { Command } from "../../js/runtime.js" */
 /** @import { ControlName } from "../../text/controls.js" */
 /**
- * `refuses`: why it can't be done, or "". `commands`: what it sends. `pressed`: whether it is
- * switched on for a server.
- * `needsNoServer`: its key works without a selection. `isForSeveral`: it is offered only for
- * several servers.
- * `type`: the action, for views that offer only some of them (isAvailable). Those views offer no
- * control without one.
- * @typedef {{
- *   name: ControlName, key?: string, needsNoServer?: boolean, isForSeveral?: boolean, type?:
- *   string,
- *   refuses?: (selected: ServerState[], state: RingState) => string,
- *   commands: (selected: ServerState[], state: RingState) => Command[],
- *   pressed?: (server: ServerState) => boolean,
- * }} Control
+ * @typedef {object} Control A button in the servers' menu.
+ * @property {ControlName} name
+ * @property {string} [key] Its shortcut.
+ * @property {boolean} [needsNoServer] Whether its shortcut works without a selection.
+ * @property {boolean} [isForSeveral] Whether it is offered only if several servers are selected.
+ * @property {string} [type] Its action. A view that restricts actions (see isAvailable) hides
+ *   controls that have no type.
+ * @property {(selected: ServerState[], state: RingState) => string} [refuses] Returns why it
+ *   can't be used now, or "".
+ * @property {(selected: ServerState[], state: RingState) => Command[]} commands Returns the
+ *   commands that it sends.
+ * @property {(server: ServerState) => boolean} [pressed] Whether it is switched on for a server.
  */
 
 const SLOW_SYNC_MS = 80;
 
 /**
- * Whether this view offers an action; those of a challenge or the model checker offer few.
+ * Whether this view offers an action. Challenges and the model checker offer only a few.
  * @param {Pick<RingState, "available_commands">} state @param {string} [type]
  */
 export function isAvailable(state, type = "") {
@@ -105,8 +104,8 @@ function refusesTransfer(selected, state) {
 }
 
 /**
- * The first controls of the menu. Those that depend on a role come last, so that the others keep
- * their place.
+ * The controls on the menu's first page. The ones that depend on a server's role come last, so that
+ * the others keep their place.
  * @type {Control[]}
  */
 export const MAIN = [
@@ -132,11 +131,11 @@ export const MAIN = [
     refuses: (selected, state) =>
       selected.length < state.servers.length ? "" : REFUSALS.noOtherSide,
     commands: (selected, state) => {
-      const others = state.servers.filter((server) => !selected.includes(server));
+      const otherServers = state.servers.filter((server) => !selected.includes(server));
       return [
         {
           type: "Partition",
-          groups: [selected, others].map((side) => side.map((server) => server.id)),
+          groups: [selected, otherServers].map((side) => side.map((server) => server.id)),
         },
       ];
     },
@@ -167,22 +166,23 @@ function refusesChange(state) {
 }
 
 /** @param {RingState} state */
-function refusesServer(state) {
+function refusesNewServer(state) {
   return refusesForNodes(state) || (state.can_add_server ? "" : REFUSALS.noRoom);
 }
 
 /**
  * @param {ControlName} name
  * @param {"voter" | "learner" | "outsider"} place
- * @param {string} already
+ * @param {string} refusalIfUnchanged
  * @returns {Control}
  */
-function membershipControl(name, place, already) {
+function membershipControl(name, place, refusalIfUnchanged) {
   return {
     name,
     type: "ChangeMembership",
     refuses: (selected, state) =>
-      refusesChange(state) || (selected.some((server) => server.place !== place) ? "" : already),
+      refusesChange(state) ||
+      (selected.some((server) => server.place !== place) ? "" : refusalIfUnchanged),
     commands: (selected) => [
       { type: "SetMembership", servers: selected.map((server) => server.id), become: place },
     ],
@@ -198,13 +198,13 @@ const MEMBERSHIP = [
     name: "add_server",
     key: "a",
     needsNoServer: true,
-    refuses: (_selected, state) => refusesServer(state) || refusesChange(state),
+    refuses: (_selected, state) => refusesNewServer(state) || refusesChange(state),
     commands: () => [{ type: "AddServer", voter: true }],
   },
   {
     name: "create_server",
     needsNoServer: true,
-    refuses: (_selected, state) => refusesServer(state),
+    refuses: (_selected, state) => refusesNewServer(state),
     commands: () => [{ type: "AddServer", voter: false }],
   },
 ];
@@ -236,24 +236,24 @@ function clockControl(name, rate) {
 }
 
 /**
- * Starts the election timers of all servers that have one.
+ * A control that restarts the election timers of all servers that have one.
  * @param {ControlName} name
- * @param {(place: number, count: number) => number} shareOf 0: the shortest election timeout; 1:
- *   the longest
+ * @param {(place: number, count: number) => number} shareOf Gives each server's timeout, from 0
+ *   for the shortest election timeout to 1 for the longest.
  * @returns {Control}
  */
 function timersControl(name, shareOf) {
-  const timed = (/** @type {RingState} */ state) =>
+  const serversWithTimers = (/** @type {RingState} */ state) =>
     state.servers.filter((server) => server.timer && !server.paused);
   return {
     name,
     type: "SetTimers",
-    refuses: (_selected, state) => (timed(state).length > 1 ? "" : REFUSALS.noTimers),
+    refuses: (_selected, state) => (serversWithTimers(state).length > 1 ? "" : REFUSALS.noTimers),
     commands: (_selected, state) => {
-      const [least, most] = state.election_timeout_ms;
-      const times = timed(state).map(({ id }, place, all) => [
+      const [shortest, longest] = state.election_timeout_ms;
+      const times = serversWithTimers(state).map(({ id }, place, servers) => [
         id,
-        least + (most - least) * shareOf(place, all.length),
+        shortest + (longest - shortest) * shareOf(place, servers.length),
       ]);
       return [{ type: "SetTimers", remaining_ms: Object.fromEntries(times) }];
     },

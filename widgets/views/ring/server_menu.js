@@ -1,5 +1,5 @@
-// The actions on the selected servers, which open beside them: only those that are possible now.
-// The menu shows one short page at a time: the main actions, the groups behind "More", or one group.
+// The menu of the selected servers. It offers only the actions that are possible now.
+// It shows one short page at a time: the main actions, the groups behind "More", or one group.
 
 import { button, explainRefusal, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { aboutControl, CONTROL_TEXTS, MENU, SELECT_FIRST } from "../../text/controls.js";
@@ -69,7 +69,7 @@ export class ServerMenu {
       "div",
       { class: "rl-list", role: "group", "aria-label": title },
       html("b", {}, title),
-      ...controls.map((one) => this.makeButton(one)),
+      ...controls.map((control) => this.makeButton(control)),
     );
     return { title, controls, list, opener: button("", attributes, title, icon("on")) };
   }
@@ -82,18 +82,17 @@ export class ServerMenu {
     return this.selected.map((server) => server.id).join(", ");
   }
 
-  /** @param {Control} control */
+  /** Why a control can't be used now, or "". @param {Control} control */
   refusalOf(control) {
     const { selected } = this;
-    return control.needsNoServer || selected.length
-      ? (control.refuses?.(selected, this.state) ?? "")
-      : SELECT_FIRST;
+    if (!control.needsNoServer && selected.length === 0) return SELECT_FIRST;
+    return control.refuses?.(selected, this.state) ?? "";
   }
 
   /** @param {Control[]} controls */
   act(controls) {
     const commands = controls.flatMap((control) => control.commands(this.selected, this.state));
-    // One message is one step for Undo and for challenges.
+    // Send a single message, so that Undo and challenges count it as one step.
     if (commands.length > 1) this.send({ type: "TakeActions", actions: commands });
     else if (commands.length) this.send(commands[0]);
     this.selection.closeMenu();
@@ -119,7 +118,7 @@ export class ServerMenu {
     setHidden(this.more, !hasMore);
     setHidden(this.main, this.page !== "main");
     setHidden(this.back, this.page === "main");
-    // without any action, the menu shows the server's condition
+    // If no action is possible, the menu shows the server's condition instead.
     setHidden(this.details, this.page !== "more" && (hasMore || MAIN.some(offers)));
   }
 
@@ -143,23 +142,27 @@ export class ServerMenu {
     if (hadFocus) (page === "main" ? this.more : this.back).focus({ preventScroll: true });
   }
 
-  /** Whether it handled the key. @param {string} name @param {RingState} state */
+  /**
+   * Handles a shortcut key, and returns whether it was one.
+   * @param {string} name
+   * @param {RingState} state
+   */
   key(name, state) {
     this.state = state;
-    if (
-      name === "m" &&
-      SECTIONS.some(({ controls }) => controls.some((control) => isAvailable(state, control.type)))
-    ) {
+    const hasMore = SECTIONS.some(({ controls }) =>
+      controls.some((control) => isAvailable(state, control.type)),
+    );
+    if (name === "m" && hasMore) {
       if (this.selection.servers.size) this.turnTo(this.page === "main" ? "more" : "main");
       else explainRefusal(this.node, SELECT_FIRST);
       return true;
     }
-    const found = [...this.buttons.keys()].filter(
+    const keyControls = [...this.buttons.keys()].filter(
       (control) => control.key === name && isAvailable(state, control.type),
     );
-    const possible = found.filter((control) => !this.refusalOf(control));
-    if (possible.length) this.act(possible);
-    else if (found.length) explainRefusal(this.node, this.refusalOf(found[0]));
-    return found.length > 0;
+    const usableControls = keyControls.filter((control) => !this.refusalOf(control));
+    if (usableControls.length) this.act(usableControls);
+    else if (keyControls.length) explainRefusal(this.node, this.refusalOf(keyControls[0]));
+    return keyControls.length > 0;
   }
 }

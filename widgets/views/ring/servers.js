@@ -17,7 +17,7 @@ const VOTE_RADII = { held: 3.5, flying: 3.5, refused: 5, none: 2.5 };
 const TERM_BASELINE = 10.5;
 const SMALL_DISC = 20; // below this radius, names are smaller
 
-/** @param {ServerState} server @param {(id: string, adding: boolean) => void} select */
+/** @param {ServerState} server @param {(id: string, isAdding: boolean) => void} select */
 export function makeServer(server, select) {
   const node = svg(
     "g",
@@ -31,44 +31,50 @@ export function makeServer(server, select) {
     svg("g", { class: "badge health" }, svg("circle", { r: 8 }), svg("path")),
     svg("g", { class: "votes" }),
   );
-  const stopPress = onLongPress(node, () => select(server.id, true));
-  node.addEventListener("click", (event) => stopPress() || select(server.id, event.shiftKey));
+  const wasLongPress = onLongPress(node, () => select(server.id, true));
+  node.addEventListener("click", (event) => {
+    if (!wasLongPress()) select(server.id, event.shiftKey);
+  });
   onActivate(node, (event) => select(server.id, event.shiftKey));
   return node;
 }
 
 /**
- * Calls `act` when a finger stays on the node. The result says whether it did, and so whether the
- * click that follows is part of the press.
+ * Calls `act` when a finger stays on the node. Returns a function that says whether the latest
+ * press did so, in which case the click that follows must be ignored.
  * @param {Element} node @param {() => void} act
  */
 function onLongPress(node, act) {
   let timer = 0;
-  let acted = false;
+  let hasActed = false;
   const stop = () => clearTimeout(timer);
   node.addEventListener("pointerdown", (/** @type {any} */ event) => {
-    acted = false;
+    hasActed = false;
     if (event.pointerType !== "touch") return;
     timer = window.setTimeout(() => {
-      acted = true;
+      hasActed = true;
       act();
     }, LONG_PRESS_MS);
   });
   for (const event of ["pointerup", "pointercancel", "pointerleave"])
     node.addEventListener(event, stop);
-  node.addEventListener("contextmenu", (event) => timer && event.preventDefault());
-  return () => acted;
+  node.addEventListener("contextmenu", (event) => {
+    if (timer) event.preventDefault();
+  });
+  return () => hasActed;
 }
 
 /**
  * @param {Element} node @param {ServerState} server @param {Layout} ring
  * @param {{ selected: boolean, violated: boolean, highlighted: boolean, canWin?: boolean }} marks
- *   highlighted: the narration is about it. canWin: undefined if the ring does not say.
+ *   `highlighted` means that the narration is about it. `canWin` is undefined if not shown.
  */
 export function updateServer(node, server, ring, { selected, violated, highlighted, canWin }) {
-  const inner = (/** @type {string} */ name) =>
+  const part = (/** @type {string} */ name) =>
     /** @type {Element} */ (node.querySelector(`.${name}`));
-  const condition = server.alive ? (server.paused ? "paused" : "") : "crashed";
+  let condition = "";
+  if (!server.alive) condition = "crashed";
+  else if (server.paused) condition = "paused";
   const classes = [
     "server",
     server.alive ? server.role : "",
@@ -89,26 +95,26 @@ export function updateServer(node, server, ring, { selected, violated, highlight
     "aria-label": labels.filter(Boolean).join(", "),
     "aria-pressed": String(selected),
   });
-  for (const [name, larger] of Object.entries(CIRCLES))
-    setAttributes(inner(name), { r: ring.disc + larger });
+  for (const [name, extraRadius] of Object.entries(CIRCLES))
+    setAttributes(part(name), { r: ring.disc + extraRadius });
   const term = termLabel(server, ring.disc);
-  setAttributes(inner("name"), { y: term ? -3 : 4, "font-size": ring.disc < SMALL_DISC ? 11 : 13 });
-  setAttributes(inner("term"), { text: term });
+  setAttributes(part("name"), { y: term ? -3 : 4, "font-size": ring.disc < SMALL_DISC ? 11 : 13 });
+  setAttributes(part("term"), { text: term });
   const letter = roleLetter(server);
   const corner = Math.max(12.5, 0.72 * (ring.disc + 3));
-  setAttributes(inner("role"), {
+  setAttributes(part("role"), {
     display: letter ? null : "none",
     transform: translateTo({ x: corner, y: -corner }),
   });
-  setAttributes(inner("role").children[1], { text: letter });
-  setAttributes(inner("health"), {
+  setAttributes(part("role").children[1], { text: letter });
+  setAttributes(part("health"), {
     display: condition ? null : "none",
     transform: translateTo({ x: -corner, y: -corner }),
   });
-  setAttributes(inner("health").children[1], {
+  setAttributes(part("health").children[1], {
     d: condition === "paused" ? PAUSE_MARK : CROSS_MARK,
   });
-  updateVotes(inner("votes"), server, ring);
+  updateVotes(part("votes"), server, ring);
 }
 
 /**

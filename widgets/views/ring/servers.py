@@ -29,12 +29,12 @@ def server_state(
     server: ServerView,
     configuration: Configuration,
     healthy_sync_ms: float,
-    syncs: bool,
+    is_syncing: bool,
 ) -> ServerState:
     """One server. A leader has a lease instead of an election timer."""
-    leads = server.alive and server.role is Role.LEADER
+    is_leader = server.alive and server.role is Role.LEADER
     timer = None
-    if server.alive and server.timer_ms and not leads:
+    if server.alive and server.timer_ms and not is_leader:
         _, deadline_ms = server.timer_ms
         _, longest_timeout_ms = view.config.election_timeout_ms
         timer = [deadline_ms - longest_timeout_ms, deadline_ms]
@@ -56,11 +56,11 @@ def server_state(
         "votes": votes(view, server) if is_campaigning(server) else [],
         "tally": vote_tally(server),
         "lease": lease_span(server) if view.config.leader_guard else None,
-        "lacks_majority": leads and lacks_majority(view, server),
+        "lacks_majority": is_leader and lacks_majority(view, server),
         "transfer": server.transfer.target if server.transfer else None,
-        "followed": progress_state(view, server),
+        "progress": progress_state(view, server),
         "clock_rate": server.clock_rate,
-        "disk": disk_state(server, healthy_sync_ms, syncs),
+        "disk": disk_state(server, healthy_sync_ms, is_syncing),
         "uncompacted": server.last_applied > server.log.base_index,
     }
 
@@ -75,30 +75,30 @@ def is_campaigning(server: ServerView) -> bool:
     return seeks_pre_votes(server) or (server.alive and server.role is Role.CANDIDATE)
 
 
-def held_votes(candidate: ServerView) -> tuple[ServerId, ...]:
+def received_votes(candidate: ServerView) -> tuple[ServerId, ...]:
     return candidate.pre_votes if seeks_pre_votes(candidate) else candidate.votes
 
 
 def vote_tally(server: ServerView) -> str:
-    """How many voters of each group of its configuration vote for it; "" if it asks for none."""
-    return (
-        tally(quorums(server.configuration, held_votes(server))) if is_campaigning(server) else ""
-    )
+    """The server's votes in each group of its configuration; "" unless it is campaigning."""
+    if not is_campaigning(server):
+        return ""
+    return tally(quorums(server.configuration, received_votes(server)))
 
 
 def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:
     """For each other voter, the status of its vote or pre-vote."""
-    held = held_votes(candidate)
-    flying = {
-        sent.source
-        for sent in view.messages.values()
-        if sent.target == candidate.id and is_granted(sent.message, candidate)
+    voters = received_votes(candidate)
+    voters_in_flight = {
+        event.source
+        for event in view.messages.values()
+        if event.target == candidate.id and is_granted(event.message, candidate)
     }
 
     def state(peer: ServerId) -> VoteStatus:
-        if peer in held:
+        if peer in voters:
             return "held"
-        if peer in flying:
+        if peer in voters_in_flight:
             return "flying"
         return "refused" if peer in candidate.denied else "none"
 
@@ -150,10 +150,10 @@ def progress_state(view: ClusterView, server: ServerView) -> ProgressState | Non
     }
 
 
-def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> DiskFaultsState:
+def disk_state(server: ServerView, healthy_sync_ms: float, is_syncing: bool) -> DiskFaultsState:
     """The faults of a server's disk, and whether it is syncing."""
     disk = server.disk
-    faults = ["has not synced"] if syncs else []
+    faults = ["has not synced"] if is_syncing else []
     faults += disk_fault_texts(disk, healthy_sync_ms)
     if server.damage:
         faults.append("has a flipped bit")
@@ -168,7 +168,7 @@ def disk_state(server: ServerView, healthy_sync_ms: float, syncs: bool) -> DiskF
 
 
 def sides(view: ClusterView) -> list[list[ServerId]]:
-    """The servers that links connect: one side, or those of a partition."""
+    """The groups of servers that can reach each other: just one, unless there is a partition."""
     return connected_groups(
         list(view.servers), {ends for ends, link in view.links.items() if not link.up}
     )

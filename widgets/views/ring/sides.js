@@ -7,32 +7,32 @@ import { round } from "./geometry.js";
 /** @typedef {{ servers: string[], clients: string[] }} Members */
 /** @typedef {Members & { box: Box }} Side */
 
-const MAX_STACKED = 3; // servers and clients in a column that several sides share
-const MIN_COLUMN_PX = 66; // holds a client
+const MAX_STACKED = 3; // The most servers and clients in a column that several sides share.
+const MIN_COLUMN_PX = 66; // Wide enough for a client.
 const LINE_INSET_PX = 4;
 
 /**
- * Divides the room, with the smallest side at the left. A client that reaches several sides belongs
- * to none. Those that reach no server are a side of their own.
- * @param {string[][]} groups The servers that links connect.
+ * Gives each side a box, with the smallest side on the left. A client that reaches several sides
+ * belongs to none. Clients that reach no server form a side of their own.
+ * @param {string[][]} groups The groups of servers that can reach each other.
  * @param {Client[]} clients @param {Size} size @returns {Side[]}
  */
 export function divideRoom(groups, clients, { width, height }) {
   const columns = columnsOf(membersOf(groups, clients));
-  const least = Math.min(MIN_COLUMN_PX, width / columns.length);
-  const spare = width - least * columns.length;
+  const minWidth = Math.min(MIN_COLUMN_PX, width / columns.length);
+  const spareWidth = width - minWidth * columns.length;
   const weights = columns.map((column) => Math.max(...column.map(countOf)) ** 1.5);
   const sides = [];
   let left = 0;
   for (const [place, column] of columns.entries()) {
-    const wide = least + (spare * weights[place]) / sum(weights);
+    const columnWidth = minWidth + (spareWidth * weights[place]) / sum(weights);
     let top = 0;
     for (const members of column) {
-      const high = (height * countOf(members)) / sum(column.map(countOf));
-      sides.push({ ...members, box: { left, top, width: wide, height: high } });
-      top += high;
+      const sideHeight = (height * countOf(members)) / sum(column.map(countOf));
+      sides.push({ ...members, box: { left, top, width: columnWidth, height: sideHeight } });
+      top += sideHeight;
     }
-    left += wide;
+    left += columnWidth;
   }
   return sides;
 }
@@ -42,19 +42,22 @@ function membersOf(groups, clients) {
   /** @type {Members[]} */
   const sides = [[], ...groups].map((servers) => ({ servers, clients: [] }));
   for (const { id, reaches } of clients) {
-    const side = sides.find(({ servers }) => reaches.every((one) => servers.includes(one)));
+    const side = sides.find(({ servers }) => reaches.every((server) => servers.includes(server)));
     side?.clients.push(id);
   }
-  return sides.filter(countOf).sort((one, other) => one.servers.length - other.servers.length);
+  return sides.filter(countOf).sort((a, b) => a.servers.length - b.servers.length);
 }
 
-/** Small sides share a column, but a partition has at least two. @param {Members[]} sides */
+/**
+ * Groups the sides into columns. Small sides share one, but a partition has at least two columns.
+ * @param {Members[]} sides
+ */
 function columnsOf(sides) {
   const limit = Math.min(MAX_STACKED, sum(sides.map(countOf)) - 1);
   /** @type {Members[][]} */
   const columns = [];
   for (const side of sides) {
-    const column = columns.find((others) => sum([...others, side].map(countOf)) <= limit);
+    const column = columns.find((candidate) => sum([...candidate, side].map(countOf)) <= limit);
     if (column) column.push(side);
     else columns.push([side]);
   }

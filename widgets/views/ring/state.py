@@ -1,6 +1,6 @@
 """What the browser gets to draw the ring.
 
-What is NotRequired is absent in an exported page.
+An exported page omits the fields that are NotRequired.
 """
 
 from typing import Literal, NotRequired, TypeAlias, TypedDict
@@ -15,7 +15,7 @@ MessageKind: TypeAlias = Literal["append", "vote", "prevote", "snapshot", "timeo
 
 
 class VoteState(TypedDict):
-    """A peer's vote for a candidate: held, granted and on its way, refused, or none of these."""
+    """A peer's vote for a candidate: received ("held"), on its way ("flying"), refused or none."""
 
     peer: ServerId
     state: VoteStatus
@@ -30,7 +30,7 @@ class ProgressState(TypedDict):
 
 
 class DiskFaultsState(TypedDict):
-    """A disk's faults: in words, and one by one."""
+    """A disk's faults, both as texts and as one flag for each."""
 
     faults: list[str]
     slow: bool
@@ -51,7 +51,7 @@ class ServerState(TypedDict):
         tally: How many votes or pre-votes it has out of all voters, such as "2 of 5"; "" if it asks
             for none.
         lacks_majority: Whether it leads but can't commit.
-        followed: The leader's replication progress for it.
+        progress: The leader's replication progress for it.
         uncompacted: Whether its log has applied entries.
     """
 
@@ -74,14 +74,14 @@ class ServerState(TypedDict):
     lease: list[float] | None
     lacks_majority: bool
     transfer: ServerId | None
-    followed: ProgressState | None
+    progress: ProgressState | None
     clock_rate: float
     disk: DiskFaultsState
     uncompacted: bool
 
 
 class QuorumMember(TypedDict):
-    """A voter, and whether it counts."""
+    """A voter, and whether it counts towards the majority now."""
 
     id: ServerId
     counts: bool
@@ -166,7 +166,8 @@ class ClientState(TypedDict):
     """A client beside the ring.
 
     Attributes:
-        labels: Complete labels, the longest first.
+        labels: Alternative labels, the longest first. The first one that fits is shown.
+        about: A description for its tooltip.
         server: The server that has received its pending request, or that gave its latest answer.
         reaches: The servers to which its link is up in at least one direction.
     """
@@ -184,8 +185,8 @@ class ClusterState(TypedDict):
 
     Attributes:
         reports_figure_2: Whether roles, votes and the meaning of messages are known.
-        sides: The servers that links connect; one side unless there is a partition.
-        chances: The servers that are marked, each with whether it can win the next election.
+        sides: The groups of servers that can reach each other; one unless there is a partition.
+        chances: Pairs of a server and whether it can win the next election, where that is shown.
     """
 
     healthy_delay_ms: list[float]

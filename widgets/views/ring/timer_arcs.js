@@ -31,11 +31,11 @@ export class TimerArcs {
       const span = timer ?? lease;
       if (!span) continue;
       const [begin, end] = span;
-      const left = Math.max(0, Math.min(1, (end - now_ms) / (end - begin || 1)));
+      const remainingShare = Math.max(0, Math.min(1, (end - now_ms) / (end - begin || 1)));
       const { x, y } = positionOf(ring, id);
       context.lineWidth = timer ? ARC.timerWidth : ARC.leaseWidth;
       context.beginPath();
-      context.arc(x, y, ring.edge - ARC.timerWidth / 2, TOP, TOP + 2 * Math.PI * left);
+      context.arc(x, y, ring.edge - ARC.timerWidth / 2, TOP, TOP + 2 * Math.PI * remainingShare);
       context.stroke();
     }
   }

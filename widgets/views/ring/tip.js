@@ -1,5 +1,5 @@
-// What the pointer or the keyboard is on, in words, beside it. Numbers and explanations are here so
-// that picture and menus stay small.
+// The ring's tooltip, for the element that has the pointer or the keyboard focus. It holds the
+// numbers and explanations, so that the picture and the menus stay small.
 
 import { html, setAttributes } from "../../js/nodes.js";
 import { showBeside } from "./geometry.js";
@@ -8,8 +8,8 @@ const DELAY_MS = 120;
 
 export class Tip {
   /**
-   * @param {HTMLElement} root In it, the parts of the picture have their label as a tip, and
-   *   buttons their description.
+   * @param {HTMLElement} root The ring. Parts of its picture show their aria-label as a tip, and
+   *   buttons their aria-description.
    */
   constructor(root) {
     this.timer = 0;
@@ -39,13 +39,13 @@ export class Tip {
     });
     const { left, width } = (node.closest(".rl-menu") ?? node).getBoundingClientRect();
     const { top, height } = node.getBoundingClientRect();
-    const covered = [
+    const obstacles = [
       ...(this.node.parentElement?.querySelectorAll(".rl-menu, .chosen .disc") ?? []),
     ];
     showBeside(
       this.node,
       { left, width, top, height },
-      covered.map((one) => one.getBoundingClientRect()),
+      obstacles.map((obstacle) => obstacle.getBoundingClientRect()),
     );
   }
 

@@ -3,7 +3,7 @@
 
 import { setAttributes, setChildren, svg, viewOf } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { apart, distanceTo, translateTo } from "./geometry.js";
+import { distanceBetween, distanceTo, translateTo } from "./geometry.js";
 import { makeHeldMark, makeLostMark, makeMark } from "./marks.js";
 import { MessageCanvas } from "./message_canvas.js";
 import { isHeld, linkOf } from "./routes.js";
@@ -12,55 +12,61 @@ import { isHeld, linkOf } from "./routes.js";
 /** @import { Layout } from "./layout.js" */
 /** @import { Place, Routes } from "./routes.js" */
 /**
- * @typedef {{ flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Place |
- *   null, hides?: number[], look?: string }} Flying hides: the ids of messages that can't be told
- *   apart from it; undefined if it is hidden itself.
+ * A message in flight. `hides` has the ids of the messages that are bundled behind it, and is
+ * undefined if this one is itself hidden in a bundle.
+ * @typedef {{
+ *   flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Place | null,
+ *   hides?: number[], look?: string,
+ * }} Flying
  */
 /** @typedef {{ isSeveral: boolean, chosen: boolean, highlighted: boolean }} Look */
 
 const FADE_MS = 700;
 const NEAR_PX = 9;
-const CROWD = 30; // More messages move without arrowheads, and by whole pixels.
+// With more messages than this, they have no arrowheads and move by whole pixels.
+const CROWD = 30;
 const HIT_PX = 12;
 
 /**
- * Bundles messages that fly the same way and can't be told apart, and those that are held on one
+ * Bundles messages that fly the same way and can't be told distanceBetween, and those that are held on one
  * link: the first one stands for the others.
  * @param {Iterable<Flying>} flying
  */
 export function bundle(flying) {
   /** @type {Map<string, Flying[]>} */
-  const seen = new Map();
+  const entriesByRoute = new Map();
   for (const entry of flying) {
     entry.hides = [];
     if (!entry.point) continue;
     const { x, y } = entry.point;
-    const way = entry.point.held
+    const route = entry.point.held
       ? linkOf(entry.flight)
       : `${entry.flight.source}>${entry.flight.target}`;
-    const visible = seen.get(way) ?? [];
-    const first = visible.find(
+    const visibleEntries = entriesByRoute.get(route) ?? [];
+    const first = visibleEntries.find(
       ({ point }) => point && Math.abs(point.x - x) + Math.abs(point.y - y) < NEAR_PX,
     );
     if (first) {
       first.hides?.push(entry.flight.id);
       entry.hides = undefined;
-    } else seen.set(way, [...visible, entry]);
+    } else entriesByRoute.set(route, [...visibleEntries, entry]);
   }
 }
 
 /**
- * The canvas lies above the servers, so it leaves out a message that would cover a label.
+ * Whether a message would cover a server or a note. The canvas is on top of them, so it skips such
+ * a message.
  * @param {Point} point @param {Layout} ring @param {Box[]} notes
  */
 function coversLabel(point, ring, notes) {
-  for (const server of ring.positions.values()) if (apart(server, point) < ring.edge) return true;
+  for (const server of ring.positions.values())
+    if (distanceBetween(server, point) < ring.edge) return true;
   return notes.some((box) => distanceTo(point, box) < NEAR_PX / 2);
 }
 
 /**
- * Keeps a flight until the time shown has passed its arrival, since the kernel's latest state is a
- * little ahead of that.
+ * Draws the messages. It keeps each one until the time shown has passed its arrival, because the
+ * kernel's latest state is slightly ahead of the time shown.
  */
 export class Traffic {
   /** @param {Element} layer @param {(id: number) => void} select */
@@ -73,16 +79,16 @@ export class Traffic {
     /** @type {Map<number, { point: Place, since: number }>} */
     this.fading = new Map();
     /** @type {Set<number>} */
-    this.lost = new Set();
+    this.lostIds = new Set();
     /** @type {Set<number>} */
-    this.current = new Set();
+    this.currentIds = new Set();
     /** @type {Map<string, Place>} */
     this.heldPlaces = new Map();
     /** @type {Box[]} */
     this.noteBoxes = [];
     this.playing = true;
-    this.selected = 0; // ids start at 1
-    this.highlighted = 0; // what the narration is about
+    this.selected = 0; // A message's id, or 0 for none.
+    this.highlighted = 0; // The id of the message that the narration is about, or 0.
   }
 
   get busy() {
@@ -91,20 +97,21 @@ export class Traffic {
 
   /**
    * @param {RingState} state
-   * @param {boolean} jumped Whether time has jumped: then nothing flies on or fades.
+   * @param {boolean} hasJumped Whether time has jumped, so that no message keeps flying or fading.
    */
-  absorb(state, jumped) {
+  absorb(state, hasJumped) {
     this.playing = state.playing;
-    this.current = new Set(state.flights.map((flight) => flight.id));
-    const dropped = new Set(state.dropped.map((drop) => drop.id));
-    for (const id of this.lost) if (jumped || !dropped.has(id)) this.lost.delete(id);
-    if (jumped) this.fading.clear();
+    this.currentIds = new Set(state.flights.map((flight) => flight.id));
+    const droppedIds = new Set(state.dropped.map((drop) => drop.id));
+    for (const id of this.lostIds) if (hasJumped || !droppedIds.has(id)) this.lostIds.delete(id);
+    if (hasJumped) this.fading.clear();
     for (const flight of state.flights) this.keep(flight);
     for (const drop of state.dropped) this.keep(drop, drop.at_ms);
     for (const [id, { flight, droppedAt }] of this.flying) {
-      // it was delivered before its time
-      const isEarly = droppedAt === undefined && flight.deliver_ms > state.now_ms;
-      if (!this.current.has(id) && (jumped ? !dropped.has(id) : isEarly)) this.remove(id);
+      if (this.currentIds.has(id)) continue;
+      const wasDeliveredEarly = droppedAt === undefined && flight.deliver_ms > state.now_ms;
+      const isGone = hasJumped ? !droppedIds.has(id) : wasDeliveredEarly;
+      if (isGone) this.remove(id);
     }
     if (state.playing && this.layer.contains(document.activeElement))
       viewOf(this.layer).focus({ preventScroll: true });
@@ -116,7 +123,7 @@ export class Traffic {
 
   /** @param {FlightState} flight @param {number} [droppedAt] */
   keep(flight, droppedAt) {
-    if (this.lost.has(flight.id)) return;
+    if (this.lostIds.has(flight.id)) return;
     const entry = this.flying.get(flight.id);
     if (entry) Object.assign(entry, { flight, droppedAt });
     else this.flying.set(flight.id, { flight, node: null, droppedAt });
@@ -145,7 +152,9 @@ export class Traffic {
   bundledWith(id) {
     const entry = this.visibleFor(id);
     const ids = entry ? [entry.flight.id, ...(entry.hides ?? [])] : [];
-    return ids.filter((one) => one !== id).flatMap((one) => this.flying.get(one)?.flight ?? []);
+    return ids
+      .filter((otherId) => otherId !== id)
+      .flatMap((otherId) => this.flying.get(otherId)?.flight ?? []);
   }
 
   /**
@@ -160,14 +169,14 @@ export class Traffic {
     for (const [id, entry] of this.flying) {
       const { flight, droppedAt } = entry;
       const end = droppedAt ?? flight.deliver_ms;
-      if (shown_ms < end || (droppedAt === undefined && this.current.has(id))) {
+      if (shown_ms < end || (droppedAt === undefined && this.currentIds.has(id))) {
         const share = reducedMotion && this.playing ? 0.5 : shareOfWay(flight, shown_ms);
         entry.point = shown_ms >= flight.sent_ms ? this.placeOf(flight, routes, share) : null;
         continue;
       }
       this.remove(id);
       if (droppedAt === undefined) continue;
-      this.lost.add(id);
+      this.lostIds.add(id);
       const point = entry.point?.held
         ? entry.point
         : this.placeOf(flight, routes, shareOfWay(flight, end));
@@ -247,7 +256,7 @@ function removeNode(entry) {
 /** @param {FlightState} flight @param {Place} place @param {Look} look */
 function markOf(flight, place, { isSeveral, chosen, highlighted }, isSelectable = false) {
   const node = place.held ? makeHeldMark(place) : makeMark(flight, place.heading, isSeveral);
-  // It more than doubles the pixels that the canvas copies.
+  // The hit circle more than doubles the pixels that the canvas copies, so add it only if needed.
   if (isSelectable || chosen || highlighted)
     node.prepend(svg("circle", { class: "hit", r: HIT_PX }));
   node.classList.toggle("chosen", chosen);

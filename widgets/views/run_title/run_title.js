@@ -1,5 +1,6 @@
-// The name of a run below its ring, when two runs are shown. The left one is controlled: commands,
-// timeline and events belong to it. Its title has the switch between logs and stores.
+// The name below each run's ring while two runs are compared. The left run is the selected one, so
+// commands, the timeline and the events belong to it. Its title also has the switch between logs
+// and stores.
 
 import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -22,14 +23,15 @@ function makeSwitch(root) {
   /** @param {string} part */
   function choose(part) {
     root.closest(".rl-lab-runs")?.setAttribute("data-compare", part);
-    for (const one of buttons) setAttributes(one, { "aria-pressed": String(one.value === part) });
+    for (const node of buttons)
+      setAttributes(node, { "aria-pressed": String(node.value === part) });
   }
 
   return buttons;
 }
 
 /**
- * A run's titles, in the order of preference. Each begins like its name in the list of runs.
+ * A run's possible titles, longest first. The shorter ones are prefixes of its name.
  * @param {Pick<RunTitleState, "name" | "end">} state
  */
 export function titles({ name, end }) {
@@ -48,7 +50,7 @@ function startRunTitle(root, send) {
     title: RUN_TITLE.about,
     onclick: () => send({ type: "SelectRun", run }),
   });
-  const alone = button(
+  const closeButton = button(
     "",
     {
       "data-do": "alone",
@@ -61,10 +63,10 @@ function startRunTitle(root, send) {
   const parts = makeSwitch(root);
   root.append(name);
   const refreshTabStop = shareTabStop(root, "[data-do]");
-  const resizes = new ResizeObserver(showName);
-  resizes.observe(root);
+  const resizeObserver = new ResizeObserver(showName);
+  resizeObserver.observe(root);
 
-  /** The longest of the names that fits. */
+  /** Shows the longest of the names that fits. */
   function showName() {
     for (const text of names) {
       setAttributes(name, { text });
@@ -75,9 +77,9 @@ function startRunTitle(root, send) {
   /** @param {RunTitleState} state */
   function update(state) {
     run = state.run;
-    setHidden(root, !state.shown);
-    if (!state.shown) return;
-    const buttons = state.selected ? parts : [select, alone];
+    setHidden(root, !state.is_comparing);
+    if (!state.is_comparing) return;
+    const buttons = state.selected ? parts : [select, closeButton];
     if (!root.contains(buttons[0])) name.after(...buttons);
     refreshTabStop();
     names = titles(state);
@@ -85,7 +87,7 @@ function startRunTitle(root, send) {
     showName();
   }
 
-  return { update, stop: () => resizes.disconnect() };
+  return { update, stop: () => resizeObserver.disconnect() };
 }
 
 export default defineView("run-title", startRunTitle);

@@ -13,15 +13,20 @@ class RunTitle(View):
     _css = read_assets("views/run_title/run_title.css")
 
     def view_state(self, frame: Frame) -> RunTitleState:
-        if frame.lab.compared_run is None:  # constant, so that nothing is sent
-            return {"shown": False, "run": frame.run, "name": "", "end": "", "selected": False}
-        chosen = frame.run == frame.lab.selected_run
+        if frame.lab.compared_run is None:  # A constant state is sent only once.
+            return {
+                "is_comparing": False,
+                "run": frame.run,
+                "name": "",
+                "end": "",
+                "selected": False,
+            }
         return {
-            "shown": True,
+            "is_comparing": True,
             "run": frame.run,
             "name": frame.run_name,
             "end": _end_text(frame),
-            "selected": chosen,
+            "selected": frame.run == frame.lab.selected_run,
         }
 
 

@@ -7,11 +7,12 @@ class RunTitleState(TypedDict):
     """The title of a run that is shown beside another one.
 
     Attributes:
-        end: The time of the run's end, if it is shown and the run is a recording or is behind the
-            other one; otherwise "".
+        is_comparing: Whether two runs are shown. Otherwise the title is hidden.
+        end: A remark such as "ends at 900 ms" when a recording has ended, or when this run lags
+            behind the other one; otherwise "".
     """
 
-    shown: bool
+    is_comparing: bool
     run: int
     name: str
     end: str

@@ -1,4 +1,4 @@
-// What the servers remember of each client, the latest reads that bypassed the log, and the
+// The sessions panel: the clients' sessions, the latest reads that bypassed the log, and the
 // leaders' leases.
 
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
@@ -44,9 +44,8 @@ class Sessions {
         html("li", { "data-session": session.number }, html("b"), html("span"), html("small")),
       updateSession,
     );
-    setAttributes(this.more, {
-      text: sessions.length ? (more ? `+ ${more} more` : "") : SESSIONS.none,
-    });
+    const moreText = more ? `+ ${more} more` : "";
+    setAttributes(this.more, { text: sessions.length ? moreText : SESSIONS.none });
     reconcile(
       this.reads,
       reads.length ? reads : [SESSIONS.noReads],
@@ -71,9 +70,9 @@ function updateLease(row, lease) {
 /** @param {LeaseState | null} lease */
 function leaseText(lease) {
   if (!lease) return SESSIONS.noLease;
-  const left = Math.ceil(lease.left_ms);
-  return left
-    ? `${lease.leader}'s lease lasts ${left} ms more.`
+  const remaining_ms = Math.ceil(lease.left_ms);
+  return remaining_ms
+    ? `${lease.leader}'s lease lasts ${remaining_ms} ms more.`
     : `${lease.leader}'s lease has ended.`;
 }
 

@@ -27,7 +27,7 @@ class Sessions(View):
     _css = read_assets("js/list_panel.css", "views/sessions/sessions.css")
 
     def __init__(self, run: Run | None = None) -> None:
-        self._served: list[ReadServed] = []
+        self._served_reads: list[ReadServed] = []
         self._discontinuity = 0
         super().__init__(run)
 
@@ -37,9 +37,9 @@ class Sessions(View):
         self._remember_served_reads(frame)
         reads = []
         if leader:
-            pending = islice(leader.reads.values(), MAX_ROWS)
-            reads = [pending_read_text(leader, read) for read in pending]
-        reads += [served_read_text(view, event) for event in reversed(self._served)]
+            pending_reads = islice(leader.reads.values(), MAX_ROWS)
+            reads = [pending_read_text(leader, read) for read in pending_reads]
+        reads += [served_read_text(view, event) for event in reversed(self._served_reads)]
         return {
             "sessions": sessions(view, leader, view.config.session_timeout_ms),
             "more": max(0, len(leader.sessions) - MAX_ROWS) if leader else 0,
@@ -51,9 +51,9 @@ class Sessions(View):
         """Keep the latest MAX_ROWS reads that were served since the last jump in time."""
         if frame.discontinuity != self._discontinuity:
             self._discontinuity = frame.discontinuity
-            self._served = []
-        self._served += [event for event in frame.events if type(event) is ReadServed]
-        self._served = self._served[-MAX_ROWS:]
+            self._served_reads = []
+        self._served_reads += [event for event in frame.events if type(event) is ReadServed]
+        self._served_reads = self._served_reads[-MAX_ROWS:]
 
 
 def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) -> list[SessionState]:
@@ -61,10 +61,13 @@ def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) ->
     if leader is None:
         return []
     candidates = islice(leader.sessions.items(), MAX_SESSIONS_READ)
-    latest = nlargest(MAX_ROWS, candidates, key=lambda item: (item[1].active_at_ms, item[0]))
+    # Each pair is a session's number and the session.
+    latest_sessions = nlargest(
+        MAX_ROWS, candidates, key=lambda pair: (pair[1].active_at_ms, pair[0])
+    )
     rows: list[SessionState] = []
-    for number, session in latest:
-        others = {
+    for number, session in latest_sessions:
+        copies = {
             server.id: server.sessions.get(number)
             for server in view.servers.values()
             if server.alive
@@ -75,7 +78,7 @@ def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) ->
                 "number": number,
                 "sequence_num": session.sequence_num,
                 "left_ms": max(0.0, session.active_at_ms + timeout_ms - view.at_ms),
-                "differing": [name for name, other in others.items() if other != session],
+                "differing": [name for name, copy in copies.items() if copy != session],
             }
         )
     return rows
@@ -84,29 +87,29 @@ def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) ->
 def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
     """What a read still waits for (thesis 6.4, steps 2 to 4)."""
     groups = leader.configuration.voter_groups
-    heard = " and ".join(
-        f"{sum(answered(leader, voter, read.round) for voter in voters)} of {len(voters)}"
+    tally = " and ".join(
+        f"{sum(has_answered(leader, voter, read.round) for voter in voters)} of {len(voters)}"
         for voters in groups
     )
-    behind = ""
+    apply_clause = ""
     if leader.last_applied < read.read_index:
-        behind = f"; then it must apply index {read.read_index} (now {leader.last_applied})"
+        apply_clause = f"; then it must apply index {read.read_index} (now {leader.last_applied})"
     return (
-        f"{read.client}'s read {read.sequence_num} waits: {heard} servers have confirmed that "
-        f"{leader.id} still leads, and a majority must{behind}."
+        f"{read.client}'s read {read.sequence_num} waits: {tally} servers have confirmed that "
+        f"{leader.id} still leads, and a majority must{apply_clause}."
     )
 
 
-def answered(leader: ServerView, voter: ServerId, number: int) -> bool:
+def has_answered(leader: ServerView, voter: ServerId, round_number: int) -> bool:
     """Whether this voter has answered the leader's heartbeat of this round."""
-    return voter == leader.id or leader.answered.get(voter, 0) >= number
+    return voter == leader.id or leader.answered.get(voter, 0) >= round_number
 
 
 def served_read_text(view: ClusterView, read: ReadServed) -> str:
-    why = f": {SERVED_READS[read.mode]}" if view.uses("answer_read", "is_quorum") else ""
+    explanation = f": {SERVED_READS[read.mode]}" if view.uses("answer_read", "is_quorum") else ""
     return (
         f"{read.client}'s read {read.sequence_num} ({read.mode.value}) was answered by "
-        f"{read.server} as of index {read.index}{why}."
+        f"{read.server} as of index {read.index}{explanation}."
     )
 
 
@@ -119,7 +122,7 @@ def leases(view: ClusterView) -> list[LeaseState]:
         if leader.quorum_heard_ms is None or leader.lease_until_ms is None:
             continue
         left_ms = max(0.0, leader.lease_until_ms - view.at_ms)
-        whole_ms = leader.lease_until_ms - leader.quorum_heard_ms
-        share = min(1.0, left_ms / whole_ms) if whole_ms > 0 else 0.0
+        duration_ms = leader.lease_until_ms - leader.quorum_heard_ms
+        share = min(1.0, left_ms / duration_ms) if duration_ms > 0 else 0.0
         rows.append({"leader": leader.id, "left_ms": left_ms, "share": share})
     return rows

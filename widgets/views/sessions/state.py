@@ -9,6 +9,8 @@ class SessionState(TypedDict):
     """A client's session.
 
     Attributes:
+        number: The session's number, which is the index of the entry that opened it.
+        left_ms: The time until it expires.
         differing: The servers whose copy differs from the leader's.
     """
 

@@ -1,10 +1,11 @@
 // Lamport's happened-before relation within the window shown. Events of one server are ordered, and
 // sending comes before receiving.
 
-/** @typedef {{ position: number, at_ms: number }} Reach An event of a lane. */
+/** @typedef {{ position: number, at_ms: number }} Reach An event in one lane. */
 /**
- * @typedef {{ messages: Set<number>, reach: Map<string, Reach> }} Cone Messages, and how far it
- *   reaches in each lane.
+ * The causes or the effects of an event: the ids of the messages among them, and for each lane the
+ * last cause or the first effect.
+ * @typedef {{ messages: Set<number>, reach: Map<string, Reach> }} Cone
  */
 
 /**
@@ -17,8 +18,8 @@ export function causesOf(messages, lane, start) {
   const arrivals = messages.flatMap((message) =>
     message.ended_at === null || message.lost ? [] : [{ message, position: message.ended_at }],
   );
-  // the latest first: the reach in its lane is known by then
-  arrivals.sort((one, other) => other.position - one.position);
+  // Go backwards in time, so that each lane's reach is known before its arrivals are examined.
+  arrivals.sort((a, b) => b.position - a.position);
   for (const { message, position } of arrivals) {
     if (position > (reach.get(message.target)?.position ?? -1)) continue;
     causes.add(message.id);
@@ -36,11 +37,11 @@ export function causesOf(messages, lane, start) {
 export function effectsOf(messages, lane, start) {
   const reach = new Map([[lane, start]]);
   const effects = new Set();
-  const sent = messages.flatMap((message) =>
+  const departures = messages.flatMap((message) =>
     message.sent_at === null ? [] : [{ message, position: message.sent_at }],
   );
-  sent.sort((one, other) => one.position - other.position);
-  for (const { message, position } of sent) {
+  departures.sort((a, b) => a.position - b.position);
+  for (const { message, position } of departures) {
     if (position < (reach.get(message.source)?.position ?? Infinity)) continue;
     effects.add(message.id);
     if (
@@ -60,12 +61,14 @@ export function effectsOf(messages, lane, start) {
  */
 export function coneOf(messages, message) {
   const { id, source, target, sent_at, ended_at, sent_ms, end_ms, lost } = message;
-  const nothing = { messages: new Set(), reach: new Map() };
+  const emptyCone = { messages: new Set(), reach: new Map() };
   const causes =
-    sent_at === null ? nothing : causesOf(messages, source, { position: sent_at, at_ms: sent_ms });
+    sent_at === null
+      ? emptyCone
+      : causesOf(messages, source, { position: sent_at, at_ms: sent_ms });
   const effects =
     ended_at === null || lost
-      ? nothing
+      ? emptyCone
       : effectsOf(messages, target, { position: ended_at, at_ms: end_ms });
   causes.messages.delete(id);
   return { causes, effects };

@@ -14,9 +14,10 @@ import { roundNumbers } from "../timeline/time_window.js";
 const LEFT = 46;
 const FOOT = 15;
 const LANE_PX = { least: 12, clear: 15, most: 40 };
-const TICK_PX = { width: 84, margin: 38 }; // for a label, and between one and the ends
+// The width of a tick's label, and its minimum distance from the ends of the axis.
+const TICK_PX = { width: 84, margin: 38 };
 const ARROW = "M-6 -2.5 0 0 -6 2.5z";
-const LOST = "M-3 0a3 3 0 1 0 6 0a3 3 0 1 0-6 0M-4 4 4 -4"; // as in the ring
+const LOST = "M-3 0a3 3 0 1 0 6 0a3 3 0 1 0-6 0M-4 4 4 -4"; // The same mark as in the ring.
 const HOLD = "M-2 -4v8M2 -4v8";
 
 export class Drawing {
@@ -25,7 +26,9 @@ export class Drawing {
   /** @type {Scale} */
   scale;
 
-  /** @param {(node: SVGElement) => void} listen It gets each node that can be pointed at, once. */
+  /**
+   * @param {(node: SVGElement) => void} listen Is called once for each new message or event node.
+   */
   constructor(listen) {
     const layer = (/** @type {string} */ name) => svg("g", { class: name });
     this.lanes = layer("lanes");
@@ -36,7 +39,7 @@ export class Drawing {
     this.future = svg("rect", { class: "future", y: 0 });
     this.now = svg("line", { class: "now", y1: 0 });
     const layers = [this.ticks, this.reaches, this.messages, this.points, this.future, this.now];
-    this.window = svg("svg", { x: LEFT, y: 0 }, ...layers); // it hides what lies outside
+    this.window = svg("svg", { x: LEFT, y: 0 }, ...layers); // A nested SVG clips its content.
     this.root = svg(
       "svg",
       { role: "group", "aria-label": SPACE_TIME.diagram },
@@ -66,7 +69,8 @@ export class Drawing {
     reconcile(
       this.messages,
       state.messages,
-      ({ id, text }) => `${id} ${text}`, // another run has another message with this number
+      // The key includes the text, because another run has a different message with this id.
+      ({ id, text }) => `${id} ${text}`,
       (message) => this.withListener(makeMessage(message)),
       (node, message) => updateMessage(node, message, scale),
     );
@@ -88,27 +92,24 @@ export class Drawing {
 
   /**
    * Marks the chosen message, and all causes and effects.
-   * @param {{ causes: Cone, effects: Cone } | null} cone @param {number | null} chosen
+   * @param {{ causes: Cone, effects: Cone } | null} cone @param {number | null} chosenId
    */
-  mark(cone, chosen) {
+  mark(cone, chosenId) {
     this.root.classList.toggle("marked", cone !== null);
     this.state.messages.forEach(({ id }, place) => {
-      const role =
-        id === chosen
-          ? "chosen"
-          : cone?.causes.messages.has(id)
-            ? "cause"
-            : cone?.effects.messages.has(id)
-              ? "effect"
-              : "";
+      let role = "";
+      if (id === chosenId) role = "chosen";
+      else if (cone?.causes.messages.has(id)) role = "cause";
+      else if (cone?.effects.messages.has(id)) role = "effect";
       setAttributes(this.messages.children[place], { class: `message ${role}` });
     });
     this.state.points.forEach(({ place, position }, number) => {
       const isCause = position <= (cone?.causes.reach.get(place)?.position ?? -1);
       const isEffect = position >= (cone?.effects.reach.get(place)?.position ?? Infinity);
-      setAttributes(this.points.children[number], {
-        class: `point ${isCause ? "cause" : isEffect ? "effect" : ""}`,
-      });
+      let role = "";
+      if (isCause) role = "cause";
+      else if (isEffect) role = "effect";
+      setAttributes(this.points.children[number], { class: `point ${role}` });
     });
     updateReaches(this.reaches, cone, this.state, this.scale);
   }
@@ -116,16 +117,14 @@ export class Drawing {
   /** The simulated time at this place of the screen. @param {number} clientX */
   timeAt(clientX) {
     const { left } = this.root.getBoundingClientRect();
-    return (
-      this.state.from_ms +
-      (((clientX - left) / this.unit - LEFT) / this.scale.width) *
-        (this.state.to_ms - this.state.from_ms)
-    );
+    const { from_ms, to_ms } = this.state;
+    const share = ((clientX - left) / this.unit - LEFT) / this.scale.width;
+    return from_ms + share * (to_ms - from_ms);
   }
 }
 
 /**
- * The clients share the last lane if there is no room for one each.
+ * Maps times to x and lanes to y. The clients share the last lane if there is no room for one each.
  * @param {SpaceTimeState} state @param {number} width @param {number} height @returns {Scale}
  */
 function scaleOf({ from_ms, to_ms, lanes, servers }, width, height) {
@@ -188,22 +187,19 @@ function makeMessage({ id, text, sent_ms }) {
 
 /** @param {Element} node @param {SentMessageState} message @param {Scale} scale */
 function updateMessage(node, { source, target, sent_ms, end_ms, way, lost }, scale) {
-  const [wide, line, end] = node.children;
+  const [hitLine, line, end] = node.children;
   const from = { x: scale.x(sent_ms), y: scale.y(source) };
   const to = { x: scale.x(end_ms), y: from.y + way * (scale.y(target) - from.y) };
   const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
-  setAttributes(wide, ends);
+  setAttributes(hitLine, ends);
   setAttributes(line, ends);
-  const turn =
-    lost || way < 1
-      ? ""
-      : ` rotate(${Math.round((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI)})`;
-  const shape = lost
-    ? { d: LOST, class: "end lost" }
-    : way < 1
-      ? { d: HOLD, class: "end held" }
-      : { d: ARROW, class: "end" };
-  setAttributes(end, { ...shape, transform: `translate(${to.x},${to.y})${turn}` });
+  const position = `translate(${to.x},${to.y})`;
+  if (lost) setAttributes(end, { d: LOST, class: "end lost", transform: position });
+  else if (way < 1) setAttributes(end, { d: HOLD, class: "end held", transform: position });
+  else {
+    const angle = Math.round((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI);
+    setAttributes(end, { d: ARROW, class: "end", transform: `${position} rotate(${angle})` });
+  }
 }
 
 /** @param {EventPointState} point @returns {SVGElement} */
@@ -220,7 +216,7 @@ function makePoint({ position, text }) {
 }
 
 /**
- * Each lane up to the last cause in it, and from the first effect on.
+ * Marks each lane up to its last cause, and from its first effect onwards.
  * @param {Element} layer
  * @param {{ causes: Cone, effects: Cone } | null} cone
  * @param {SpaceTimeState} state

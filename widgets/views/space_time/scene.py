@@ -62,7 +62,8 @@ class EventPoint(Struct, frozen=True):
     """An event that is not about a message.
 
     Attributes:
-        position: In the trace.
+        position: The event's position in the trace.
+        place: The server or client in whose lane it is drawn.
     """
 
     position: int
@@ -87,51 +88,53 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
     start = trace.position_at(from_ms)
     end = trace.position_at(to_ms)
     view = trace.view_after(start)
-    hidden = hidden_events(view)
-    sent = {number: (BEFORE, event) for number, event in view.messages.items()}
-    ended: dict[int, MessageEnd] = {}
+    hidden_types = hidden_events(view)
+    # Maps each message's id to the position and the event of its sending.
+    sends = {number: (BEFORE, event) for number, event in view.messages.items()}
+    ends: dict[int, MessageEnd] = {}
     points: list[EventPoint] = []
     for position, event in enumerate(trace[start:end], start):
         if type(event) is MessageSent:
-            if len(sent) >= MAX_MESSAGES:
+            if len(sends) >= MAX_MESSAGES:
                 break
-            sent[event.id] = (position, event)
-        elif type(event) is MessageRescheduled:  # a message that is held has no end yet
-            sent_at, before = sent[event.id]
-            sent[event.id] = sent_at, replace(before, deliver_at_ms=min(event.deliver_at_ms, to_ms))
+            sends[event.id] = (position, event)
+        elif type(event) is MessageRescheduled:  # A held message has no end yet.
+            sent_at, send_event = sends[event.id]
+            deliver_at_ms = min(event.deliver_at_ms, to_ms)
+            sends[event.id] = sent_at, replace(send_event, deliver_at_ms=deliver_at_ms)
         elif type(event) is MessageDelivered:
-            ended[event.id] = MessageEnd(position, event.at_ms)
+            ends[event.id] = MessageEnd(position, event.at_ms)
         elif type(event) is MessageDropped:
-            ended[event.id] = MessageEnd(position, event.at_ms, event.reason.value)
-        elif not isinstance(event, hidden) and len(points) < MAX_EVENT_POINTS:
+            ends[event.id] = MessageEnd(position, event.at_ms, event.reason.value)
+        elif not isinstance(event, hidden_types) and len(points) < MAX_EVENT_POINTS:
             places = event_participants(cast("AnyEvent", event))[:1]
             text = event_text(cast("AnyEvent", event), view)
             points += [EventPoint(position, event.at_ms, place, text) for place in places]
     flights = tuple(
-        flight_of(position, event, ended.get(number)) for number, (position, event) in sent.items()
+        flight_of(position, event, ends.get(number)) for number, (position, event) in sends.items()
     )
     addresses = {place for flight in flights for place in (flight.source, flight.target)}
     lanes = (*servers, *sorted(addresses.difference(servers)))
     return Scene(lanes, flights, tuple(point for point in points if point.place in lanes))
 
 
-def flight_of(sent_at: int, sent: MessageSent, end: MessageEnd | None) -> MessageFlight:
+def flight_of(sent_at: int, event: MessageSent, end: MessageEnd | None) -> MessageFlight:
     """The flight of a message. Without an `end`, it lasts until the message is due."""
     if end is None:
-        end = MessageEnd(None, sent.deliver_at_ms)
+        end = MessageEnd(None, event.deliver_at_ms)
     way = 1.0
     if end.why_lost:
-        delay_ms = sent.deliver_at_ms - sent.at_ms
-        way = (end.at_ms - sent.at_ms) / (delay_ms or 1.0)
+        delay_ms = event.deliver_at_ms - event.at_ms
+        way = (end.at_ms - event.at_ms) / (delay_ms or 1.0)
     return MessageFlight(
-        id=sent.id,
-        source=sent.source,
-        target=sent.target,
-        sent_ms=sent.at_ms,
+        id=event.id,
+        source=event.source,
+        target=event.target,
+        sent_ms=event.at_ms,
         end_ms=end.at_ms,
         sent_at=sent_at,
         ended_at=end.position,
         why_lost=end.why_lost,
         way=way,
-        text=f"{sent.source} → {sent.target}: {message_text(sent.message)}",
+        text=f"{event.source} → {event.target}: {message_text(event.message)}",
     )

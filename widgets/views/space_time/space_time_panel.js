@@ -1,5 +1,5 @@
-// The space-time diagram: time to the right, a lane for each server. What is pointed at shows its
-// causes and its effects.
+// The space-time diagram: time runs to the right, and each server has a lane. Hovering over a
+// message or an event shows its causes and effects.
 
 import { html, setAttributes, unitOf } from "../../js/nodes.js";
 import { defineView, onActivate, shareInLab } from "../../js/runtime.js";
@@ -20,11 +20,11 @@ class SpaceTimePanel {
     this.root = root;
     this.send = send;
     /** @type {Item | null} */
-    this.pointed = null;
+    this.hoveredItem = null;
     /** @type {number | null} */
-    this.selected = null; // a message, even if it was selected in another view
+    this.selected = null; // The id of the selected message, from this view or another.
     /** @type {number | null} */
-    this.highlighted = null; // the message that the narration is about
+    this.highlighted = null; // The id of the message that the narration is about.
     this.drawing = new Drawing((node) => onActivate(node, () => this.go(itemAt(node), null)));
     this.info = html("p", { class: "rl-soft rl-info" });
     const diagram = this.drawing.root;
@@ -67,7 +67,7 @@ class SpaceTimePanel {
 
   /** @param {Item | null} item */
   point(item) {
-    this.pointed = item;
+    this.hoveredItem = item;
     this.highlight();
   }
 
@@ -78,19 +78,16 @@ class SpaceTimePanel {
   highlight() {
     if (!this.drawing.state) return;
     const { messages, points } = this.drawing.state;
-    const chosen = this.selected ?? this.highlighted;
-    const item = this.pointed ?? (chosen === null ? null : { message: chosen });
+    const messageId = this.selected ?? this.highlighted;
+    const item = this.hoveredItem ?? (messageId === null ? null : { message: messageId });
     const message =
       item && "message" in item ? messages.find(({ id }) => id === item.message) : undefined;
     const point =
       item && "point" in item ? points.find(({ position }) => position === item.point) : undefined;
-    setAttributes(this.info, {
-      text: message
-        ? messageText(message)
-        : point
-          ? `${timeText(point.at_ms)}: ${point.text}`
-          : SPACE_TIME.hint,
-    });
+    let text = SPACE_TIME.hint;
+    if (message) text = messageText(message);
+    else if (point) text = `${timeText(point.at_ms)}: ${point.text}`;
+    setAttributes(this.info, { text });
     if (message) this.drawing.mark(coneOf(messages, message), message.id);
     else if (point) {
       const causes = causesOf(messages, point.place, point);
@@ -99,8 +96,8 @@ class SpaceTimePanel {
   }
 
   /**
-   * Selects a message, and goes to the moment that was clicked. The keyboard has none: there it is
-   * that of sending.
+   * Goes to an event, or selects a message and goes to the moment that was clicked. From the
+   * keyboard `clientX` is null, and it goes to the moment when the message was sent.
    * @param {Item | null} item @param {number | null} clientX
    */
   go(item, clientX) {
@@ -134,13 +131,11 @@ function timeText(at_ms) {
 
 /** @param {SentMessageState} message */
 function messageText({ text, sent_ms, end_ms, ended_at, way, lost }) {
-  const flown = `${timeText(sent_ms)} to ${timeText(end_ms)}`;
-  const fate = lost
-    ? `, ${SPACE_TIME.lost}: ${lost}`
-    : ended_at !== null
-      ? ""
-      : `, ${way < 1 ? SPACE_TIME.held : SPACE_TIME.inFlight}`;
-  return `${text} (${flown}${fate})`;
+  const period = `${timeText(sent_ms)} to ${timeText(end_ms)}`;
+  let fate = "";
+  if (lost) fate = `, ${SPACE_TIME.lost}: ${lost}`;
+  else if (ended_at === null) fate = `, ${way < 1 ? SPACE_TIME.held : SPACE_TIME.inFlight}`;
+  return `${text} (${period}${fate})`;
 }
 
 export default defineView("space-time", (root, send) => new SpaceTimePanel(root, send));

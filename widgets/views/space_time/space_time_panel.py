@@ -83,10 +83,13 @@ def message_state(flight: MessageFlight, view: ClusterView) -> SentMessageState:
 
 def point_states(points: tuple[EventPoint, ...]) -> list[EventPointState]:
     """One point for all events of a server at one time."""
-    ordered = sorted(points, key=lambda point: (point.place, point.position))
+    sorted_points = sorted(points, key=lambda point: (point.place, point.position))
     states: list[EventPointState] = []
-    for (place, at_ms), group in groupby(ordered, key=lambda point: (point.place, point.at_ms)):
-        same = list(group)
-        text = clip("; ".join(point.text for point in same))
-        states.append({"position": same[0].position, "at_ms": at_ms, "place": place, "text": text})
+    groups = groupby(sorted_points, key=lambda point: (point.place, point.at_ms))
+    for (place, at_ms), group in groups:
+        events = list(group)
+        text = clip("; ".join(point.text for point in events))
+        states.append(
+            {"position": events[0].position, "at_ms": at_ms, "place": place, "text": text}
+        )
     return states

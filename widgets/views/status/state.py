@@ -16,6 +16,7 @@ class StatusState(TypedDict):
     """Notices, and the cluster's state in words.
 
     Attributes:
+        question: The question whether to fork the run, or "".
         past: Whether an earlier moment is shown.
         unclear: Whether the line offers "Why?".
     """

@@ -1,5 +1,5 @@
-// The status line: the state of the cluster, and whether an earlier moment is shown. The whole lab
-// gets a frame then.
+// The status line, which describes the cluster's state. While an earlier moment is shown, it offers
+// a way back to the present, and puts a border around the whole lab.
 
 import { button, html, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -34,7 +34,8 @@ function startStatusLine(root, send) {
   function update(state) {
     toasts.update(state);
     setHidden(toNow, !state.past);
-    // An election changes the text several times a second; what happens is spoken by the narration.
+    // An election changes the text several times a second, so screen readers speak only alarms. The
+    // narration speaks the rest.
     setAttributes(text, {
       "aria-live": state.tone === "alarm" ? "polite" : "off",
       text: state.text,

@@ -30,7 +30,7 @@ def status_state(frame: Frame) -> StatusState:
     notice = shown_notice(frame)
     finding = finding_text(frame.check_report, notice)
     # With two runs side by side, the line must say which one it describes.
-    whose = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
+    run_prefix = "" if frame.lab.compared_run is None else f"{frame.run_name}: "
     return {
         "notice": notice,
         "confirmation": frame.lab.confirmation,
@@ -38,7 +38,7 @@ def status_state(frame: Frame) -> StatusState:
         "question": frame.lab.fork_prompt,
         "forking": {"share": fork.done, "text": fork.text} if fork else None,
         "past": frame.past and frame.can_continue,
-        "text": f"{whose}{finding}{status.text}",
+        "text": f"{run_prefix}{finding}{status.text}",
         "tone": "alarm" if finding else status.tone,
         "unclear": status.unclear,
     }
@@ -51,17 +51,17 @@ def shown_notice(frame: Frame) -> str:
     return "" if difference and notice in (violation_text(difference), difference.error) else notice
 
 
-def finding_text(checked: CheckReport, notice: str) -> str:
+def finding_text(check_report: CheckReport, notice: str) -> str:
     """A short sentence on what the checks have found so far, unless `notice` already says it."""
-    broken = [
-        visible.violation
-        for visible in checked.visible_violations
-        if visible.detected_at_position < checked.position
+    violations = [
+        report.violation
+        for report in check_report.visible_violations
+        if report.detected_at_position < check_report.position
     ]
-    if any(violation.headline() in notice for violation in broken):
+    if any(violation.headline() in notice for violation in violations):
         return ""
-    if len(broken) == 1:
-        return f"{broken[0].headline()}. "
-    if broken:
-        return f"The run violates {len(broken)} properties. "
-    return "The run has not converged. " if checked.overdue else ""
+    if len(violations) == 1:
+        return f"{violations[0].headline()}. "
+    if violations:
+        return f"The run violates {len(violations)} properties. "
+    return "The run has not converged. " if check_report.overdue else ""

@@ -1,5 +1,5 @@
-// What a person has to know or to answer: a question, the progress of a fork, an error, what was
-// done, and why a key did nothing.
+// The toasts: a question, the progress of a fork, a memory warning, an error, a confirmation, and
+// the reason why a key did nothing.
 
 import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 
@@ -29,7 +29,7 @@ function makeQuestion(send) {
     const isNew = question !== "" && question !== text.textContent;
     setAttributes(text, { text: question });
     setHidden(node, question === "");
-    // Another copy of the lab asks too, and the person may be typing in a cell by now.
+    // Take the focus only if the user is in this copy of the lab, and not typing in a cell.
     if (isNew && node.closest(".rl-lab")?.matches(":focus-within, :hover"))
       yes.focus({ preventScroll: true });
   }
@@ -72,7 +72,8 @@ function closeButton(send, name) {
     title: "Close the notice",
     class: "rl-plain",
   };
-  // Only the kernel hides it: if the same notice came again, no state might show the difference.
+  // Only the kernel hides the notice. If the browser did, the same notice could not appear again,
+  // because the state would not change.
   return button("", { ...label, onclick: () => send({ type: "Dismiss" }) }, icon("close"));
 }
 
@@ -152,7 +153,7 @@ export function makeToasts(root, send) {
   const parts = [question, forkProgress, memoryWarning, notice, confirmation, refusal];
   root.append(html("div", { class: "rl-toasts" }, ...parts.map((part) => part.node)));
   root.addEventListener("rl-refused", (/** @type {any} */ event) => refusal.show(event.detail));
-  let confirmed = "";
+  let lastConfirmation = "";
 
   /** @param {StatusState} state */
   function update(state) {
@@ -160,8 +161,8 @@ export function makeToasts(root, send) {
     forkProgress.update(state.forking);
     memoryWarning.update(state.memory_warning);
     notice.update(state.notice);
-    if (state.confirmation !== confirmed) confirmation.show(state.confirmation);
-    confirmed = state.confirmation;
+    if (state.confirmation !== lastConfirmation) confirmation.show(state.confirmation);
+    lastConfirmation = state.confirmation;
   }
 
   function stop() {

@@ -44,10 +44,10 @@ function drawLine(line, row, number, servers) {
   else setAttributes(name, { text: value.condition });
   setAttributes(text, { text: value.label, "data-absent": value.detail === null });
   setAttributes(dots, { title: STORES.holders(holders) });
-  row.cells.forEach((held, place) => {
+  row.cells.forEach((valueNumber, place) => {
     setAttributes(dots.children[place], {
-      "data-has": held === number,
-      "data-down": held === null,
+      "data-has": valueNumber === number,
+      "data-down": valueNumber === null,
     });
   });
 }

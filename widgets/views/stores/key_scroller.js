@@ -70,8 +70,8 @@ export class KeyScroller {
     this.keys = keys;
     this.first = first;
     this.length = length;
-    const below = length - first - keys.length;
-    this.rows.style.paddingBlock = `${first * this.rowPx}px ${below * this.rowPx}px`;
+    const rowsBelow = length - first - keys.length;
+    this.rows.style.paddingBlock = `${first * this.rowPx}px ${rowsBelow * this.rowPx}px`;
   }
 
   /** Puts the top row back where it was. Returns false if that row is gone. */
@@ -90,10 +90,10 @@ export class KeyScroller {
   reveal(key) {
     const row = this.rowOf(key);
     if (!row) return;
-    const least = row.offsetTop + row.offsetHeight - this.box.clientHeight;
+    const minPosition = row.offsetTop + row.offsetHeight - this.box.clientHeight;
     if (this.position > row.offsetTop) this.scrollTo(row.offsetTop);
-    else if (this.position < least) {
-      const top = this.nodes().find((it) => it === row || it.offsetTop >= least) ?? row;
+    else if (this.position < minPosition) {
+      const top = this.nodes().find((node) => node === row || node.offsetTop >= minPosition) ?? row;
       this.scrollTo(top.offsetTop);
     }
   }
@@ -104,6 +104,7 @@ export class KeyScroller {
     this.noteTop();
   }
 
+  /** Records the scroll position and the row at the top of the box. */
   noteTop() {
     this.position = this.box.scrollTop;
     this.knownSize = this.size;

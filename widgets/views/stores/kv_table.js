@@ -13,12 +13,12 @@ import { KeyScroller } from "./key_scroller.js";
 
 /** While the user scrolls, this many boxes of rows are ready on each side. */
 const BOXES_AHEAD = 3;
-/** Widths at the lab's smallest size. The first is what the head needs besides the servers. */
+/** Widths at the lab's smallest size. This one is the header without the servers' columns. */
 const TITLE_AND_FILTER_PX = 150;
 const NAMED_COLUMN_PX = 17;
 const NUMBERED_COLUMN_PX = 11;
 const LONG_PLACEHOLDER_PX = 90;
-/** What the head needs besides the servers and the text of its button, and a letter of that. */
+/** The header's width without the servers' columns and the button's text. */
 const NARROWEST_HEAD_PX = 102;
 const LETTER_PX = 6;
 
@@ -29,7 +29,7 @@ class KvTable {
   request;
   width = 0;
   /** What each key's lines were drawn from. @type {WeakMap<Element, string>} */
-  drawn = new WeakMap();
+  drawnFrom = new WeakMap();
   /** @type {Map<string, number>} */
   nodeIds = new Map();
   nextNodeId = 0;
@@ -43,13 +43,20 @@ class KvTable {
       "data-do": "filter",
       oninput: () => this.setFilter({ text: this.filter.value }),
     });
-    this.differing = button("", {
+    this.differingButton = button("", {
       "data-do": "differing",
       onclick: () => this.setFilter({ only_differing: !this.request.only_differing }),
     });
     this.names = html("span", { class: "rl-dots" });
     const title = html("b", { title: STORES.about }, STORES.title);
-    const head = html("header", { role: "none" }, this.filter, title, this.differing, this.names);
+    const head = html(
+      "header",
+      { role: "none" },
+      this.filter,
+      title,
+      this.differingButton,
+      this.names,
+    );
     this.note = html("footer", { role: "none" });
     this.scroller = new KeyScroller(this.note, () => this.askForRowsInView());
     this.refreshTabStop = shareTabStop(this.scroller.rows, "[role=button]");
@@ -134,20 +141,20 @@ class KvTable {
   drawHead() {
     const { servers, total, differing } = this.state;
     const { text, only_differing } = this.request;
-    const spare = this.width - TITLE_AND_FILTER_PX - servers.length * NAMED_COLUMN_PX;
-    const hasNames = spare >= 0;
+    const spareWidth = this.width - TITLE_AND_FILTER_PX - servers.length * NAMED_COLUMN_PX;
+    const hasNames = spareWidth >= 0;
     const column = hasNames ? NAMED_COLUMN_PX : NUMBERED_COLUMN_PX;
     setAttributes(this.region, { style: `--column: ${column}` });
     if (this.filter !== document.activeElement && this.filter.value !== text)
       this.filter.value = text;
-    const hasRoom = spare >= LONG_PLACEHOLDER_PX;
+    const hasRoom = spareWidth >= LONG_PLACEHOLDER_PX;
     setAttributes(this.filter, {
       placeholder: hasRoom ? STORES.filterKeys(total) : STORES.filter,
       title: STORES.filterKeys(total),
     });
     const label = STORES.differing(differing);
     const labelRoom = this.width - NARROWEST_HEAD_PX - servers.length * column;
-    setAttributes(this.differing, {
+    setAttributes(this.differingButton, {
       text: label.length * LETTER_PX <= labelRoom ? label : STORES.differingInShort(differing),
       "aria-label": label,
       title: STORES.aboutDiffering(differing, total),
@@ -179,8 +186,8 @@ class KvTable {
       () => this.makeRow(),
       (node, row) => {
         const source = JSON.stringify([row, servers]);
-        if (this.drawn.get(node) !== source) drawKey(node, row, servers);
-        this.drawn.set(node, source);
+        if (this.drawnFrom.get(node) !== source) drawKey(node, row, servers);
+        this.drawnFrom.set(node, source);
         setAttributes(node, { "data-latest": row.key === latest });
       },
     );
@@ -193,12 +200,12 @@ class KvTable {
    * @param {string[]} names
    */
   assignNodes(names) {
-    const before = this.nodeIds;
-    const hasMoved = !names.some((name) => before.has(name));
-    const free = hasMoved ? [...before.values()] : [];
+    const previousIds = this.nodeIds;
+    const hasMoved = !names.some((name) => previousIds.has(name));
+    const freeIds = hasMoved ? [...previousIds.values()] : [];
     this.nodeIds = new Map();
     for (const name of names) {
-      this.nodeIds.set(name, before.get(name) ?? free.shift() ?? this.nextNodeId);
+      this.nodeIds.set(name, previousIds.get(name) ?? freeIds.shift() ?? this.nextNodeId);
       this.nextNodeId += 1;
     }
   }
@@ -214,7 +221,10 @@ class KvTable {
     return node;
   }
 
-  /** A very long value arrives whole only after its key has been opened. */
+  /**
+   * Updates the open popover, because a very long value arrives in full only after its key is
+   * opened.
+   */
   drawDetail() {
     const { opened } = this.request;
     const text = this.detailOf(opened);
@@ -225,7 +235,7 @@ class KvTable {
 
   /** @param {string | null} key */
   detailOf(key) {
-    const row = this.state.keys.find((it) => it.key === key);
+    const row = this.state.keys.find((candidate) => candidate.key === key);
     return row && STORES.detail(row, this.state.servers);
   }
 

@@ -46,7 +46,7 @@ class KvTable(View):
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._keys = StoreKeys()
         self._request = FIRST_REQUEST
-        self._followed: str | None = None
+        self._followed_key: str | None = None
         self._held_until_s = 0.0
         super().__init__(run, layout=layout)
 
@@ -74,10 +74,10 @@ class KvTable(View):
         if self._keys.text != self._request["text"]:
             self._keys = StoreKeys(self._request["text"])
         is_held = frame.lab.playing and monotonic() < self._held_until_s
-        held = self._followed if is_held else None
-        state = stores_state(frame.view, self._keys, self._request, held)
-        if state["latest"] != self._followed:
-            self._followed = state["latest"]
+        held_key = self._followed_key if is_held else None
+        state = stores_state(frame.view, self._keys, self._request, held_key)
+        if state["latest"] != self._followed_key:
+            self._followed_key = state["latest"]
             self._held_until_s = monotonic() + READING_S
         return state
 
@@ -86,26 +86,26 @@ class KvTable(View):
 
 
 def stores_state(
-    view: ClusterView, keys: StoreKeys, request: KeysRequest, held: str | None = None
+    view: ClusterView, keys: StoreKeys, request: KeysRequest, held_key: str | None = None
 ) -> StoresState:
     """Bring `keys` up to date, and describe those that were requested.
 
-    The key `held` is followed in place of the latest one, if it exists. page/store_history.js
-    describes the keys for an exported page.
+    If `held_key` exists, the window follows it instead of the key that changed last. For an
+    exported page, page/store_history.js does the same job.
     """
     keys.follow(view)
-    followed = held if held is not None and keys.has(held) else keys.latest
-    listed = keys.differing if request["only_differing"] else keys.all
+    followed_key = held_key if held_key is not None and keys.has(held_key) else keys.latest
+    listed_keys = keys.differing if request["only_differing"] else keys.all
     around = request["around"]
     if around is None:
-        around = place_of(listed, followed or "")
+        around = place_of(listed_keys, followed_key or "")
     reach = min(request["reach"], MAX_REACH)
     count = 2 * reach + 1
-    first = max(0, min(around - reach, len(listed) - count))
-    window = listed[first : first + count]
+    first = max(0, min(around - reach, len(listed_keys) - count))
+    window = listed_keys[first : first + count]
     return {
         **stores_summary(view, keys),
-        "latest": followed,
+        "latest": followed_key,
         "request": request,
         "keys": [key_row(key, keys, is_opened=key == request["opened"]) for key in window],
         "first": first,
@@ -118,8 +118,12 @@ def stores_state(
 def stores_summary(view: ClusterView, keys: StoreKeys) -> StoresSummary:
     return {
         "servers": [
-            {"id": name, "applied": view.servers[name].last_applied, "condition": it.condition}
-            for name, it in keys.standings.items()
+            {
+                "id": name,
+                "applied": view.servers[name].last_applied,
+                "condition": standing.condition,
+            }
+            for name, standing in keys.standings.items()
         ],
         "latest": keys.latest,
         "remark": remark(keys),

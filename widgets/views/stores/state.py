@@ -36,7 +36,7 @@ class KeysRequest(TypedDict):
 
 
 class StoresSummary(TypedDict):
-    """What does not depend on the scroll position.
+    """The part of the stores' state that does not depend on the scroll position.
 
     Attributes:
         latest: The key that changed last. While a lab plays, it is up to a second old.

@@ -13,10 +13,10 @@ import { svg, termClass } from "../../js/nodes.js";
  * @typedef {{
  *   begin_ms: number, height: number, lanes: [string, number][], bars: Bar[], points: Point[],
  *   looks: Record<string, [Record<string, string>, string]>, glyphs: Record<string, string>,
- * }} Drawing The looks: a shape's attributes, and the colour of its text.
+ * }} Drawing Each of the `looks` is a shape's attributes and the colour of its text.
  */
 
-/** @typedef {{ unit: number, stretch: number }} Fit The factors for text, and for heights. */
+/** @typedef {{ unit: number, stretch: number }} Fit The scale of text, and that of heights. */
 
 const LETTER_PX = 6.8;
 
@@ -24,10 +24,10 @@ const LETTER_PX = 6.8;
  * @param {TimeWindow} time
  * @param {Drawing} drawing
  * @param {Fit} fit
- * @param {number} now Where the run ends, in pixels.
+ * @param {number} endX Where the run ends, in pixels.
  * @param {Bar} bar
  */
-function drawBar(time, drawing, { unit, stretch }, now, bar) {
+function drawBar(time, drawing, { unit, stretch }, endX, bar) {
   const [look, begin, end, top, height, title, labels, term, overhang] = bar;
   const left = Math.max(time.x(begin), -2);
   const right = end === null ? time.width + 2 : Math.min(time.x(end), time.width + 2);
@@ -44,9 +44,9 @@ function drawBar(time, drawing, { unit, stretch }, now, bar) {
     rx: 2,
     "data-title": title,
   });
-  const x = Math.max(left, 0) + 6 * unit; // beside the mark of a crash
+  const x = Math.max(left, 0) + 6 * unit; // This leaves room for the mark of a crash.
   const room = end === null || overhang === null ? Infinity : time.x(end + overhang);
-  const limit = Math.min(room, time.width + 2, now);
+  const limit = Math.min(room, time.width + 2, endX);
   const label = labels.find((text) => x + (text.length * LETTER_PX + 4) * unit < limit);
   if (label === undefined) return [box];
   return [
@@ -76,11 +76,11 @@ function drawPoint(time, { looks, glyphs }, fit, [look, glyph, at, y, title]) {
  * @param {TimeWindow} time
  * @param {Drawing} drawing
  * @param {Fit} fit
- * @param {number} now Where the run ends, in pixels.
+ * @param {number} endX Where the run ends, in pixels.
  */
-export function drawShapes(time, drawing, fit, now) {
+export function drawShapes(time, drawing, fit, endX) {
   return [
-    ...drawing.bars.flatMap((bar) => drawBar(time, drawing, fit, now, bar)),
+    ...drawing.bars.flatMap((bar) => drawBar(time, drawing, fit, endX, bar)),
     ...drawing.points.flatMap((point) => drawPoint(time, drawing, fit, point)),
   ];
 }
@@ -92,9 +92,9 @@ export function drawShapes(time, drawing, fit, now) {
 export function drawTicks(time, y, unit) {
   return time.ticks(unit).flatMap((ms) => {
     const text = `${ms.toLocaleString("en")} ms`;
-    const half = (text.length * LETTER_PX * unit) / 2;
-    const x = ms === 0 ? half + unit : time.x(ms);
-    if (x < half || x > time.width - half) return [];
+    const halfWidth = (text.length * LETTER_PX * unit) / 2;
+    const x = ms === 0 ? halfWidth + unit : time.x(ms);
+    if (x < halfWidth || x > time.width - halfWidth) return [];
     return [svg("text", { x, y, "text-anchor": "middle", class: "rl-timeline-tick" }, text)];
   });
 }

@@ -2,6 +2,7 @@
 
 const SHORTEST_MS = 20;
 const LABEL_PX = 90;
+/** The lengths that `roomFor` chooses from, times a power of ten. */
 const ROOMS = [1, 1.25, 1.6, 2, 2.5, 3.2, 4, 5, 6.4, 8];
 
 /** Simulated milliseconds from `begin` on, `span` long, drawn `width` pixels wide. */
@@ -40,7 +41,7 @@ export class TimeWindow {
   }
 
   /**
-   * Moves so that it shows this moment, at this share of its width if it did not show it before.
+   * Moves the window if it does not show this moment, so that it is at this share of the width.
    * @param {number} ms @param {number} share @param {number} earliest
    */
   follow(ms, share, earliest) {
@@ -49,7 +50,7 @@ export class TimeWindow {
   }
 
   /**
-   * Moves, but not out of the run.
+   * Moves the window to `begin`, but keeps it within the run.
    * @param {number} begin @param {number} earliest @param {number} latest
    */
   moveTo(begin, earliest, latest) {
@@ -57,7 +58,7 @@ export class TimeWindow {
   }
 
   /**
-   * Makes it longer or shorter, within the run. The moment at `x` stays there.
+   * Scales the window's span by `factor`, within the run. The moment at `x` stays in place.
    * @param {number} factor @param {number} x @param {number} earliest @param {number} latest
    */
   zoom(factor, x, earliest, latest) {
@@ -69,7 +70,7 @@ export class TimeWindow {
     this.moveTo(ms - (x / this.width) * this.span, earliest, latest);
   }
 
-  /** The moments to be labelled: round ones, far enough apart. @param {number} unit Of text. */
+  /** Round moments to label, far enough apart. @param {number} unit The scale of text. */
   ticks(unit) {
     return roundNumbers(
       this.begin,
@@ -80,20 +81,20 @@ export class TimeWindow {
 }
 
 /**
- * The round numbers between two numbers, at least `least` apart.
- * @param {number} low @param {number} high @param {number} least
+ * The round numbers between two numbers, at least `minStep` apart.
+ * @param {number} low @param {number} high @param {number} minStep
  */
-export function roundNumbers(low, high, least) {
-  const power = 10 ** Math.floor(Math.log10(least));
-  const step = power * ([1, 2, 5].find((factor) => factor * power >= least) ?? 10);
+export function roundNumbers(low, high, minStep) {
+  const power = 10 ** Math.floor(Math.log10(minStep));
+  const step = power * ([1, 2, 5].find((factor) => factor * power >= minStep) ?? 10);
   const first = Math.ceil(low / step);
   const count = Math.floor(high / step) - first + 1;
   return Array.from({ length: count }, (_, number) => Number(((first + number) * step).toFixed(6)));
 }
 
 /**
- * The length of time that shows a growing run: it changes rarely, so that nothing moves under the
- * pointer.
+ * A span of time that is long enough for a growing run. It grows in steps, so that the picture
+ * rarely moves under the pointer.
  * @param {number} end_ms
  */
 export function roomFor(end_ms) {

@@ -1,4 +1,4 @@
-// The timeline of a run. The kernel sends shapes and the moment; zoom and pan stay here.
+// The timeline of a run. The kernel sends shapes and the moment; the browser zooms and pans.
 
 import {
   button,
@@ -21,8 +21,10 @@ import { TimeWindow } from "./time_window.js";
 const AXIS_PX = 14;
 const MAX_STRETCH = 2.2;
 const ZOOM_STEP = 1.6;
-const FOLLOW_SHARE = 0.6; // of the width: where a moment that left the window appears again
-const REDRAW_SHARE = 0.02; // of the width: when the run has grown by this, more labels may fit
+// When the moment shown leaves the window, it reappears at this share of the width.
+const FOLLOW_SHARE = 0.6;
+// Redraw when the run has grown by this share of the width, because more labels may fit then.
+const REDRAW_SHARE = 0.02;
 
 class Timeline {
   /** @type {TimelineState} */
@@ -39,9 +41,9 @@ class Timeline {
     this.time = new TimeWindow();
     this.unit = 1;
     this.trackHeight = 0;
-    this.fitted = true; // until somebody zooms or pans
+    this.isFitted = true; // This becomes false when the user zooms or pans.
     /** @type {unknown[]} */
-    this.drawn = [];
+    this.drawnInputs = [];
     this.names = html("div", { class: "rl-timeline-names" });
     this.shapes = svg("g");
     this.future = svg("rect", { class: "rl-timeline-future", y: 0 });
@@ -58,7 +60,7 @@ class Timeline {
     );
     root.append(this.names, this.track, this.makeButtons());
     this.listen();
-    this.resizes = this.time.measure(this.track, () => {
+    this.resizeObserver = this.time.measure(this.track, () => {
       this.unit = unitOf(root);
       this.trackHeight = this.track.clientHeight;
       this.draw();
@@ -99,15 +101,16 @@ class Timeline {
   /** @param {TimelineState} state */
   update(state) {
     const drawing = /** @type {Drawing} */ (this.model.get("drawing"));
-    // another part of the run, or another run
-    const replaced = drawing.begin_ms !== this.drawing?.begin_ms;
-    const followed = replaced || this.time.shows(this.state.at_ms);
+    // A drawing that begins elsewhere shows another part of the run, or another run.
+    const isNewDrawing = drawing.begin_ms !== this.drawing?.begin_ms;
+    const shouldFollow = isNewDrawing || this.time.shows(this.state.at_ms);
     this.state = state;
     setAttributes(this.figure, { hidden: !state.has_figure });
     this.drawing = drawing;
     setAttributes(this.track, { style: `--least-height: ${drawing.height + AXIS_PX}` });
-    if (this.fitted) this.time.span = state.span_ms;
-    if (followed) this.time.follow(state.at_ms, replaced ? 0.5 : FOLLOW_SHARE, drawing.begin_ms);
+    if (this.isFitted) this.time.span = state.span_ms;
+    if (shouldFollow)
+      this.time.follow(state.at_ms, isNewDrawing ? 0.5 : FOLLOW_SHARE, drawing.begin_ms);
     this.draw();
   }
 
@@ -116,25 +119,25 @@ class Timeline {
   draw() {
     const { drawing, time } = this;
     if (!time.width || !this.state) return;
-    const now = time.x(this.state.end_ms);
+    const endX = time.x(this.state.end_ms);
     const inputs = [
       drawing,
       time.begin,
       time.span,
       time.width,
       this.height,
-      Math.round(now / (REDRAW_SHARE * time.width)),
+      Math.round(endX / (REDRAW_SHARE * time.width)),
     ];
-    if (inputs.some((input, place) => input !== this.drawn[place])) this.drawShapes(now);
-    this.drawn = inputs;
-    this.drawMoment(now);
+    if (inputs.some((input, place) => input !== this.drawnInputs[place])) this.drawShapes(endX);
+    this.drawnInputs = inputs;
+    this.drawMoment(endX);
   }
 
-  /** @param {number} now Where the run ends, in pixels. */
-  drawShapes(now) {
+  /** @param {number} endX Where the run ends, in pixels. */
+  drawShapes(endX) {
     const { drawing, time, height, unit } = this;
     const stretch = height / drawing.height;
-    setChildren(this.shapes, drawShapes(time, drawing, { unit, stretch }, now));
+    setChildren(this.shapes, drawShapes(time, drawing, { unit, stretch }, endX));
     setChildren(this.ticks, drawTicks(time, height + 11 * unit, unit));
     setAttributes(this.future, { height });
     setAttributes(this.cursor, { y2: height });
@@ -148,14 +151,14 @@ class Timeline {
   }
 
   /**
-   * What changes while nothing happens: the run's end covers what is open up to it, and the cursor
-   * moves.
-   * @param {number} now
+   * Moves the cursor, and the cover that hides unfinished bars after the run's end. Only these
+   * change while time passes without events.
+   * @param {number} endX
    */
-  drawMoment(now) {
+  drawMoment(endX) {
     const { state, time } = this;
-    const end = Math.min(Math.max(0, now), time.width);
-    // the width is rounded down
+    const end = Math.min(Math.max(0, endX), time.width);
+    // Add a pixel, because the measured width is rounded down.
     setAttributes(this.future, { x: end, width: time.width - end + 1 });
     setAttributes(this.cursor, { x1: time.x(state.at_ms), x2: time.x(state.at_ms) });
     const values = {
@@ -168,7 +171,7 @@ class Timeline {
   // ---- zoom and pan
 
   fit() {
-    this.fitted = true;
+    this.isFitted = true;
     this.time.span = this.state.span_ms;
     this.time.begin = this.drawing.begin_ms;
     this.time.follow(this.state.at_ms, FOLLOW_SHARE, this.drawing.begin_ms);
@@ -176,16 +179,16 @@ class Timeline {
   }
 
   /**
-   * The moment shown stays where it is, unless the pointer says otherwise.
+   * Zooms around the position `x`, or by default around the moment shown.
    * @param {number} factor @param {number} [x]
    */
   zoom(factor, x) {
     const { state, time } = this;
-    this.fitted = false;
-    const fixed = x ?? (time.shows(state.at_ms) ? time.x(state.at_ms) : time.width / 2);
+    this.isFitted = false;
+    const anchorX = x ?? (time.shows(state.at_ms) ? time.x(state.at_ms) : time.width / 2);
     time.zoom(
       factor,
-      fixed,
+      anchorX,
       this.drawing.begin_ms,
       Math.max(state.end_ms, this.drawing.begin_ms + state.span_ms),
     );
@@ -194,7 +197,7 @@ class Timeline {
 
   /** @param {number} begin */
   pan(begin) {
-    this.fitted = false;
+    this.isFitted = false;
     this.time.moveTo(begin, this.drawing.begin_ms, this.state.end_ms);
     this.draw();
   }
@@ -205,21 +208,21 @@ class Timeline {
   listen() {
     const { time, track } = this;
     /** @type {{ x: number, begin: number } | null} */
-    let panned = null;
+    let panStart = null;
     track.addEventListener("pointerdown", (event) => {
       if (event.button !== 0) return;
       track.setPointerCapture(event.pointerId);
-      const { x, y } = this.place(event);
-      panned = y > this.height ? { x, begin: time.begin } : null;
-      if (!panned) this.go(x);
+      const { x, y } = this.pointerPosition(event);
+      panStart = y > this.height ? { x, begin: time.begin } : null;
+      if (!panStart) this.go(x);
     });
     track.addEventListener("pointermove", (event) => {
-      const { x } = this.place(event);
+      const { x } = this.pointerPosition(event);
       if (!track.hasPointerCapture(event.pointerId)) this.showTip(event);
-      else if (panned) this.pan(panned.begin - ((x - panned.x) / time.width) * time.span);
+      else if (panStart) this.pan(panStart.begin - ((x - panStart.x) / time.width) * time.span);
       else this.go(x);
     });
-    // so that a key pressed next does not come first
+    // Send the last moment at once, so that the next key press can't overtake it.
     track.addEventListener("pointerup", () => this.flush());
     track.addEventListener("pointerleave", () => setAttributes(this.tip, { hidden: true }));
     track.addEventListener("wheel", (event) => this.turnWheel(event), { passive: false });
@@ -227,30 +230,31 @@ class Timeline {
   }
 
   /** @param {MouseEvent} event */
-  place(event) {
+  pointerPosition(event) {
     const { left, top } = this.track.getBoundingClientRect();
     return { x: event.clientX - left, y: event.clientY - top };
   }
 
-  /** At most one command a frame: a pointer moves more often. @param {number} x */
+  /** Goes to the moment at `x`, with at most one command per frame. @param {number} x */
   go(x) {
-    if (this.wanted === undefined) requestAnimationFrame(() => this.flush());
-    this.wanted = Math.min(this.state.end_ms, Math.max(0, this.time.ms(x)));
+    if (this.pendingTime === undefined) requestAnimationFrame(() => this.flush());
+    this.pendingTime = Math.min(this.state.end_ms, Math.max(0, this.time.ms(x)));
   }
 
-  /** Requests the pointer's moment if that is still to be done. */
+  /** Sends the pending request for the pointer's moment, if there is one. */
   flush() {
-    if (this.wanted === undefined) return;
-    this.send({ type: "GoToTime", at_ms: this.wanted });
-    this.wanted = undefined;
+    if (this.pendingTime === undefined) return;
+    this.send({ type: "GoToTime", at_ms: this.pendingTime });
+    this.pendingTime = undefined;
   }
 
   /**
-   * As on a map: Ctrl and the wheel, or two fingers, zoom. The wheel alone scrolls the notebook.
+   * Ctrl with the wheel, or a pinch, zooms. The wheel alone scrolls the notebook.
    * @param {WheelEvent} event
    */
   turnWheel(event) {
-    if (event.ctrlKey || event.metaKey) this.zoom(2 ** (event.deltaY / 200), this.place(event).x);
+    if (event.ctrlKey || event.metaKey)
+      this.zoom(2 ** (event.deltaY / 200), this.pointerPosition(event).x);
     else if (Math.abs(event.deltaX) > Math.abs(event.deltaY)) this.pan(this.time.ms(event.deltaX));
     else return;
     event.preventDefault();
@@ -265,10 +269,10 @@ class Timeline {
     event.preventDefault();
   }
 
-  /** Says what is under the pointer. @param {PointerEvent} event */
+  /** Describes the shape under the pointer. @param {PointerEvent} event */
   showTip(event) {
     const text = /** @type {SVGElement} */ (event.target).dataset.title;
-    const { x, y } = this.place(event);
+    const { x, y } = this.pointerPosition(event);
     const side =
       x > this.time.width / 2 ? `right: ${this.time.width - x + 12}px` : `left: ${x + 12}px`;
     const level =
@@ -281,7 +285,7 @@ class Timeline {
   }
 
   stop() {
-    this.resizes.disconnect();
+    this.resizeObserver.disconnect();
   }
 }
 

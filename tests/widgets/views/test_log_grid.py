@@ -59,8 +59,7 @@ def test_a_snapshot_is_a_block_with_its_index_term_and_size():
 
     block = first["snapshot"]
     assert (block["index"], block["term"]) == (2, 1)
-    assert block["text"].startswith("S1's snapshot to 2, term 1: 12 kB, 2 keys, 1 session.")
-    assert block["text"].endswith("(§7).")
+    assert block["text"] == Mentions("S1 … 2 … term 1 … 12 kB … 2 keys … 1 session … §7")
     assert second["snapshot"] is None
 
 
@@ -107,11 +106,8 @@ def test_the_progress_of_each_follower_is_explained():
 
     assert [row["progress_state"] for row in rows] == ["", "probe", "replicate", "snapshot"]
     assert [(row["match"], row["next"]) for row in rows] == [(None, None), (1, 5), (1, 5), (1, 5)]
-    assert all(
-        "next entry to send: 5. S1 sends " in row["progress_tooltip"]
-        and row["progress_tooltip"].endswith(").")
-        for row in rows[1:]
-    )
+    for row, source in zip(rows[1:], ["§5.3", "thesis 10.2.2", "§7"], strict=True):
+        assert row["progress_tooltip"] == Mentions(f"{row['id']} … S1 … 1 … 5 … {source}")
 
 
 def test_entries_that_show_a_violation_are_marked():
@@ -152,7 +148,7 @@ def test_the_entry_that_a_leader_lacks_is_marked_and_not_the_last_one_committed_
     cluster.heal()
     elect(cluster, "S3")
     checked = RunChecker(cluster).report_at(cluster.violations[0].evidence[-1] + 1, paused=True)
-    assert "at index 1," in cluster.violations[0].sentence
+    assert cluster.violations[0].sentence == Mentions("index 1")
     marks = evidence(cluster.view, checked, [1, 2, 3])["S1"]
     assert [index for index in marks if "Leader Completeness" in marks[index]] == ["1"]
 

@@ -27,7 +27,7 @@ from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.server_names import AnyServer, plain_name
 from raftcore.vocabulary.validation import check_server_arguments
 
-# These hold the default settings.
+# The methods take their default arguments from these two actions.
 WORKLOAD = actions.StartWorkload(0.0)
 NEMESIS = actions.StartNemesis(0.0)
 
@@ -56,7 +56,7 @@ class ActionMethods(ABC):
         """Take an action now, regardless of its `at_ms`."""
 
     @abstractmethod
-    def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
+    def _act_on_servers(self, server_actions: Sequence[ProcessAction]) -> None:
         """Take actions on different servers now, or none of them if one is refused."""
 
     @abstractmethod
@@ -96,20 +96,25 @@ class ActionMethods(ABC):
         Warns:
             UserWarning: There are too few clients for the rate.
         """
-        given = without_none(clients=clients)
+        optional_settings = without_none(clients=clients)
         if requests is not None:
-            given["requests"] = parse_commands("requests", requests, self.scenario.commands)
-        asked = actions.StartWorkload(0.0, rate=rate, read_share=read_share, keys=keys, **given)
+            optional_settings["requests"] = parse_commands(
+                "requests", requests, self.scenario.commands
+            )
+        unchecked_settings = actions.StartWorkload(
+            0.0, rate=rate, read_share=read_share, keys=keys, **optional_settings
+        )
         if workload is not None:
-            self._start_programs(asked, workload, clients)
+            self._start_programs(unchecked_settings, workload, clients)
             return
-        load = cast("actions.StartWorkload", check_action(asked))
+        settings = cast("actions.StartWorkload", check_action(unchecked_settings))
         size = len(self.server_ids)
         if clients is None:
-            load = replace(load, clients=clients_needed(load, self.config, size))
-        if warning := why_too_few_clients(load, self.config, size):
-            warnings.warn(warning, stacklevel=3)  # the caller of the decorator's wrapper
-        self._act_now(load)
+            settings = replace(settings, clients=clients_needed(settings, self.config, size))
+        if warning := why_too_few_clients(settings, self.config, size):
+            # Level 3 is the user's line, since public_class wraps this method.
+            warnings.warn(warning, stacklevel=3)
+        self._act_now(settings)
 
     def stop_workload(self) -> None:
         """Stop the workload and end its programs. Commands that were submitted still finish."""
@@ -136,8 +141,10 @@ class ActionMethods(ABC):
             duration_ms: How long a fault lasts; by default half of `every_ms`.
             leader_share: The probability that a fault aims at the leader, not at another server.
         """
-        unchecked = cast("tuple[actions.FaultKind, ...]", kinds)
-        self._act_now(actions.StartNemesis(0.0, unchecked, every_ms, duration_ms, leader_share))
+        unchecked_kinds = cast("tuple[actions.FaultKind, ...]", kinds)
+        self._act_now(
+            actions.StartNemesis(0.0, unchecked_kinds, every_ms, duration_ms, leader_share)
+        )
 
     def stop_nemesis(self) -> None:
         """Stop the nemesis, and repair its current fault."""

@@ -1,9 +1,7 @@
 """Applies actions to the simulated cluster.
 
-An action that is not possible now raises an error and changes nothing.
-
-Values that are never possible were refused before (`check_action`): names are valid here, and
-numbers are floats.
+An action that is not possible now raises an error and changes nothing. `check_action` has already
+refused values that are never possible, so here all names are valid and all numbers are floats.
 """
 
 import itertools
@@ -100,9 +98,9 @@ def apply_crash(world: SimWorld, action: act.Crash) -> None:
 
 @applies(act.Restart)
 def apply_restart(world: SimWorld, action: act.Restart) -> None:
-    old = check_process_action(world, action)
+    server = check_process_action(world, action)
     world.emit_action(action)
-    world.restart_server(old.id)
+    world.restart_server(server.id)
 
 
 @applies(act.Pause)
@@ -173,7 +171,7 @@ def apply_set_link(world: SimWorld, action: act.SetLink) -> None:
             "one end must be a server"
         )
     for name in filter(is_client_name, (action.source, action.target)):
-        world.client(name)
+        world.client(name)  # creates the client if it is new
     link = replace(
         world.network.link(action.source, action.target),
         **given_fields(action, Link.__struct_fields__),
@@ -187,15 +185,15 @@ def apply_partition(world: SimWorld, action: act.Partition) -> None:
     for name in itertools.chain(*action.groups):
         world.check_address(name)
     for name in filter(is_client_name, itertools.chain(*action.groups)):
-        world.client(name)
+        world.client(name)  # creates the client if it is new
     group_of = dict.fromkeys(world.server_ids, -1)  # the omitted servers form one more group
     for number, group in enumerate(action.groups):
         for name in group:
             group_of[name] = number
     world.emit_action(action)
-    # a client's links change only if it is named now, or if an earlier action changed them
-    named_before = {name for ends in world.network.changed_links() for name in ends}
-    clients = sorted(world.clients.keys() & (group_of.keys() | named_before))
+    # A client's links change only if this partition names it, or an earlier action changed them.
+    ends_of_changed_links = {name for ends in world.network.changed_links() for name in ends}
+    clients = sorted(world.clients.keys() & (group_of.keys() | ends_of_changed_links))
     for source, target in _links(world.server_ids, clients):
         has_omitted_client = source not in group_of or target not in group_of
         up = has_omitted_client or group_of[source] == group_of[target]
@@ -245,7 +243,7 @@ def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
 @applies(act.Submit)
 def apply_submit(world: SimWorld, action: act.Submit) -> SubmittedCommand:
     if action.through is not None:
-        world.server(action.through)
+        world.server(action.through)  # raises if there is no such server
     world.emit_action(action)
     return world.client(action.client).submit(action.command, action.through)
 
@@ -253,7 +251,7 @@ def apply_submit(world: SimWorld, action: act.Submit) -> SubmittedCommand:
 @applies(act.SwapRules)
 def apply_swap_rules(world: SimWorld, action: act.SwapRules) -> None:
     if action.server is not None:
-        world.server(action.server)
+        world.server(action.server)  # raises if there is no such server
     if action.server is None or world.rules.node_of(action.server):
         world.require_built_in("use different rules")
     rules = world.rules.table(action.rules)
@@ -270,8 +268,8 @@ def apply_start_workload(world: SimWorld, action: act.StartWorkload) -> None:
     if world.stop_workload:
         world.stop_workload()
     world.programs = []
-    start = ProgramWorkload if action.programs else Workload
-    world.stop_workload = start(world, action, partial(apply_action, world)).stop
+    workload_type = ProgramWorkload if action.programs else Workload
+    world.stop_workload = workload_type(world, action, partial(apply_action, world)).stop
 
 
 @applies(act.StopWorkload)
@@ -308,9 +306,9 @@ def apply_create_server(world: SimWorld, action: act.CreateServer) -> None:
     world.require_built_in("change its membership")
     name = action.server
     is_new = name not in world.servers
-    if not is_new and (why := why_name_is_taken(world, name)):
+    if not is_new and (reason := why_name_is_taken(world, name)):
         raise ControlError(
-            f"{name} already exists and can't be replaced: {why}; choose another name, for "
+            f"{name} already exists and can't be replaced: {reason}; choose another name, for "
             f"example S{len(world.servers) + 1}"
         )
     if is_new and len(world.servers) == MAX_SERVERS:
@@ -326,7 +324,7 @@ def apply_create_server(world: SimWorld, action: act.CreateServer) -> None:
 @applies(act.ChangeMembership)
 def apply_change_membership(world: SimWorld, action: act.ChangeMembership) -> None:
     for name in (*action.voters, *action.learners):
-        world.server(name)
+        world.server(name)  # raises if there is no such server
     leader = world.leader_for_change(action.configuration)
     _check_inbox(leader)
     world.emit_action(action)
@@ -394,10 +392,10 @@ def apply_set_disk(world: SimWorld, action: act.SetDisk) -> None:
 @applies(act.FlipBit)
 def apply_flip_bit(world: SimWorld, action: act.FlipBit) -> None:
     name = world.server(action.server).id
-    what = world.disks[name].flip_bit(world.disk_stream(name))
+    description = world.disks[name].flip_bit(world.disk_stream(name))
     world.emit_action(action)
     if world.emit:
-        world.emit(DiskDamaged(world.now_ms, name, what))
+        world.emit(DiskDamaged(world.now_ms, name, description))
 
 
 def _connect_or_cut(world: SimWorld, source: Address, target: Address, up: bool) -> None:

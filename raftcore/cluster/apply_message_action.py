@@ -11,44 +11,44 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def apply_drop_message(world: SimWorld, action: act.DropMessage) -> None:
-    flight = _message(world, action)
+    flight = _find_message(world, action)
     world.emit_action(action)
     world.network.take(flight)
     world.network.drop(flight, Reason.LOST)
 
 
 def apply_duplicate_message(world: SimWorld, action: act.DuplicateMessage) -> None:
-    flight = _message(world, action)
+    flight = _find_message(world, action)
     world.emit_action(action)
     world.network.duplicate(flight)
 
 
 def apply_hold_message(world: SimWorld, action: act.HoldMessage) -> None:
-    flight = _flying_message(world, action)
+    flight = _find_unheld_message(world, action)
     world.emit_action(action)
     world.network.hold(flight)
 
 
 def apply_release_message(world: SimWorld, action: act.ReleaseMessage) -> None:
-    flight = _message(world, action)
+    flight = _find_message(world, action)
     world.emit_action(action)
     world.network.release(flight)
 
 
 def apply_delay_message(world: SimWorld, action: act.DelayMessage) -> None:
-    flight = _flying_message(world, action)
+    flight = _find_unheld_message(world, action)
     world.emit_action(action)
     world.network.delay(flight, action.by_ms)
 
 
-def _flying_message(world: SimWorld, action: act.MessageAction) -> MessageSent:
+def _find_unheld_message(world: SimWorld, action: act.MessageAction) -> MessageSent:
     """The message that the action names. Raises ControlError if it is held or has arrived."""
     if action.message in world.network.held:
         raise ControlError(f"message {action.message} is already held; release it, or drop it")
-    return _message(world, action)
+    return _find_message(world, action)
 
 
-def _message(world: SimWorld, action: act.MessageAction) -> MessageSent:
+def _find_message(world: SimWorld, action: act.MessageAction) -> MessageSent:
     """The message that the action names. Raises ControlError if it has arrived."""
     if not world.network.has_ids:
         raise ControlError(
@@ -58,26 +58,26 @@ def _message(world: SimWorld, action: act.MessageAction) -> MessageSent:
     flight = world.network.find(action.message)
     if flight is None:
         raise ControlError(
-            f"{_what_happened(world, action.message)}; view.messages lists those that have not "
+            f"{_describe_fate(world, action.message)}; view.messages lists those that have not "
             "arrived yet"
         )
     return flight
 
 
-def _what_happened(world: SimWorld, message: int) -> str:
-    if message > world.network.last_id:
-        return f"there is no message {message} yet"
+def _describe_fate(world: SimWorld, message_id: int) -> str:
+    if message_id > world.network.last_id:
+        return f"there is no message {message_id} yet"
     for event in reversed(world.trace or ()):
-        if isinstance(event, MessageDelivered | MessageDropped) and event.id == message:
+        if isinstance(event, MessageDelivered | MessageDropped) and event.id == message_id:
             if isinstance(event, MessageDelivered):
-                how = "was delivered"
+                fate = "was delivered"
             else:
-                how = f"was dropped ({event.reason.value})"
+                fate = f"was dropped ({event.reason.value})"
             return (
-                f"message {message} from {event.source} to {event.target} {how} at "
+                f"message {message_id} from {event.source} to {event.target} {fate} at "
                 f"{event.at_ms:,.0f} ms"
             )
-    return f"message {message} is no longer in flight"
+    return f"message {message_id} is no longer in flight"
 
 
 MESSAGE_HANDLERS: Mapping[type, Callable[[SimWorld, Any], None]] = {

@@ -62,7 +62,8 @@ class Client(Named):
 
         A generator that you keep in a variable stays with its run, also after Undo in a lab.
         """
-        # Not the stream of a program with this name: a replay would not repeat these draws.
+        # A client program with this name has a separate stream. A replay does not repeat the
+        # caller's draws, so sharing one would change the program's numbers.
         simulation = self._current_simulation()
         with simulation.lock:
             return simulation.world.stream(f"{self._id} caller")
@@ -154,21 +155,21 @@ class Client(Named):
         simulation = self._current_simulation()
         with simulation.own_clock():
             with simulation.one_gesture() as gesture:
-                submitted = simulation.submit(command, client=self._id)
-            answer = self._finish(simulation, submitted)
+                operation = simulation.submit(command, client=self._id)
+            answer = self._finish(simulation, operation)
             while retry := next_cas(answer):
                 with simulation.one_gesture(resume=gesture):
-                    submitted = simulation.submit(retry, client=self._id)
-                answer = self._finish(simulation, submitted)
+                    operation = simulation.submit(retry, client=self._id)
+                answer = self._finish(simulation, operation)
         return bool(result_of(answer))
 
     def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
         simulation = self._current_simulation()
         with simulation.own_clock():
-            submitted = simulation.submit(command, client=self._id, through=through)
-            return self._finish(simulation, submitted)
+            operation = simulation.submit(command, client=self._id, through=through)
+            return self._finish(simulation, operation)
 
-    def _finish(self, simulation: Simulation, submitted: SubmittedCommand) -> Completed:
-        answer = simulation.finish(submitted)
+    def _finish(self, simulation: Simulation, operation: SubmittedCommand) -> Completed:
+        answer = simulation.finish(operation)
         require_same_run(simulation, self._current_simulation())
         return answer

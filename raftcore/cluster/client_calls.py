@@ -1,4 +1,4 @@
-"""What simulated and live clients share: arguments become commands, and answers become results."""
+"""Turns arguments into commands and answers into results, for both simulated and live clients."""
 
 from typing import Any
 
@@ -40,7 +40,7 @@ def get_command(key: str, default: object, mode: ReadMode | str | None) -> Get:
     try:
         return Get(key, ReadMode(str(mode).lower().replace("_", " ")))
     except ValueError:
-        modes = ", ".join(repr(known.value) for known in ReadMode)
+        modes = ", ".join(repr(read_mode.value) for read_mode in ReadMode)
         raise CommandError(f"{short_repr(mode)} is not a read mode; give one of {modes}") from None
 
 
@@ -51,10 +51,11 @@ def cas_command(key: str, expected: object, value: object) -> Cas:
 
 
 def next_cas(answer: Completed) -> Cas | None:
-    """The command with which a client's `cas` goes on, or None if this answer is its result.
+    """The next command that a client's `cas` must send, or None if this answer is final.
 
-    An expected None matches an absent key and a stored None, but a command expects only one of
-    them. If it finds the other, it has changed nothing, so the client can safely expect that one.
+    For the user, `expected=None` matches both an absent key and a stored None, but a Cas command
+    expects only one of the two. If it finds the other, it has changed nothing, so the client can
+    safely retry with what it found.
     """
     command = answer.command
     if answer.ok is not False or not isinstance(command, Cas):

@@ -54,28 +54,28 @@ class ClientOperation:
         self._submission = Submission(current_simulation(), command, client, through)
 
     @property
-    def _submitted(self) -> SubmittedCommand:
+    def _state(self) -> SubmittedCommand:
         return self._submission.state_in(self._current_simulation()) or self._submission.unsent
 
     @property
     def _is_undone(self) -> bool:
-        return self._submitted is self._submission.unsent
+        return self._state is self._submission.unsent
 
     def __repr__(self) -> str:
-        command = self._submitted.command
+        command = self._state.command
         if self._is_undone:
             return f"<{short_command(command)} by {self._client}: undone>"
-        answer = self._submitted.answer
-        state = f"outcome {self.outcome} after {self.duration_ms:,.0f} ms"
+        answer = self._state.answer
+        status = f"outcome {self.outcome} after {self.duration_ms:,.0f} ms"
         if answer and answer.ok:
-            state += f", result {short_repr(result_of(answer))}"
+            status += f", result {short_repr(result_of(answer))}"
         elif answer and answer.value and isinstance(command, Call):
-            state += f": {short_repr(answer.value, show=str)}"
-        return f"<{short_command(command)} by {self._client}: {state}>"
+            status += f": {short_repr(answer.value, show=str)}"
+        return f"<{short_command(command)} by {self._client}: {status}>"
 
     def done(self) -> bool:
         """Whether the client has an answer or has given up, or it was undone. No time passes."""
-        return self._is_undone or self._submitted.answer is not None
+        return self._is_undone or self._state.answer is not None
 
     def result(self) -> Any:
         """Run the cluster until the operation is done, and return what a client would return.
@@ -88,13 +88,13 @@ class ClientOperation:
             ControlError: The operation was undone.
         """
         simulation = self._current_simulation()
-        submitted = self._submission.state_in(simulation)
-        if submitted is None:
+        state = self._submission.state_in(simulation)
+        if state is None:
             raise ControlError(
-                f"{short_command(self._submitted.command)} was undone: it is not part of the run "
+                f"{short_command(self._state.command)} was undone: it is not part of the run "
                 "that the lab has switched to; submit it again"
             )
-        answer = simulation.finish(submitted)
+        answer = simulation.finish(state)
         require_same_run(simulation, self._current_simulation())
         return result_of(answer)
 
@@ -108,19 +108,19 @@ class ClientOperation:
     @property
     def sequence_num(self) -> int:
         """The number of this command among those of its client."""
-        return self._submitted.sequence_num
+        return self._state.sequence_num
 
     @property
     def command(self) -> str:
         """The whole command, such as "SET x 1"."""
-        return format_command(self._submitted.command)
+        return format_command(self._state.command)
 
     @property
     def outcome(self) -> str:
         """First "unsent" or "pending", and in the end "ok", "failed", "unknown" or "undone"."""
         if self._is_undone:
             return "undone"
-        answer = self._submitted.answer
+        answer = self._state.answer
         if answer is None:
             return "unsent" if self.called_at_ms is None else "pending"
         return OUTCOMES[answer.ok]
@@ -133,23 +133,23 @@ class ClientOperation:
     @property
     def attempts(self) -> int | None:
         """How often the client sent the command, or None until it is done."""
-        answer = self._submitted.answer
+        answer = self._state.answer
         return answer.attempts if answer else None
 
     @property
     def submitted_at_ms(self) -> float:
         """When the client was given the command."""
-        return self._submitted.submitted_at_ms
+        return self._state.submitted_at_ms
 
     @property
     def called_at_ms(self) -> float | None:
         """When the client began it, or None while it waits for earlier commands."""
-        return self._submitted.called_at_ms
+        return self._state.called_at_ms
 
     @property
     def returned_at_ms(self) -> float | None:
         """When the client got the answer or gave up, or None until then."""
-        answer = self._submitted.answer
+        answer = self._state.answer
         return answer.at_ms if answer else None
 
     @property
@@ -167,7 +167,7 @@ class ClientOperation:
         """How long the operation lasted, or has lasted so far; 0 if it was undone."""
         if self._is_undone:
             return 0.0
-        answer = self._submitted.answer
+        answer = self._state.answer
         until_ms = answer.at_ms if answer else self._current_simulation().world.now_ms
         return until_ms - self.submitted_at_ms
 
@@ -186,10 +186,10 @@ class ClientOperation:
     @property
     def read_index(self) -> Index | None:
         """The last applied index that a read saw."""
-        answer = self._submitted.answer
+        answer = self._state.answer
         if answer is None or not answer.ok or not isinstance(answer.command, Get):
             return None
-        # a session answers the retry of a read with what its first entry saw
+        # A session answers a retried read with the value that the read's first entry saw.
         retries = [event.index for event in self._entries().applied if event.repeated]
         return self.index if answer.index in retries else answer.index
 
@@ -208,7 +208,8 @@ class ClientOperation:
 
     def _entries(self) -> _Entries:
         simulation = self._current_simulation()
-        if self._submission.state_in(simulation) is None:  # another command may have its number
+        # The command was undone, and another one may have its sequence number now.
+        if self._submission.state_in(simulation) is None:
             return _Entries([], [], [])
         checks = simulation.checks
         if not checks.is_enabled:
@@ -220,28 +221,30 @@ class ClientOperation:
             state = checks.update_monitor().state
             indexes = state.committed_indexes(self._client, self.sequence_num)
             store = state.reference_kv
-            applied = [store.applied[index] for index in indexes if index < len(store.applied)]
+            applied_events = [
+                store.applied[index] for index in indexes if index < len(store.applied)
+            ]
             calls = [store.calls[index] for index in indexes if index in store.calls]
-            return _Entries(indexes, applied, calls)
+            return _Entries(indexes, applied_events, calls)
 
     # ---- the parts of the command
 
     @property
     def operation(self) -> str:
         """The kind of command, such as "set", or "call" for one of your own."""
-        return str(command_columns(self._submitted.command)["operation"])
+        return str(command_columns(self._state.command)["operation"])
 
     @property
     def key(self) -> str | None:
         """The key of a built-in command."""
-        return command_columns(self._submitted.command).get("key")
+        return command_columns(self._state.command).get("key")
 
     @property
     def function(self) -> str | None:
         """The name of a command of your own, such as "TRANSFER"."""
-        return command_columns(self._submitted.command).get("function")
+        return command_columns(self._state.command).get("function")
 
     @property
     def arguments(self) -> list[Any] | None:
         """The values that a command of your own was called with."""
-        return command_columns(self._submitted.command).get("arguments")
+        return command_columns(self._state.command).get("arguments")

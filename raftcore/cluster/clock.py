@@ -9,10 +9,10 @@ from typing import Any, TypeAlias, TypeVar
 T = TypeVar("T")
 
 NEVER = (inf, 0, print, None)
-"""A sentinel at the end of every queue, so it is never empty."""
+"""A call that is never due. It stays at the end of the queue, which is thus never empty."""
 
 
-Planned: TypeAlias = tuple[float, int, Callable[[Any], None], Any]
+ScheduledCall: TypeAlias = tuple[float, int, Callable[[Any], None], Any]
 """A call in the queue: its time, its number, the function, and its argument."""
 
 
@@ -22,28 +22,28 @@ class VirtualClock:
     `now_ms` is in simulated milliseconds since the start of the run.
     """
 
-    __slots__ = ("_is_stopped", "now_ms", "planned", "queue")
+    __slots__ = ("_is_stopped", "call_count", "now_ms", "queue")
 
     def __init__(self) -> None:
         self.now_ms = 0.0
-        self.queue: list[Planned] = [NEVER]
+        self.queue: list[ScheduledCall] = [NEVER]
         """A heap of the calls to come. The transport also pushes to it directly, for speed."""
         self._is_stopped = False
-        self.planned = 0
+        self.call_count = 0
         """The number of calls scheduled so far. Calls for the same time are made in this order."""
 
-    def call_at(self, at_ms: float, act: Callable[[T], None], subject: T) -> None:
-        """Schedule `act(subject)` at `at_ms`, which is not before now."""
-        self.planned += 1
-        heappush(self.queue, (at_ms, self.planned, act, subject))
+    def call_at(self, at_ms: float, function: Callable[[T], None], argument: T) -> None:
+        """Schedule `function(argument)` at `at_ms`, which is not before now."""
+        self.call_count += 1
+        heappush(self.queue, (at_ms, self.call_count, function, argument))
 
-    def call_after(self, delay_ms: float, act: Callable[[T], None], subject: T) -> None:
-        """Schedule `act(subject)` in `delay_ms`."""
-        self.planned += 1
-        heappush(self.queue, (self.now_ms + delay_ms, self.planned, act, subject))
+    def call_after(self, delay_ms: float, function: Callable[[T], None], argument: T) -> None:
+        """Schedule `function(argument)` in `delay_ms`."""
+        self.call_count += 1
+        heappush(self.queue, (self.now_ms + delay_ms, self.call_count, function, argument))
 
-    def cancel(self, planned: Planned) -> None:
-        self.queue.remove(planned)
+    def cancel(self, call: ScheduledCall) -> None:
+        self.queue.remove(call)
         heapify(self.queue)
 
     @property
@@ -61,8 +61,8 @@ class VirtualClock:
         for _ in repeat(None, limit):
             if queue[0][0] > until_ms:
                 return True
-            self.now_ms, _, act, subject = heappop(queue)
-            act(subject)
+            self.now_ms, _, function, argument = heappop(queue)
+            function(argument)
             if self._is_stopped:
                 break
         return False

@@ -2,8 +2,9 @@
 
 Time passes only in `run_for`, `run_to`, `run_until`, `step` and a client's commands.
 
-A cluster is a handle: all that belongs to its run is in one `Simulation`, and a lab points the
-cluster at another with `switch_run`. So clients, servers and recordings refer to the cluster.
+A cluster is a handle: the whole state of its run is in one `Simulation`, and a lab can point the
+cluster at another with `switch_run`, as for Undo. Clients, servers and recordings refer to the
+cluster and not to the simulation, so that they follow such a switch.
 
 A lab's thread and a notebook cell may use the same cluster: one lock, held for a few milliseconds
 at a time, puts their actions in order. Only one of them advances the clock (`own_clock`).
@@ -40,7 +41,7 @@ from raftcore.cluster.cluster_checks import CheckLevel, new_trace
 from raftcore.cluster.codegen import as_code, as_test
 from raftcore.cluster.fork_point import ForkPoint, has_same_past
 from raftcore.cluster.program_state import describe_waits
-from raftcore.cluster.run_relations import RunRelations, living
+from raftcore.cluster.run_relations import RunRelations, live_targets
 from raftcore.cluster.servers import Servers
 from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
 from raftcore.cluster.simulation import Simulation, scenario_requests
@@ -101,7 +102,7 @@ PROGRAM_POLL_MS = 10.0
 """How often `run_until_finished` looks at the client programs."""
 
 REPR_WAIT_S = 0.5
-"""How long `repr` waits for another thread's step, before it leaves out what that may change."""
+"""How long `repr` waits for the run's lock. Without it, the leader and violations are left out."""
 
 
 @public_class
@@ -275,9 +276,9 @@ class Cluster(ActionMethods, RunHandle):
             logs=scenario.logs,
             term=scenario.term,
         )
-        custom = cluster.scenario.commands
-        parsed = [parse_action(action, custom) for action in scenario.actions]
-        scenario = replace(scenario, actions=tuple(map(check_action, parsed)))
+        custom_commands = cluster.scenario.commands
+        parsed_actions = [parse_action(action, custom_commands) for action in scenario.actions]
+        scenario = replace(scenario, actions=tuple(map(check_action, parsed_actions)))
         simulation_of(cluster).repeat(scenario_requests(scenario))
         return cluster
 
@@ -309,8 +310,8 @@ class Cluster(ActionMethods, RunHandle):
             ConfigError: The address or the caption is invalid.
             ControlError: The run uses your own functions or nodes, is too large, or has no trace.
         """
-        given: object = site
-        if not isinstance(given, str) or not re.fullmatch(r"[^\s#?]+", given):
+        unchecked_site: object = site
+        if not isinstance(unchecked_site, str) or not re.fullmatch(r"[^\s#?]+", unchecked_site):
             raise ConfigError(
                 f"site={short_repr(site)} must be the address of the site's front page, "
                 'such as "https://example.org/raft/"'
@@ -329,19 +330,19 @@ class Cluster(ActionMethods, RunHandle):
             FileError: The link is damaged, or comes from another version of the lab.
             UnknownRulesError: The link names a rule that is not part of `raftcore`.
         """
-        shared = SharedRun.read(url)
-        past = shared.scenario.until(shared.at_ms)
-        checks: CheckLevel = "full" if shared.full_checks else True
+        shared_run = SharedRun.read(url)
+        past = shared_run.scenario.until(shared_run.at_ms)
+        checks: CheckLevel = "full" if shared_run.full_checks else True
         cluster = cls.from_scenario(replace(past, actions=()), checks=checks)
-        requests = scenario_requests(shared.scenario, shared.at_ms)
+        requests = scenario_requests(shared_run.scenario, shared_run.at_ms)
         try:
             # a rule's error may have ended the run at this moment
             with suppress(RuleError):
                 simulation_of(cluster).repeat(requests[: len(past.actions)])
-                cluster.run_to(shared.at_ms)
+                cluster.run_to(shared_run.at_ms)
         except ControlError as error:
             raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
-        if trace_digest(cluster.trace, shared.at_ms) != shared.digest:
+        if trace_digest(cluster.trace, shared_run.at_ms) != shared_run.digest:
             raise FileError(f"{OTHER_VERSION}: its run would be different here")
         for request in requests[len(past.actions) :]:
             with simulation_of(cluster).one_gesture(resume=request.gesture):
@@ -388,7 +389,7 @@ class Cluster(ActionMethods, RunHandle):
     @property
     def forks(self) -> "tuple[Cluster, ...]":
         """The forks of this run that are still referenced, by fork time and then by creation."""
-        forks = [_cluster_of(fork) for fork in living(self._simulation.relations.forks)]
+        forks = [_cluster_of(fork) for fork in live_targets(self._simulation.relations.forks)]
         forks.sort(key=lambda fork: fork.origin.at_ms if fork.origin else 0.0)
         return tuple(forks)
 
@@ -491,8 +492,10 @@ class Cluster(ActionMethods, RunHandle):
         If a Raft reports only whether it leads, these are the running servers that don't.
         """
         with self._lock:
-            running = [server for server in self._world.servers.values() if server.alive]
-            return tuple(server.id for server in running if server.node.state.role is FOLLOWER)
+            running_servers = [server for server in self._world.servers.values() if server.alive]
+            return tuple(
+                server.id for server in running_servers if server.node.state.role is FOLLOWER
+            )
 
     @property
     def totals(self) -> Totals:
@@ -532,10 +535,11 @@ class Cluster(ActionMethods, RunHandle):
 
         with self._lock:
             if self._recording is None:
-                # a lock belongs to one run, so only a cluster that stays with its run can offer it
-                paused = self._lock if self._fixed() is self else nullcontext()
+                # A lock belongs to one run. So the recording gets it only from a fixed cluster,
+                # which a lab never points at another run.
+                pause_context = self._lock if self._fixed() is self else nullcontext()
                 self._recording = Recording(
-                    self, find_violations=self._recorded_violations, paused=paused
+                    self, find_violations=self._recorded_violations, paused=pause_context
                 )
             return self._recording
 
@@ -614,10 +618,10 @@ class Cluster(ActionMethods, RunHandle):
                     f"fork(at_ms={at_ms:.13g}) creates a run that continues from there"
                 )
             relations = simulation.relations
-            with unattended() if relations.replayed else nullcontext():
+            with unattended() if relations.replay_parent else nullcontext():
                 simulation.run_to(max(at_ms, simulation.world.now_ms))
-            if relations.replayed and relations.origin and relations.origin.at_ms == at_ms:
-                self._complete_fork(relations.replayed)
+            if relations.replay_parent and relations.origin and relations.origin.at_ms == at_ms:
+                self._complete_fork(relations.replay_parent)
         require_same_run(simulation, self._simulation)
 
     def _complete_fork(self, parent: "Cluster") -> None:
@@ -625,23 +629,26 @@ class Cluster(ActionMethods, RunHandle):
         self._check_past(parent)
         if self._simulation.has_trace:
             self.trace.inherit_replayed(parent.trace)
-        self._simulation.relations.replayed = None
+        self._simulation.relations.replay_parent = None
 
     def _check_past(self, parent: "Cluster") -> None:
         """Raise RuleError if this fork differs from its origin. Only custom code can cause that."""
-        original = simulation_of(parent)
-        with original.lock:  # another thread may be running it
-            commands = self._world.commands.differing_from(original.world.commands)
-        if commands:  # other custom code may have given them different entries
-            others = self._world.custom_rules | self._rules.program_code()
-            raise RuleError(different_past_message(others | commands))
-        custom = self._world.custom_rules | self._rules.application_code()
-        if not custom or not self._simulation.has_trace:
+        parent_simulation = simulation_of(parent)
+        with parent_simulation.lock:  # another thread may be running it
+            differing_commands = self._world.commands.differing_from(
+                parent_simulation.world.commands
+            )
+        # The cause may also be other custom code, which gave these commands different entries.
+        if differing_commands:
+            other_code = self._world.custom_rules | self._rules.program_code()
+            raise RuleError(different_past_message(other_code | differing_commands))
+        custom_code = self._world.custom_rules | self._rules.application_code()
+        if not custom_code or not self._simulation.has_trace:
             return
         if not has_same_past(self.trace, parent.trace, self.now_ms):
             repeat = partial(repeat_run, parent.scenario, self.now_ms)
             raise RuleError(
-                nondeterministic_node(self._rules, repeat) or different_past_message(custom)
+                nondeterministic_node(self._rules, repeat) or different_past_message(custom_code)
             )
 
     def step(self) -> bool:
@@ -692,9 +699,9 @@ class Cluster(ActionMethods, RunHandle):
         simulation = self._simulation
 
         def is_reached_in_this_run() -> object:
-            result = is_reached()
+            has_reached = is_reached()
             require_same_run(simulation, self._simulation)
-            return result
+            return has_reached
 
         with simulation.own_clock():
             simulation.run_until(is_reached_in_this_run, name, limit_ms, after, runs_to_limit)
@@ -743,10 +750,10 @@ class Cluster(ActionMethods, RunHandle):
                     f"{short_repr(client)} is not a client with a program; choose from "
                     f"{', '.join(names)}"
                 )
-        awaited = [program for program in programs if program.client in (clients or names)]
+        awaited_programs = [program for program in programs if program.client in (clients or names)]
         end_ms = self.now_ms + limit_ms
         # the end of a program is not an event, so run_until would not notice it
-        while any(program.is_unfinished for program in awaited):
+        while any(program.is_unfinished for program in awaited_programs):
             if self.now_ms >= end_ms:
                 raise ConditionNotReached(
                     f"the client programs have not finished after {precise_time(limit_ms)}: "
@@ -811,16 +818,16 @@ class Cluster(ActionMethods, RunHandle):
         self, settings: actions.StartWorkload, programs: AnyPrograms, clients: int | None
     ) -> None:
         with self._lock:
-            known, names = name_programs(programs, self._world.rules.programs)
+            programs_by_name, names = name_programs(programs, self._world.rules.programs)
             settings = replace(settings, programs=names)
             if clients is None:
                 clients = clients_needed(settings, self.config, len(self.server_ids))
             action = check_action(replace(settings, clients=clients))
-            self._world.rules = replace(self._world.rules, programs=known)
+            self._world.rules = replace(self._world.rules, programs=programs_by_name)
         self._act_now(action)
 
-    def _act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
-        self._simulation.act_on_servers(planned)
+    def _act_on_servers(self, server_actions: Sequence[ProcessAction]) -> None:
+        self._simulation.act_on_servers(server_actions)
 
     def partition(self, *groups: "Iterable[AnyServer]") -> None:
         """Split the network, so that messages pass only within each group.
@@ -847,10 +854,10 @@ class Cluster(ActionMethods, RunHandle):
         """Reconnect a link that was cut, in both directions."""
         self._set_both(one, other, up=True)
 
-    def _set_both(self, one: AnyServer, other: AnyServer, up: bool) -> None:
+    def _set_both(self, one_end: AnyServer, other_end: AnyServer, up: bool) -> None:
         with self._simulation.one_gesture():
-            self.set_link(one, other, up=up)
-            self.set_link(other, one, up=up)
+            self.set_link(one_end, other_end, up=up)
+            self.set_link(other_end, one_end, up=up)
 
     def swap_rules(self, rules: Rules, server: ServerId | None = None) -> None:
         """Replace the rules of a running cluster, starting with the next message.
@@ -922,18 +929,21 @@ class Cluster(ActionMethods, RunHandle):
                 change now.
         """
         with self._simulation.one_gesture("add a server"):
-            current = self._world.configuration
-            if isinstance(server, str) and server in current.voters:
+            configuration = self._world.configuration
+            if isinstance(server, str) and server in configuration.voters:
                 raise ControlError(
-                    f"{server} is already a voter; the voters are {', '.join(current.voters)}"
+                    f"{server} is already a voter; the voters are {', '.join(configuration.voters)}"
                 )
-            # otherwise a refusal would leave a new server behind
-            self._world.leader_for_change(Configuration((*current.voters, "a new server")))
+            # Check first that the leader would accept, since a later refusal would leave a new
+            # server behind.
+            self._world.leader_for_change(Configuration((*configuration.voters, "a new server")))
             if isinstance(server, str) and server in self._world.servers:
                 name = server
             else:
                 name = self.create_server(server)
-            self.change_membership({*current.voters, name}, set(current.learners) - {name})
+            self.change_membership(
+                {*configuration.voters, name}, set(configuration.learners) - {name}
+            )
             return name
 
     def remove_server(self, server: "AnyServer") -> None:
@@ -944,13 +954,15 @@ class Cluster(ActionMethods, RunHandle):
         """
         name = plain_name(server)
         with self._lock:
-            current = self._world.configuration
+            configuration = self._world.configuration
             self._world.server(name)
-            if name not in current.members:
+            if name not in configuration.members:
                 raise ControlError(
-                    f"{name} is not a member; the members are {', '.join(current.members)}"
+                    f"{name} is not a member; the members are {', '.join(configuration.members)}"
                 )
-            self.change_membership(set(current.voters) - {name}, set(current.learners) - {name})
+            self.change_membership(
+                set(configuration.voters) - {name}, set(configuration.learners) - {name}
+            )
 
     # ---- clients
 
@@ -1022,7 +1034,7 @@ def begin_fork(
     with simulation.lock:  # another thread may act, and swap the rules
         functions = simulation.world.rules.functions
         programs = simulation.world.rules.programs
-        inherited = simulation.actions_for_fork(at_ms, without)
+        inherited_requests = simulation.actions_for_fork(at_ms, without)
         savepoints = simulation.savepoints_for_fork(at_ms, without)
     rules = replace(
         simulation.initial_rules, functions=functions, programs=programs, reference=reference
@@ -1031,34 +1043,36 @@ def begin_fork(
         fork = cluster.from_scenario(
             simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
         )
-        simulation_of(fork).begin_replay(simulation, savepoints, inherited)
+        simulation_of(fork).begin_replay(simulation, savepoints, inherited_requests)
     relations = simulation_of(fork).relations
     find_parent = partial(_cluster_unless_freed, weakref.ref(simulation))
-    relations.origin = ForkPoint(find_parent, at_ms, len(inherited))
-    relations.replayed = cluster
+    relations.origin = ForkPoint(find_parent, at_ms, len(inherited_requests))
+    relations.replay_parent = cluster
     with simulation.lock:
-        forks = [*living(simulation.relations.forks), simulation_of(fork)]
-        simulation.relations.forks = [weakref.ref(one) for one in forks]
+        forks = [*live_targets(simulation.relations.forks), simulation_of(fork)]
+        simulation.relations.forks = [weakref.ref(run) for run in forks]
     return fork
 
 
 def switch_run(cluster: Cluster, target: Cluster) -> None:
     """Point a user's cluster at the run of `target`. Neither run changes."""
-    left = simulation_of(cluster)
-    entered = simulation_of(target)
-    if entered is left:
+    old_run = simulation_of(cluster)
+    new_run = simulation_of(target)
+    if new_run is old_run:
         return
     assert fixed_run(cluster) is not cluster
-    # with the run's lock, so that no action of a cell is divided between two runs
-    with left.lock, _HANDLES_LOCK:
-        cluster._simulation = entered  # noqa: SLF001  private to this module
-        others = [one for one in living(left.relations.clusters) if one is not cluster]
-        left.relations.clusters = [weakref.ref(one) for one in others]
-        entered.relations.clusters = [weakref.ref(cluster), *entered.relations.clusters]
+    # Hold the old run's lock, so that a cell's action is not split between two runs.
+    with old_run.lock, _HANDLES_LOCK:
+        cluster._simulation = new_run  # noqa: SLF001  private to this module
+        remaining_clusters = [
+            handle for handle in live_targets(old_run.relations.clusters) if handle is not cluster
+        ]
+        old_run.relations.clusters = [weakref.ref(handle) for handle in remaining_clusters]
+        new_run.relations.clusters = [weakref.ref(cluster), *new_run.relations.clusters]
 
 
 def public_cluster(cluster: Cluster) -> Cluster:
-    """A cluster for users that stands for the same run: one that they have, or else a new one."""
+    """A cluster for this run to give to users: one that they already have, or else a new one."""
     return _cluster_of(simulation_of(cluster))
 
 
@@ -1069,8 +1083,10 @@ def separate_cluster(cluster: Cluster) -> Cluster:
 
 def _cluster_of(simulation: Simulation) -> Cluster:
     with _HANDLES_LOCK:
-        clusters: list[Cluster] = living(simulation.relations.clusters) or [_new_handle(simulation)]
-        simulation.relations.clusters = [weakref.ref(one) for one in clusters]
+        clusters: list[Cluster] = live_targets(simulation.relations.clusters) or [
+            _new_handle(simulation)
+        ]
+        simulation.relations.clusters = [weakref.ref(cluster) for cluster in clusters]
         return clusters[0]
 
 
@@ -1143,7 +1159,7 @@ def run_until_view(
 
 @unattended()
 def repeat_run(scenario: Scenario, until_ms: float, rules: Rulebook) -> None:
-    """Repeat a run only for the calls of its custom code, which may raise as it did before."""
+    """Repeat a run just to call its custom code again. Any error that it raises is ignored."""
     with suppress(Exception), Cluster.from_scenario(scenario, rules, checks=False) as cluster:
         cluster.run_to(until_ms)
 

@@ -8,7 +8,7 @@ from raftcore.checks.monitor import Monitor
 from raftcore.checks.state_invariants.state_monitor import CheckedDisk, CheckedServer, StateMonitor
 from raftcore.checks.violation import Violation
 from raftcore.cluster.clock import VirtualClock
-from raftcore.cluster.savepoints import MAX_MONITORS, MONITOR_EVERY, thinned
+from raftcore.cluster.savepoints import MAX_MONITORS, MONITOR_EVERY, thin_copies
 from raftcore.consensus.rule_table import Rules
 from raftcore.trace.trace import Trace
 from raftcore.user_code.comparison import RuleComparison
@@ -57,13 +57,13 @@ class ClusterChecks:
         self._monitor = Monitor(trace.server_ids, config) if trace is not None and checks else None
         self._monitor_copies: list[Monitor] = []
         """Earlier states of the monitor, oldest first. They never change, and forks share them."""
-        self._reported: list[Violation] = []
-        """What `comparison` and `state_invariants` have found, in the order of the evidence."""
-        self._merged = 0
-        """How many of `_reported` have been passed to the monitor."""
+        self._extra_violations: list[Violation] = []
+        """The violations from `comparison` and `state_invariants`, in order of their evidence."""
+        self._merged_count = 0
+        """How many of `_extra_violations` have been passed to the monitor."""
         self.comparison: RuleComparison | None = None
         if reference:
-            self.comparison = RuleComparison(reference, trace, self._reported.append)
+            self.comparison = RuleComparison(reference, trace, self._extra_violations.append)
         self.state_invariants: StateMonitor | None = None
         self.emit: Callable[[Event], None] | None = None
         if trace is not None and checks == "full":
@@ -90,7 +90,7 @@ class ClusterChecks:
 
     @property
     def is_due(self) -> bool:
-        """Whether enough events wait for a batch."""
+        """Whether a full batch of events is waiting to be checked."""
         return (
             self._monitor is not None
             and self._trace is not None
@@ -111,37 +111,43 @@ class ClusterChecks:
         """Keep a copy of the monitor, unless there is a recent one."""
         self.check()
         copies = self._monitor_copies
-        latest = copies[-1].position if copies else 0
-        if self._monitor and self._monitor.position >= latest + MONITOR_EVERY:
-            self._monitor_copies = thinned([*copies, self._monitor.saved()], MAX_MONITORS)
+        latest_position = copies[-1].position if copies else 0
+        if self._monitor and self._monitor.position >= latest_position + MONITOR_EVERY:
+            self._monitor_copies = thin_copies([*copies, self._monitor.saved()], MAX_MONITORS)
 
     def saved_monitor(self) -> Monitor | None:
         """A copy of the monitor after all events so far; None if the run is not checked."""
         self.check()
         return self._monitor.saved() if self._monitor else None
 
-    def inherit(self, parent: Self, position: int, for_undo: list[Monitor]) -> None:
-        """Continue from the latest copy up to this position: the parent's, or one for Undo."""
-        self._monitor_copies = [one for one in parent._monitor_copies if one.position <= position]
-        copies = [*self._monitor_copies, *for_undo]
+    def inherit(self, parent: Self, position: int, undo_monitors: list[Monitor]) -> None:
+        """Resume from the latest copy of the monitor that is not after this position.
+
+        That is one of the parent's regular copies, or one of `undo_monitors`.
+        """
+        self._monitor_copies = [
+            monitor for monitor in parent._monitor_copies if monitor.position <= position
+        ]
+        copies = [*self._monitor_copies, *undo_monitors]
         if copies:
-            self._monitor = max(copies, key=lambda one: one.position).resumed()
+            self._monitor = max(copies, key=lambda monitor: monitor.position).resumed()
 
     def check(self) -> None:
         """Pass new events to the monitor, merging in the violations reported from elsewhere."""
         if self._monitor is None or self._trace is None:
             return
         try:
-            for violation in self._reported[self._merged :]:
+            for violation in self._extra_violations[self._merged_count :]:
                 evidence_end = violation.evidence[-1] + 1
                 self._monitor.absorb(self._trace[self._monitor.position : evidence_end])
                 self._monitor.add_violation(violation)
-                self._merged += 1
+                self._merged_count += 1
             self._monitor.absorb(self._trace[self._monitor.position :])
         except BaseException:
-            # it has processed half an event, so a new one must start from the beginning
+            # The monitor may have processed half an event, so a new one must start from the
+            # beginning.
             self._monitor = Monitor(self._trace.server_ids, self._config)
-            self._merged = 0
+            self._merged_count = 0
             raise
 
     def run(self, clock: VirtualClock, until_ms: float, limit: int) -> bool:
@@ -156,4 +162,4 @@ class ClusterChecks:
 
     def check_state_invariants(self, now_ms: float) -> None:
         if self.state_invariants:
-            self._reported += self.state_invariants.check(now_ms)
+            self._extra_violations += self.state_invariants.check(now_ms)

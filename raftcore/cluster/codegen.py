@@ -39,6 +39,8 @@ from raftcore.vocabulary.scenario import Scenario
 INDENT = "    "
 
 Refused: TypeAlias = Mapping[int, type[Exception]]
+"""The error with which each action may be refused, by the action's position in the scenario."""
+
 NONE_REFUSED: Refused = {}
 
 
@@ -91,7 +93,7 @@ def as_test(
     has_workload = any(isinstance(action, act.StartWorkload) for action in scenario.actions)
     operations = {} if has_workload else _latest_operations(scenario, view)
     body = [
-        *_run_lines(scenario, now_ms, names, state_invariants, assigned=operations),
+        *_run_lines(scenario, now_ms, names, state_invariants, operation_positions=operations),
         "",
         *_assertions(view),
         *(_workload_assertions(view) if has_workload else _operation_assertions(operations)),
@@ -104,9 +106,9 @@ def as_test(
 
 def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) -> Iterator[str]:
     """The imports for these raftcore names and for the scenario's Config and rules."""
-    changed = _changed_settings(scenario)
+    changed_settings = _changed_settings(scenario)
     swaps = [action for action in scenario.actions if isinstance(action, act.SwapRules)]
-    custom = [
+    custom_rules = [
         *scenario.rules,
         *(rule for action in swaps for rule in action.rules),
         *(rule_names.reference or ()),
@@ -117,15 +119,15 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
         or any(rule.rule not in (SERVER_CLASS, NODE) for rule in scenario.rules)
     )
     has_rulebook = rules_code(scenario.rules, rule_names).startswith("Rulebook(")
-    used = {
-        "Config": bool(changed),
+    is_used = {
+        "Config": bool(changed_settings),
         "Rulebook": has_rulebook,
         "Rules": has_tables,
     }
-    wanted = sorted([*names, *(name for name in used if used[name])])
-    if wanted:
-        yield f"from raftcore import {', '.join(wanted)}"
-    yield from dict.fromkeys(map(rule_names.definition, custom))
+    imported_names = sorted([*names, *(name for name in is_used if is_used[name])])
+    if imported_names:
+        yield f"from raftcore import {', '.join(imported_names)}"
+    yield from dict.fromkeys(map(rule_names.definition, custom_rules))
     functions = [*(command.source for command in scenario.commands), *scenario.invariants]
     yield from dict.fromkeys(map(rule_names.function_definition, functions))
     yield from map(rule_names.program_definition, scenario.programs)
@@ -137,25 +139,25 @@ def _run_lines(
     rule_names: RuleNames,
     state_invariants: bool,
     refused: Refused = NONE_REFUSED,
-    assigned: Collection[int] = (),
+    operation_positions: Collection[int] = (),
 ) -> Iterator[str]:
-    variables = _operation_variables(assigned)
+    variables = _operation_variables(operation_positions)
     checks = ['checks="full"'] if state_invariants else []
     yield f"cluster = Cluster({', '.join([*cluster_arguments(scenario, rule_names), *checks])})"
     clock_ms = 0.0
-    for place, action in enumerate(scenario.actions):
+    for position, action in enumerate(scenario.actions):
         if action.at_ms > clock_ms:
             clock_ms = action.at_ms
             yield f"cluster.run_to({clock_ms!r})"
         call = f"cluster.{action_call(action, rule_names)}"
-        if place in refused:
-            yield f"with suppress({refused[place].__name__}):  # not possible with correct rules"
+        if position in refused:
+            yield f"with suppress({refused[position].__name__}):  # not possible with correct rules"
             yield INDENT + call
-        elif place in variables:
-            yield f"{variables[place]} = {call}"
+        elif position in variables:
+            yield f"{variables[position]} = {call}"
         else:
             yield call
-    # without delays, much may follow the last action at the same time
+    # In a network without delays, many events may follow the last action at the same time.
     if now_ms > clock_ms or scenario.actions:
         yield f"cluster.run_to({now_ms!r})"
 
@@ -164,9 +166,9 @@ def cluster_arguments(scenario: Scenario, rule_names: RuleNames) -> Iterator[str
     """The arguments of Cluster: size, seed, and what differs from the defaults."""
     yield f"size={scenario.size}"
     yield f"seed={scenario.seed}"
-    changed = _changed_settings(scenario)
-    if changed:
-        yield f"config=Config({_keywords(changed)})"
+    changed_settings = _changed_settings(scenario)
+    if changed_settings:
+        yield f"config=Config({_keywords(changed_settings)})"
     if scenario.logs:
         yield f"logs={scenario.logs}"
     if scenario.term:
@@ -194,11 +196,12 @@ def settings_code(scenario: Scenario) -> str:
 
 def _changed_settings(scenario: Scenario) -> dict[str, object]:
     """The settings that differ from the defaults, except those that Cluster sets itself."""
-    usual = asdict(Config())
+    defaults = asdict(Config())
     settings = asdict(scenario.config)
-    if any(rule.rule == NODE for rule in scenario.rules):  # see Rulebook.fitted
+    # Cluster overrides these two settings when it runs another Raft.
+    if any(rule.rule == NODE for rule in scenario.rules):
         del settings["leader_guard"], settings["snapshot_chunk_bytes"]
-    return {name: value for name, value in settings.items() if value != usual[name]}
+    return {name: value for name, value in settings.items() if value != defaults[name]}
 
 
 def _keywords(values: Mapping[str, object]) -> str:
@@ -222,7 +225,7 @@ def action_call(action: Action, rule_names: RuleNames) -> str:
     arguments = []
     for field in fields(type(action))[1:]:  # the first one is at_ms
         value = getattr(action, field.name)
-        # without it, start_workload would choose the number itself
+        # Always pass `clients`, since start_workload would otherwise choose a number itself.
         is_needed = isinstance(action, act.StartWorkload) and field.name == "clients"
         if field.default is NODEFAULT:
             arguments.append(_argument(field.name, value, rule_names))
@@ -246,13 +249,16 @@ def _argument(field: str, value: Any, rule_names: RuleNames) -> str:
 
 # ---- assertions
 
-MOST_ANSWERS = 8
+MAX_ANSWERS = 8
 """How many of the latest answers to clients a test asserts."""
 
 LONGEST_COMPARISON = 200
-"""In characters. A larger store is asserted key by key, and a larger key and value are left out."""
+"""The most characters in an asserted value.
 
-MOST_KEYS = 30
+A longer store is asserted key by key, and a key with a longer value is left out.
+"""
+
+MAX_KEYS = 30
 """How many keys of a larger store a test asserts."""
 
 
@@ -266,20 +272,20 @@ def _outcome(view: ClusterView) -> str:
 def _assertions(view: ClusterView) -> Iterator[str]:
     if view.leader:
         yield f"assert cluster.leader == {view.leader!r}"
-        best_informed = view.servers[view.leader]
+        best_informed_server = view.servers[view.leader]
     else:
         yield "assert cluster.leader is None"
-        best_informed = max(view.servers.values(), key=lambda server: server.commit_index)
-    # some servers only believe that they lead
+        best_informed_server = max(view.servers.values(), key=lambda server: server.commit_index)
+    # Deposed leaders may still believe that they lead, so assert those too.
     if [server.id for server in view.leaders] not in ([], [view.leader]):
-        believed = {server.id: server.current_term for server in view.leaders}
+        leader_terms = {server.id: server.current_term for server in view.leaders}
         yield "leaders = [server for server in cluster.servers.values() if server.role == 'leader']"
-        yield f"assert {{server.id: server.term for server in leaders}} == {believed}"
-    yield from _log_assertions(ClusterState(view).servers[best_informed.id])
+        yield f"assert {{server.id: server.term for server in leaders}} == {leader_terms}"
+    yield from _log_assertions(ClusterState(view).servers[best_informed_server.id])
 
 
 def _log_assertions(server: ServerState) -> Iterator[str]:
-    """What is committed.
+    """Assertions about this server's term, committed entries and store.
 
     The last entry's index and term determine all entries before it (Log Matching, §5.3).
     """
@@ -301,44 +307,48 @@ def _log_assertions(server: ServerState) -> Iterator[str]:
 
 
 def _store_assertions(name: str, store: Mapping[str, object]) -> Iterator[str]:
-    """What a store holds. `name` is the code that gives the store."""
+    """Assertions about a store's contents. `name` is the expression that gives the store."""
     if len(repr(store)) <= LONGEST_COMPARISON:
         yield f"assert {name} == {store!r}"
         return
     yield f"assert len({name}) == {len(store)}"
     comparisons = [f"{name}[{key!r}] == {value!r}" for key, value in store.items()]
-    asserted = [text for text in comparisons if len(text) <= LONGEST_COMPARISON][:MOST_KEYS]
-    for comparison in asserted:
+    short_comparisons = [text for text in comparisons if len(text) <= LONGEST_COMPARISON][:MAX_KEYS]
+    for comparison in short_comparisons:
         yield f"assert {comparison}"
-    if len(asserted) < len(store):
-        yield f"# This test asserts only {len(asserted)} of these {len(store)} values."
+    if len(short_comparisons) < len(store):
+        yield f"# This test asserts only {len(short_comparisons)} of these {len(store)} values."
 
 
 def _latest_operations(scenario: Scenario, view: ClusterView) -> dict[int, Completed | None]:
-    """The latest answers, and None for each client that waits, by the position of the Submit."""
+    """The operations that a test asserts, by the position of their Submit in the scenario.
+
+    The latest finished operations map to their answers. The last operation of each client that is
+    still waiting maps to None.
+    """
     counts: Counter[str] = Counter()
-    places = {}
-    for place, action in enumerate(scenario.actions):
+    positions = {}
+    for position, action in enumerate(scenario.actions):
         if isinstance(action, act.Submit):
             counts[action.client] += 1
-            places[action.client, counts[action.client]] = place
+            positions[action.client, counts[action.client]] = position
     operations: dict[int, Completed | None] = {}
-    for answer in view.completed[-MOST_ANSWERS:]:
-        operations[places[answer.client, answer.sequence_num]] = answer
+    for answer in view.completed[-MAX_ANSWERS:]:
+        operations[positions[answer.client, answer.sequence_num]] = answer
     for client in view.pending:
-        operations[places[client, counts[client]]] = None
+        operations[positions[client, counts[client]]] = None
     return operations
 
 
-def _operation_variables(places: Collection[int]) -> dict[int, str]:
-    return {place: f"operation_{number}" for number, place in enumerate(sorted(places), 1)}
+def _operation_variables(positions: Collection[int]) -> dict[int, str]:
+    return {position: f"operation_{number}" for number, position in enumerate(sorted(positions), 1)}
 
 
 def _operation_assertions(operations: Mapping[int, Completed | None]) -> Iterator[str]:
     if operations:
         yield ""
-    for place, name in _operation_variables(operations).items():
-        answer = operations[place]
+    for position, name in _operation_variables(operations).items():
+        answer = operations[position]
         if answer is None:
             yield f"assert not {name}.done()"
             continue
@@ -351,22 +361,22 @@ def _operation_assertions(operations: Mapping[int, Completed | None]) -> Iterato
 
 
 def _workload_assertions(view: ClusterView) -> Iterator[str]:
-    """The latest answers and the waiting clients, as events, since a workload has no operations.
+    """Assertions about the latest answers and the waiting clients of a workload.
 
-    `ok` is None where a client has given up.
+    They read `cluster.view`, since the test has no variables for a workload's operations. `ok` is
+    None where a client has given up.
     """
     if view.completed or view.pending:
         yield ""
     if view.completed:
         yield (
             "answers = [(done.client, done.ok, done.value) for done in "
-            f"cluster.view.completed[-{MOST_ANSWERS}:]]"
+            f"cluster.view.completed[-{MAX_ANSWERS}:]]"
         )
         yield "assert answers == ["
-        for done in view.completed[-MOST_ANSWERS:]:
-            yield (
-                f"{INDENT}({done.client!r}, {done.ok}, {done.value!r}),  # {_comment(done.command)}"
-            )
+        for answer in view.completed[-MAX_ANSWERS:]:
+            values = f"{answer.client!r}, {answer.ok}, {answer.value!r}"
+            yield f"{INDENT}({values}),  # {_comment(answer.command)}"
         yield "]"
     if view.pending:
         yield f"assert sorted(cluster.view.pending) == {sorted(view.pending)}"

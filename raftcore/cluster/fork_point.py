@@ -9,7 +9,12 @@ from raftcore.trace.trace import Trace
 
 
 class ForkPoint:
-    """A fork's parent run, the time of the fork, and the number of actions that they share."""
+    """Where a fork left its parent run.
+
+    Attributes:
+        at_ms: The time of the fork.
+        given: The number of requested actions that the fork inherited from its parent.
+    """
 
     def __init__(self, find_parent: Callable[[], Run | None], at_ms: float, given: int) -> None:
         self._find_parent = find_parent

@@ -19,11 +19,11 @@ from raftcore.vocabulary.link_state import Link
 
 
 class Gesture(Struct, frozen=True, eq=False, gc=False):
-    """The requests of one gesture share this object, also in forks.
+    """One call or click. All of its requests share this object, also in forks.
 
     Attributes:
         at_ms: When it began. A client's `cas` and a replay may request more of its actions later.
-        text: What it does, such as "add a server", or "" if its actions say that.
+        text: What it does, such as "add a server", or "" if its actions describe it well enough.
         is_click: Whether it came from the lab's controls.
     """
 
@@ -33,16 +33,18 @@ class Gesture(Struct, frozen=True, eq=False, gc=False):
 
 
 class _SliderMove(NamedTuple):
+    """A change of one setting. See `slider_setting` and `_range_part` for the last two fields."""
+
     gesture: Gesture
     setting: tuple[str, ...]
     range_part: str | None
 
-    def continues(self, earlier: "_SliderMove") -> bool:
-        is_same_moment = self.gesture.at_ms == earlier.gesture.at_ms
+    def continues(self, previous_move: "_SliderMove") -> bool:
+        is_same_moment = self.gesture.at_ms == previous_move.gesture.at_ms
         # The Undo of a slider must not take back what a cell has prepared.
-        is_same_origin = self.gesture.is_click == earlier.gesture.is_click
-        is_same_part = {self.range_part, earlier.range_part} != {"start", "width"}
-        is_same_slider = self.setting == earlier.setting and is_same_part
+        is_same_origin = self.gesture.is_click == previous_move.gesture.is_click
+        is_same_part = {self.range_part, previous_move.range_part} != {"start", "width"}
+        is_same_slider = self.setting == previous_move.setting and is_same_part
         return is_same_moment and is_same_origin and is_same_slider
 
 
@@ -74,9 +76,11 @@ class GestureTracker:
             self._latest_move = None
             return gesture
         move = _SliderMove(gesture, setting, _range_part(action, config))
-        earlier = self._latest_move
-        if earlier and move.continues(earlier):
-            move = _SliderMove(earlier.gesture, setting, move.range_part or earlier.range_part)
+        previous_move = self._latest_move
+        if previous_move and move.continues(previous_move):
+            move = _SliderMove(
+                previous_move.gesture, setting, move.range_part or previous_move.range_part
+            )
         self._latest_move = move
         return move.gesture
 
@@ -110,7 +114,10 @@ def _range_part(action: Action, config: Config) -> str | None:
 
 
 def can_continue(gesture_actions: Sequence[Action], action: Action) -> bool:
-    """Whether some call or click takes this action after these, as a student's file may claim."""
+    """Whether a single call or click could take `action` after `gesture_actions`.
+
+    This checks the gestures that a student's file claims to have.
+    """
     previous = gesture_actions[-1]
     is_same_moment = action.at_ms == previous.at_ms
     match previous, action:
@@ -119,8 +126,11 @@ def can_continue(gesture_actions: Sequence[Action], action: Action) -> bool:
             act.Submit(command=Cas() as retry, client=client),
         ):
             return client == first_client and replace(first_try, expected=retry.expected) == retry
-        case act.SetLink() as earlier, act.SetLink() as later:
-            is_same_link = {earlier.source, earlier.target} == {later.source, later.target}
+        case act.SetLink() as previous_link, act.SetLink() as next_link:
+            is_same_link = {previous_link.source, previous_link.target} == {
+                next_link.source,
+                next_link.target,
+            }
             is_flapping = is_same_link and isinstance(gesture_actions[0], act.Heal)
             return is_same_moment or is_flapping
         case act.SetConfig(), act.SetConfig():

@@ -19,7 +19,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raftcore.cluster.clock import Planned, VirtualClock
+from raftcore.cluster.clock import ScheduledCall, VirtualClock
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import (
     Event,
@@ -39,20 +39,20 @@ from raftcore.vocabulary.reasons import Reason
 Receive = Callable[[Message], None]
 
 NO_INBOX: deque[Any] = deque()
-"""For receivers at which no message waits."""
+"""The inbox of a receiver that never queues messages, such as a client. It stays empty."""
 
 
 def quantile_at(quantiles: Sequence[float], share: float) -> float:
     """The value below which this share of all values lies, from evenly spaced quantiles.
 
-    share: in [0, 1).
+    The share must be at least 0 and less than 1.
 
     >>> quantile_at((0, 0.1, 1), 0.75)
     0.55
     """
-    step, rest = divmod(share * (len(quantiles) - 1), 1.0)
+    step, fraction = divmod(share * (len(quantiles) - 1), 1.0)
     below, above = quantiles[int(step) : int(step) + 2]
-    return below + rest * (above - below)
+    return below + fraction * (above - below)
 
 
 class _DirectedLink:
@@ -61,54 +61,55 @@ class _DirectedLink:
     __slots__ = (
         "deliver_untraced",
         "draw_delay",
-        "faulty",
         "inbox",
+        "is_faulty",
         "is_untraced",
         "last_arrival_ms",
         "link",
         "name",
-        "net",
+        "network",
         "receive",
-        "sent",
+        "sent_count",
         "shortest_ms",
         "spread_ms",
         "streams",
     )  # fmt: skip
 
-    def __init__(self, net: "LoopbackTransport", source: Address, target: Address) -> None:
-        self.net = net
+    def __init__(self, network: "LoopbackTransport", source: Address, target: Address) -> None:
+        self.network = network
         self.receive: Receive | None
         """Passes a message to the target; None while the target is down."""
-        if target not in net.receivers:
+        if target not in network.receivers:
             raise LookupError(f"a message is addressed to {target}, which does not exist")
-        self.receive, self.inbox = net.receivers[target]
-        self.name = f"{net.seed} {source}->{target}"
-        self.draw_delay = net.distributed(Random(f"{self.name} delay").random)
+        self.receive, self.inbox = network.receivers[target]
+        self.name = f"{network.seed} {source}->{target}"
+        self.draw_delay = network.with_delay_distribution(Random(f"{self.name} delay").random)
         self.streams: dict[str, Random] = {}
         self.last_arrival_ms = 0.0
         """No new message arrives before this time, so that the link delivers in order."""
-        self.sent = 0
-        self.link = net.healthy
+        self.sent_count = 0
+        self.link = network.healthy
         self.deliver_untraced: Receive = self._deliver_untraced  # bound once, not for each message
-        self.set_state(net.healthy)
+        self.set_state(network.healthy)
 
     def set_state(self, link: Link) -> None:
         """Change the state, including for messages in flight.
 
-        After a change of the delay, new messages may overtake them.
+        After a change of the delay, new messages may overtake those in flight.
         """
         if link.delay_ms != self.link.delay_ms:
             self.last_arrival_ms = 0.0
         self.link = link
         has_faults = not link.up or link.loss > 0 or link.duplication > 0 or link.reordering > 0
-        self.faulty = has_faults or bool(self.net.late_replies_ms)
-        self.is_untraced = not self.faulty and not self.net.has_ids  # then no MessageSent is needed
+        self.is_faulty = has_faults or bool(self.network.late_replies_ms)
+        # On an untraced link, messages travel without a MessageSent event.
+        self.is_untraced = not self.is_faulty and not self.network.has_ids
         self.shortest_ms = link.delay_ms[0]
         self.spread_ms = link.delay_ms[1] - link.delay_ms[0]
 
     def draw_extra_delay_ms(self, fault: str) -> float:
         """Draw the extra delay of a message that this fault affects."""
-        draw = self.net.distributed(self.stream(fault).random)
+        draw = self.network.with_delay_distribution(self.stream(fault).random)
         return self.shortest_ms + self.spread_ms * draw()
 
     def draw_lateness_ms(self, message: Message) -> float:
@@ -116,8 +117,10 @@ class _DirectedLink:
         late_ms = 0.0
         if self.draw_fault("reordering", self.link.reordering):
             late_ms = self.draw_extra_delay_ms("reordering")
-        if self.net.late_replies_ms and is_reply(message):
-            late_ms += quantile_at(self.net.late_replies_ms, self.stream("late replies").random())
+        if self.network.late_replies_ms and is_reply(message):
+            late_ms += quantile_at(
+                self.network.late_replies_ms, self.stream("late replies").random()
+            )
         return late_ms
 
     def draw_fault(self, fault: str, probability: float) -> bool:
@@ -132,19 +135,23 @@ class _DirectedLink:
 
     def arrive(self, flight: MessageSent) -> None:
         """Deliver a message, or drop it if it can't be received now."""
-        net = self.net
+        network = self.network
         receive = self.receive
         if not self.link.up:
-            net.drop(flight, Reason.LINK_CUT)
+            network.drop(flight, Reason.LINK_CUT)
         elif receive is None:
-            net.drop(flight, Reason.SERVER_DOWN)
+            network.drop(flight, Reason.SERVER_DOWN)
         elif self.inbox and len(self.inbox) == self.inbox.maxlen:
-            net.drop(flight, Reason.SERVER_FULL)
+            network.drop(flight, Reason.SERVER_FULL)
         else:
-            if emit := net.emit:
+            if emit := network.emit:
                 emit(
                     MessageDelivered(
-                        net.clock.now_ms, flight.id, flight.source, flight.target, flight.message
+                        network.clock.now_ms,
+                        flight.id,
+                        flight.source,
+                        flight.target,
+                        flight.message,
                     )
                 )
             receive(flight.message)
@@ -155,20 +162,26 @@ class _DirectedLink:
             receive(message)
 
     def lose(self, flight: MessageSent) -> None:
-        self.net.drop(flight, Reason.LOST)
+        self.network.drop(flight, Reason.LOST)
 
     def cut_off(self, flight: MessageSent) -> None:
         """Drop a message that was sent into a cut link, even if that has since healed."""
-        self.net.drop(flight, Reason.LINK_CUT)
+        self.network.drop(flight, Reason.LINK_CUT)
 
 
 class LoopbackTransport:
-    """Carries messages between the addresses that have joined. `emit` receives events, or is None.
+    """Carries messages between the addresses that have joined.
 
-    has_ids: whether actions can name messages. Without a trace, a run is faster without ids; set
-        this before the first message.
-    held: the messages that wait until they are released, by id.
-    quantiles, late_replies_ms, reply_delays_ms: see Config, where the first is delay_quantiles.
+    Args:
+        emit: Receives the events; None if the run keeps no trace.
+        quantiles: `Config.delay_quantiles`.
+        late_replies_ms: The setting of this name in Config.
+        reply_delays_ms: The setting of this name in Config.
+
+    Attributes:
+        has_ids: Whether messages have ids, by which actions can name them. A run without a trace is
+            faster without ids. Set this before the first message is sent.
+        held: The messages that wait until they are released, by id.
     """
 
     __slots__ = (
@@ -209,7 +222,7 @@ class LoopbackTransport:
         self._directions: dict[Address, dict[Address, _DirectedLink]] = {}  # by source, by target
         self.last_id = 0
 
-    def distributed(self, draw: Callable[[], float]) -> Callable[[], float]:
+    def with_delay_distribution(self, draw: Callable[[], float]) -> Callable[[], float]:
         """Turn a source of uniform random numbers into one that follows `delay_quantiles`."""
         return partial(self._draw_quantile, draw) if self._quantiles else draw
 
@@ -220,7 +233,8 @@ class LoopbackTransport:
         """Register an address's receiver. Messages are dropped if it is None or `inbox` is full."""
         is_new = address not in self.receivers
         self.receivers[address] = receive, inbox
-        if is_new:  # no link leads to it yet, and with many clients the search is slow
+        # No link leads to a new address yet, and the search below is slow with many clients.
+        if is_new:
             return
         for directions in self._directions.values():
             if address in directions:
@@ -235,7 +249,7 @@ class LoopbackTransport:
         return directions[target]
 
     def link(self, source: Address, target: Address) -> Link:
-        """The state of one direction. Those that were never used take no memory."""
+        """The state of one direction of a link. A direction that was never used is healthy."""
         direction = self._directions.get(source, {}).get(target)
         return direction.link if direction else self.healthy
 
@@ -245,33 +259,33 @@ class LoopbackTransport:
         for source in addresses:
             for target, direction in self._directions.get(source, {}).items():
                 if target in addresses:
-                    total += direction.sent
+                    total += direction.sent_count
         return total
 
     def set_link(self, source: Address, target: Address, link: Link) -> bool:
         """Change one direction. Returns whether that made a difference."""
         direction = self._direction(source, target)
-        changed = direction.link != link
+        has_changed = direction.link != link
         direction.set_state(link)
-        return changed
+        return has_changed
 
     def changed_links(self) -> list[tuple[Address, Address]]:
         """The unhealthy directions, sorted so that the order of first use can't affect a run."""
-        changed = []
+        directions_with_changes = []
         for source, directions in self._directions.items():
             for target, direction in directions.items():
                 if direction.link != self.healthy:
-                    changed.append((source, target))
-        return sorted(changed)
+                    directions_with_changes.append((source, target))
+        return sorted(directions_with_changes)
 
     def set_healthy(self, healthy: Link, **changes: Any) -> list[tuple[Address, Address]]:
         """Redefine a healthy link, apply `changes` to all links, and list the unhealthy ones."""
-        others = self.changed_links()
+        unhealthy_links = self.changed_links()
         self.healthy = healthy
         for directions in self._directions.values():
             for direction in directions.values():
                 direction.set_state(replace(direction.link, **changes))
-        return others
+        return unhealthy_links
 
     def send(self, source: Address, envelopes: Iterable[Envelope]) -> None:
         """Draw each message's delay and schedule its arrival. This is one function for speed."""
@@ -282,7 +296,7 @@ class LoopbackTransport:
                 direction = self._directions[source][target]
             except KeyError:
                 direction = self._direction(source, target)
-            direction.sent += 1
+            direction.sent_count += 1
             if (
                 self._reply_delays_ms
                 and is_reply(message)
@@ -301,22 +315,22 @@ class LoopbackTransport:
             else:  # a link delivers in order
                 arrival_ms = direction.last_arrival_ms
             if direction.is_untraced:
-                clock.planned += 1  # inlined from clock.call_at
+                clock.call_count += 1  # inlined from clock.call_at
                 heappush(
-                    clock.queue, (arrival_ms, clock.planned, direction.deliver_untraced, message)
+                    clock.queue, (arrival_ms, clock.call_count, direction.deliver_untraced, message)
                 )
                 continue
-            if direction.faulty:
+            if direction.is_faulty:
                 arrival_ms += direction.draw_lateness_ms(message)
             self.last_id += 1
             flight = MessageSent(clock.now_ms, self.last_id, source, target, message, arrival_ms)
-            if direction.faulty:
+            if direction.is_faulty:
                 self._send_through_faults(direction, flight)
                 continue
             if emit:
                 emit(flight)
-            clock.planned += 1  # as above
-            heappush(clock.queue, (arrival_ms, clock.planned, direction.arrive, flight))
+            clock.call_count += 1  # inlined from clock.call_at
+            heappush(clock.queue, (arrival_ms, clock.call_count, direction.arrive, flight))
 
     def _send_through_faults(self, direction: _DirectedLink, flight: MessageSent) -> None:
         """Send a message over a faulty link.
@@ -333,13 +347,15 @@ class LoopbackTransport:
                 direction, copy, direction.draw_fault("loss of copies", link.loss)
             )
 
-    def _schedule_flight(self, direction: _DirectedLink, flight: MessageSent, lost: bool) -> None:
+    def _schedule_flight(
+        self, direction: _DirectedLink, flight: MessageSent, is_lost: bool
+    ) -> None:
         """Schedule the delivery of one message, or its loss halfway."""
         if self.emit:
             self.emit(flight)
-        if lost or not direction.link.up:
-            end = direction.lose if direction.link.up else direction.cut_off
-            self.clock.call_at((flight.at_ms + flight.deliver_at_ms) / 2, end, flight)
+        if is_lost or not direction.link.up:
+            drop_flight = direction.lose if direction.link.up else direction.cut_off
+            self.clock.call_at((flight.at_ms + flight.deliver_at_ms) / 2, drop_flight, flight)
         else:
             self.clock.call_at(flight.deliver_at_ms, direction.arrive, flight)
 
@@ -361,37 +377,40 @@ class LoopbackTransport:
         """Whether a message of this sender is held or in flight."""
         if any(flight.source == source for flight in self.held.values()):
             return True
-        # a message without an id names no sender, but its call is a method of the sender's link
+        # A message without an id does not name its sender, but the function that will deliver it is
+        # a method of one of the sender's links.
         links = self._directions.get(source, {}).values()
-        return any(getattr(act, "__self__", None) in links for _, _, act, _ in self.clock.queue)
+        return any(
+            getattr(function, "__self__", None) in links for _, _, function, _ in self.clock.queue
+        )
 
     # ---- actions on one message
 
-    def find(self, number: int) -> MessageSent | None:
+    def find(self, message_id: int) -> MessageSent | None:
         """The message with this id, if it is held or in flight."""
-        planned = self._planned(number)
-        if planned is None:
-            return self.held.get(number)
+        call = self._scheduled_call(message_id)
+        if call is None:
+            return self.held.get(message_id)
         flight: MessageSent
-        _, _, _, flight = planned
+        _, _, _, flight = call
         return flight
 
-    def _planned(self, number: int) -> Planned | None:
-        """The planned arrival or loss of a message.
+    def _scheduled_call(self, message_id: int) -> ScheduledCall | None:
+        """The call in the clock's queue that will deliver or lose this message, or None.
 
-        The queue is short, so messages need no index.
+        The queue is short, so a linear search is fast enough.
         """
-        for planned in self.clock.queue:
-            _, _, _, subject = planned
-            if type(subject) is MessageSent and subject.id == number:
-                return planned
+        for call in self.clock.queue:
+            _, _, _, argument = call
+            if type(argument) is MessageSent and argument.id == message_id:
+                return call
         return None
 
     def take(self, flight: MessageSent) -> None:
         """Take a message off the network."""
-        planned = self._planned(flight.id)
-        if planned:
-            self.clock.cancel(planned)
+        call = self._scheduled_call(flight.id)
+        if call:
+            self.clock.cancel(call)
         else:
             del self.held[flight.id]
 
@@ -407,13 +426,13 @@ class LoopbackTransport:
 
     def delay(self, flight: MessageSent, by_ms: float) -> None:
         """Delay the arrival or the loss of a message in flight."""
-        planned = self._planned(flight.id)
-        assert planned is not None  # a held message has no time of arrival
-        self.clock.cancel(planned)
-        later = replace(flight, deliver_at_ms=flight.deliver_at_ms + by_ms)
-        due_ms, _, act, _ = planned
-        self.clock.call_at(due_ms + by_ms, act, later)
-        self._emit_rescheduled(later, later.deliver_at_ms)
+        call = self._scheduled_call(flight.id)
+        assert call is not None  # a held message has no time of arrival
+        self.clock.cancel(call)
+        delayed_flight = replace(flight, deliver_at_ms=flight.deliver_at_ms + by_ms)
+        due_ms, _, function, _ = call
+        self.clock.call_at(due_ms + by_ms, function, delayed_flight)
+        self._emit_rescheduled(delayed_flight, delayed_flight.deliver_at_ms)
 
     def duplicate(self, flight: MessageSent) -> None:
         """Send a copy of a message now. It has the same delay as the original."""
@@ -423,7 +442,7 @@ class LoopbackTransport:
         copy = replace(
             flight, at_ms=now_ms, id=self.last_id, deliver_at_ms=arrival_ms, copy_of=flight.id
         )
-        self._schedule_flight(self._direction(flight.source, flight.target), copy, lost=False)
+        self._schedule_flight(self._direction(flight.source, flight.target), copy, is_lost=False)
 
     def _emit_rescheduled(self, flight: MessageSent, deliver_at_ms: float) -> None:
         if self.emit:

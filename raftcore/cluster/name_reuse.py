@@ -1,7 +1,8 @@
-"""When a new server with an empty disk may take the name of a removed one.
+"""Decides whether a new server with an empty disk may take the name of a removed one.
 
-Raft identifies a disk by its server's name: a server keeps its votes and the entries that it has
-acknowledged (Figure 2). So a name is free only when no server can still rely on these (thesis 4.4).
+Raft assumes that a server keeps its votes and the entries that it has acknowledged (Figure 2), and
+it knows servers only by name. So a name is free only when no other server can still rely on the old
+server's votes or entries (thesis 4.4).
 """
 
 from raftcore.cluster.world import SimWorld
@@ -16,11 +17,11 @@ def why_name_is_taken(world: SimWorld, name: ServerId) -> str:
     # A new server goes through all former configurations while it receives the log.
     if name in world.sole_voters:
         return "it was once the only voter, so it could elect itself with only part of the log"
-    others = [server for server in world.servers.values() if server.id != name]
-    for server in others:
-        if why := _why_not_forgotten(server, name):
-            return why
-    states = [server.node.state for server in others]
+    other_servers = [server for server in world.servers.values() if server.id != name]
+    for server in other_servers:
+        if reason := _why_not_forgotten(server, name):
+            return reason
+    states = [server.node.state for server in other_servers]
     if len({(state.current_term, state.log.configuration_index) for state in states}) > 1:
         return "the other servers have different terms or configurations"
     if world.network.has_message_from(name):

@@ -80,7 +80,7 @@ class Nemesis:
     def _inject(self, kind: act.FaultKind, victim: Server) -> Repair | None:
         """Cause a fault, and return the function that repairs it; None if it was skipped."""
         world = self._world
-        others = [name for name in world.server_ids if name != victim.id]
+        other_servers = [name for name in world.server_ids if name != victim.id]
         match kind:
             case "crash":
                 self._apply(act.Crash(world.now_ms, victim.id))
@@ -89,33 +89,37 @@ class Nemesis:
                 self._apply(act.Pause(world.now_ms, victim.id))
                 return partial(self._resume, victim)
             case "partition":
-                return self._partition(victim.id, others) if others else None
+                return self._partition(victim.id, other_servers) if other_servers else None
             case "loss":
-                return self._degrade(victim.id, others, "loss", LOSS)
+                return self._degrade(victim.id, other_servers, "loss", LOSS)
             case "delay":
                 return self._degrade(
-                    victim.id, others, "delay_ms", world.config.election_timeout_ms
+                    victim.id, other_servers, "delay_ms", world.config.election_timeout_ms
                 )
             case _:
                 assert_never(kind)
 
-    def _partition(self, victim: ServerId, others: list[ServerId]) -> Repair | None:
+    def _partition(self, victim: ServerId, other_servers: list[ServerId]) -> Repair | None:
         network = self._world.network
         if not all(network.link(*ends).up for ends in network.changed_links()):
             return None  # a new partition would reconnect what a person has cut
-        count = self._random.randrange(max(1, len(others) // 2))
-        minority = sorted([victim, *self._random.sample(others, count)])
+        companion_count = self._random.randrange(max(1, len(other_servers) // 2))
+        minority = sorted([victim, *self._random.sample(other_servers, companion_count)])
         self._apply(act.Partition(self._world.now_ms, (tuple(minority),)))
-        cut = _between(minority, [name for name in others if name not in minority])
-        return partial(self._restore, "up", False, dict.fromkeys(cut, True))
+        cut_links = _between(minority, [name for name in other_servers if name not in minority])
+        return partial(self._restore, "up", False, dict.fromkeys(cut_links, True))
 
-    def _degrade(self, victim: ServerId, others: list[ServerId], field: str, value: Any) -> Repair:
+    def _degrade(
+        self, victim: ServerId, other_servers: list[ServerId], field: str, value: Any
+    ) -> Repair:
         """Set one field of all links between the victim and the others."""
         link = self._world.network.link
-        before = {ends: getattr(link(*ends), field) for ends in _between([victim], others)}
-        for ends in before:
+        original_values = {
+            ends: getattr(link(*ends), field) for ends in _between([victim], other_servers)
+        }
+        for ends in original_values:
             self._apply(act.SetLink(self._world.now_ms, *ends, **{field: value}))
-        return partial(self._restore, field, value, before)
+        return partial(self._restore, field, value, original_values)
 
     # ---- repairs, unless a person has already made them
 
@@ -127,14 +131,16 @@ class Nemesis:
         if victim.alive and victim.paused:
             self._apply(act.Resume(self._world.now_ms, victim.id))
 
-    def _restore(self, field: str, faulty: object, before: dict[Direction, Any]) -> None:
+    def _restore(
+        self, field: str, faulty_value: object, original_values: dict[Direction, Any]
+    ) -> None:
         """Undo the change of one field of some links, by Heal if that has the same effect."""
         network = self._world.network
         now_ms = self._world.now_ms
         changes = {
             ends: {field: value}
-            for ends, value in before.items()
-            if getattr(network.link(*ends), field) == faulty
+            for ends, value in original_values.items()
+            if getattr(network.link(*ends), field) == faulty_value
         }
         heals_all = all(
             replace(network.link(*ends), **changes.get(ends, {})) == network.healthy
@@ -147,6 +153,10 @@ class Nemesis:
             self._apply(act.SetLink(now_ms, *ends, **change))
 
 
-def _between(some: Iterable[ServerId], others: list[ServerId]) -> list[Direction]:
+def _between(group: Iterable[ServerId], other_group: list[ServerId]) -> list[Direction]:
     """Both directions of each link between the two groups."""
-    return [ends for one in some for other in others for ends in ((one, other), (other, one))]
+    directions: list[Direction] = []
+    for server in group:
+        for peer in other_group:
+            directions += [(server, peer), (peer, server)]
+    return directions

@@ -18,7 +18,7 @@ from raftcore.vocabulary.validation import check_time
 from raftcore.vocabulary.values import encode_value
 
 OnAnswer: TypeAlias = Callable[[Completed], object]
-"""Gives the result of a call for an answer, or the next thing that the call waits for."""
+"""Turns an answer into the result of a client's call, or into the next Wait of that call."""
 
 
 @public_class
@@ -138,7 +138,7 @@ class ProgramClient:
         return self._send_cas(command) if command else result_of(answer)
 
     def _checked_submit(self, command: Command, through: ServerId | None = None) -> Action:
-        """Invalid arguments raise here, at the program's line, and not later within a step."""
+        """Create a Submit and check it now, so that an error points to the program's own line."""
         action = check_action(Submit(self.now_ms, self._id, command, through))
         self._world.check_names(action)
         if through is not None:

@@ -1,7 +1,7 @@
 """Runs client programs: coroutines that the simulated clock resumes, without asyncio.
 
-What a program raises is a finding, and becomes an event. A program that can't be simulated ends the
-run with a RuleError. docs/decisions/simulation.md has the reasons.
+An exception in a program becomes a ProgramFailed event, which is reported as a violation. A program
+that can't be simulated ends the run with a RuleError. docs/decisions/simulation.md has the reasons.
 """
 
 import inspect
@@ -32,12 +32,18 @@ from raftcore.vocabulary.times import time_after
 Apply: TypeAlias = Callable[[Action], SubmittedCommand | None]
 
 SHORTEST_COMMAND_MS = 1.0
-"""Without this, a correct loop of commands would stop time in a network without delays."""
+"""The least time that a command takes for a program.
+
+Without it, a correct loop of commands would stop time in a network without delays.
+"""
 
 MAX_STEPS_PER_MS = 1_000
 
 MAX_CANCELLED_WAITS = 100
-"""A loop with a bare `except:` survives every cancellation, so in the end it stays suspended."""
+"""How often a stopped program's awaits are cancelled before it is left suspended.
+
+A limit is needed because a loop with a bare `except:` survives every cancellation.
+"""
 
 NOT_AWAITED = (
     "did not await a call of its client. Write `await client.…` for each call, one at a time; "
@@ -109,17 +115,17 @@ class ProgramRunner:
         self._apply = apply
         self._state = ProgramState(client, program)
         world.programs.append(self._state)
-        self._limited = partial(
+        self._with_timeout = partial(
             limited, timeout_s=world.rules.timeout_s, title=program_title(program)
         )
-        self._limited_advance = self._limited(self._advance)
+        self._advance_with_timeout = self._with_timeout(self._advance)
         self._recorder = PrintRecorder(client, world.clock, world.emit)
         self._coroutine: Coroutine[object, Completed | None, object] | None = None
-        """Created in the first step, since Python warns of one that never starts."""
+        """The running program. The first step creates it: Python warns if one never starts."""
         self._wait: Wait | None = None
-        """The call of the client in this step, which the program must await."""
+        """The client call that the program made in this step, and must await."""
         self._mistake: RuleError | None = None
-        """Raised after the step, where the program can't catch it."""
+        """The program's first mistake. It is raised after the step, where it can't be caught."""
         self._counted_ms = 0
         self._steps_in_ms = 0
         self._is_stopped = False
@@ -130,11 +136,12 @@ class ProgramRunner:
     def stop(self) -> None:
         """End the program where it waits. A command that it has sent still finishes."""
         self._is_stopped = True
-        self._recorder.call(self._limited(self._close))
+        self._recorder.call(self._with_timeout(self._close))
 
     def _close(self) -> None:
         if self._coroutine:
-            with suppress(Exception):  # it was cut short, so what it raises now is no finding
+            # The program is being cancelled, so an exception that it raises now is not a violation.
+            with suppress(Exception):
                 self._coroutine.close()
 
     def _step(self, answer: Completed | None) -> None:
@@ -143,7 +150,7 @@ class ProgramRunner:
         self._wait = None
         try:
             with _without_asyncio(partial(self._note_mistake, NOT_SIMULATED)):
-                outcome = self._recorder.call(self._limited_advance, answer)
+                outcome = self._recorder.call(self._advance_with_timeout, answer)
         except RuleError as error:
             raise self._mistake or error from None
         if self._mistake:
@@ -161,7 +168,7 @@ class ProgramRunner:
             client = ProgramClient(self._client, self._world, self._wait_for)
             self._coroutine = self._world.rules.programs[self._program](client)
         try:
-            awaited = self._coroutine.send(answer)
+            awaited_object = self._coroutine.send(answer)
         except StopIteration:
             self._check_awaited()
             return None
@@ -170,7 +177,7 @@ class ProgramRunner:
             self._state.raised = kind_and_place(error)
             sentence = _describe_failure(error)
             return ProgramFailed(self._world.now_ms, self._client, self._program, sentence)
-        if self._wait is None or awaited is not self._wait:
+        if self._wait is None or awaited_object is not self._wait:
             self._note_mistake(NOT_SIMULATED, _suspended_line(self._coroutine))
         return self._wait
 
@@ -192,9 +199,9 @@ class ProgramRunner:
         self._state.sleep = None
         self._state.callers = wait.callers
         self._world.workload_commands += 1
-        submitted = self._apply(wait.subject)
-        assert submitted is not None  # it is a Submit
-        submitted.on_answer = self._take_answer
+        operation = self._apply(wait.subject)
+        assert operation is not None  # it is a Submit
+        operation.on_answer = self._take_answer
 
     def _take_answer(self, answer: Completed) -> None:
         delay_ms = max(SHORTEST_COMMAND_MS - answer.latency_ms, 0.0)
@@ -255,7 +262,7 @@ def _without_asyncio(report: Callable[[Line], object]) -> Iterator[None]:
 
 
 def _skip_cleanup(_generator: object) -> None:
-    """Leave an abandoned async generator unfinished: when it is freed does not follow the seed."""
+    """Skip an abandoned async generator's cleanup, whose timing would differ between replays."""
 
 
 def _running_lines() -> tuple[tuple[str, int], ...]:

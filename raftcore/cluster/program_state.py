@@ -1,4 +1,4 @@
-"""How far a client's program has come: where it waits, or how it has ended."""
+"""The progress of a client program: where it waits, or how it ended."""
 
 from collections.abc import Iterable
 from itertools import pairwise
@@ -41,12 +41,15 @@ class ProgramState(Struct):
         return self.ended_ms is None
 
     def __str__(self) -> str:
-        who = f"{self.name} of {self.client}"
-        sent = self._describe_command()
+        subject = f"{self.name} of {self.client}"
+        command_text = self._describe_command()
         if self.sleep is None:
-            return f"{who} awaits {sent}" if sent else f"{who} has not started"
-        sleeps = f"{who} sleeps for {self.sleep[0]:,g} ms{_at(self.sleep[1])}"
-        return f"{sleeps}, after {sent}" if sent else sleeps
+            if not command_text:
+                return f"{subject} has not started"
+            return f"{subject} awaits {command_text}"
+        sleep_ms, line = self.sleep
+        sleep_text = f"{subject} sleeps for {sleep_ms:,g} ms{_at(line)}"
+        return f"{sleep_text}, after {command_text}" if command_text else sleep_text
 
     def _describe_command(self) -> str:
         if self.command is None:

@@ -1,4 +1,4 @@
-"""The clusters that stand for a run, and the runs that it is related to."""
+"""References from a run to its `Cluster` objects, its parent and its forks."""
 
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
@@ -14,26 +14,27 @@ Engine = TypeVar("Engine")
 
 @dataclass
 class RunRelations(Generic[Handle, Engine]):
-    """What a run refers to, mostly weakly, so that it keeps no other run in memory.
+    """A run's references to other objects. Most are weak, so that unused runs can be freed.
 
-    These are lists, since a weak collection would run code when a member ends, and lose interrupts.
+    They are kept in plain lists. A WeakSet runs a callback when a member is freed, and Python
+    discards a KeyboardInterrupt that arrives during such a callback.
 
     Attributes:
         origin: Where the run was forked from another one.
-        replayed: The parent of this fork, until its past has been replayed.
+        replay_parent: The parent of this fork, kept until the fork has replayed its past.
         forks: The runs that were forked from it, oldest first.
-        clusters: The users' clusters that stand for it now, the latest to arrive first.
+        clusters: The users' clusters that point at this run now, the most recent first.
         fixed: The cluster that `fixed_run` returns, which no lab points elsewhere.
     """
 
     origin: ForkPoint | None = None
-    replayed: Handle | None = None
+    replay_parent: Handle | None = None
     forks: list[ref[Engine]] = field(default_factory=list)
     clusters: list[ref[Handle]] = field(default_factory=list)
     fixed: ref[Handle] | None = None
 
 
-def living(references: list[ref[T]]) -> list[T]:
-    """The objects that have not been freed."""
+def live_targets(references: list[ref[T]]) -> list[T]:
+    """The targets of these weak references, except those that have been freed."""
     targets = [reference() for reference in references]
     return [target for target in targets if target is not None]

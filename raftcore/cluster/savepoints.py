@@ -14,7 +14,7 @@ from raftcore.cluster.world import SimWorld
 from raftcore.trace.trace import Trace
 
 SAVEPOINT_EVERY = 40_000
-"""The usual number of events between two savepoints. Most runs are shorter, and pay nothing."""
+"""The usual number of events between two savepoints. Most runs are shorter, and take none."""
 
 DISK_BYTES_PER_EVENT = 200
 """The memory that copies of disks may take for each event: about as much as the event itself."""
@@ -33,10 +33,13 @@ MAX_UNDO_SAVEPOINTS = 3
 """How many savepoints a run keeps for Undo, besides the regular ones."""
 
 UNDO_SHARE = 1 / 8
-"""How much an Undo may repeat, as a share of the events between two regular savepoints."""
+"""How much an Undo may have to replay, as a share of the events between regular savepoints."""
 
 QUIET_SHARE = 1 / 40
-"""An action that follows another within this share of those events takes no savepoint."""
+"""An action takes no savepoint if fewer than this share of SAVEPOINT_EVERY events precede it.
+
+The events are counted from the previous action.
+"""
 
 
 class RunSavepoint(Struct, frozen=True, kw_only=True):
@@ -47,7 +50,7 @@ class RunSavepoint(Struct, frozen=True, kw_only=True):
         position: The number of events so far.
         requested: The number of actions requested so far.
         taken: The number of actions taken so far.
-        is_for_undo: Whether a lab has asked for it. Only the latest of these are kept.
+        is_for_undo: Whether it was taken for a lab's Undo. A run keeps only the latest few.
         monitor: A copy of the monitor, if the savepoint is for Undo and the run is checked.
     """
 
@@ -73,18 +76,25 @@ def copy_world(world: SimWorld, trace: Trace) -> SimWorld:
 
 
 def events_to_next_savepoint(world: SimWorld) -> int:
-    """Large disks are copied less often, so that their copies don't outgrow the run."""
+    """The number of events until the next savepoint is due.
+
+    Large disks are copied less often, so that their copies don't take more memory than the trace.
+    """
     disk_bytes = sum(disk.used_bytes for disk in world.disks.values())
     return max(SAVEPOINT_EVERY, disk_bytes // DISK_BYTES_PER_EVENT)
 
 
-def with_undo_savepoint(kept: list[RunSavepoint], new: RunSavepoint) -> list[RunSavepoint]:
-    """The new savepoint, and the latest of the others that an action has followed."""
-    followed = [savepoint for savepoint in kept if savepoint.taken < new.taken]
-    return [*followed, new][-MAX_UNDO_SAVEPOINTS:]
+def with_undo_savepoint(
+    savepoints: list[RunSavepoint], new_savepoint: RunSavepoint
+) -> list[RunSavepoint]:
+    """Add a savepoint for Undo. Of the older ones, keep the latest that an action has followed."""
+    before_actions = [
+        savepoint for savepoint in savepoints if savepoint.taken < new_savepoint.taken
+    ]
+    return [*before_actions, new_savepoint][-MAX_UNDO_SAVEPOINTS:]
 
 
-def thinned(copies: list[Copy], limit: int) -> list[Copy]:
+def thin_copies(copies: list[Copy], limit: int) -> list[Copy]:
     """If there is one too many, drop the older copy that leaves the smallest gap."""
     if len(copies) <= limit:
         return copies
@@ -94,5 +104,5 @@ def thinned(copies: list[Copy], limit: int) -> list[Copy]:
         # rounded, so that the oldest of similar gaps is chosen and the spacing stays even
         return round((positions[number + 2] - positions[number]) / SAVEPOINT_EVERY)
 
-    dropped = min(range(len(copies) - RECENT_COPIES), key=gap_without)
-    return copies[:dropped] + copies[dropped + 1 :]
+    dropped_position = min(range(len(copies) - RECENT_COPIES), key=gap_without)
+    return copies[:dropped_position] + copies[dropped_position + 1 :]

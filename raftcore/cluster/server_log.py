@@ -87,7 +87,7 @@ class LogEntry:
         return type(self), astuple(self)
 
 
-# a frozen dataclass refuses a __setattr__ in its body
+# This is assigned here because a frozen dataclass can't define __setattr__ in its body.
 LogEntry.__setattr__ = ReadOnly.__setattr__  # type: ignore[assignment,method-assign]
 
 
@@ -140,9 +140,9 @@ class ServerLog(ReadOnly):
         if self._log.end != other._log.end:
             return False
         base = max(self._log.base_index, other._log.base_index)
-        mine = self._log.compact(base, self._log.term_at(base))
-        theirs = other._log.compact(base, other._log.term_at(base))
-        return mine == theirs
+        own_suffix = self._log.compact(base, self._log.term_at(base))
+        other_suffix = other._log.compact(base, other._log.term_at(base))
+        return own_suffix == other_suffix
 
     def __hash__(self) -> int:
         return hash(self._log.end)
@@ -169,7 +169,7 @@ class ServerLog(ReadOnly):
 
         names = [field.name for field in fields(LogEntry)]
         rows = map(operator.attrgetter(*names), self)
-        # as objects, since pandas would turn the number 1 into 1.0 next to a missing one
+        # Start with objects, since pandas would turn 1 into 1.0 in a column with missing values.
         table = pd.DataFrame(rows, columns=names, index=self._indexes, dtype=object)
         table["value"] = value_column(table["value"].tolist()).set_axis(table.index)
         return table.astype(dict.fromkeys(("index", "term", "sequence_num"), "Int64"))
@@ -216,20 +216,20 @@ class ServerLog(ReadOnly):
 
     def _extent(self) -> str:
         if not self:
-            held = "no entries"
+            entries_text = "no entries"
         elif len(self) == 1:
-            held = f"entry {self._indexes[0]}"
+            entries_text = f"entry {self._indexes[0]}"
         else:
-            held = f"entries {self._indexes[0]} to {self._indexes[-1]}"
+            entries_text = f"entries {self._indexes[0]} to {self._indexes[-1]}"
         base = self._log.base_index
-        return f"{held} after a snapshot up to index {base}" if base else held
+        return f"{entries_text} after a snapshot up to index {base}" if base else entries_text
 
     def _rows(self) -> list[tuple[object, ...]]:
         if len(self) <= 2 * SHOWN_AT_EACH_END:
             return list(map(self._row, self._indexes))
-        first = map(self._row, self._indexes[:SHOWN_AT_EACH_END])
-        last = map(self._row, self._indexes[-SHOWN_AT_EACH_END:])
-        return [*first, ("...",) * len(_COLUMNS), *last]
+        first_rows = map(self._row, self._indexes[:SHOWN_AT_EACH_END])
+        last_rows = map(self._row, self._indexes[-SHOWN_AT_EACH_END:])
+        return [*first_rows, ("...",) * len(_COLUMNS), *last_rows]
 
     def _row(self, index: Index) -> tuple[object, ...]:
         entry = self._entry(index)

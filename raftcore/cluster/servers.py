@@ -22,14 +22,15 @@ from raftcore.vocabulary.values import decode_value
 if TYPE_CHECKING:
     import pandas as pd
 MaybeNone: TypeAlias = Any
-"""Stands for a None that only another Raft returns, so that type checkers don't demand a check.
+"""Marks a result that is None only with another Raft, so type checkers don't demand a check.
 
-The name and the convention are typeshed's.
+The name and the convention come from typeshed.
 """
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
 
-# A condition reads the same values after every event. Users get only copies, from `read_only`.
+# The condition of `run_until` decodes the same values after every event. Sharing them is safe,
+# because users get only the copies that `read_only` makes.
 _decode_cached = lru_cache(maxsize=256)(decode_value)
 
 
@@ -74,13 +75,13 @@ class ServerState(ReadOnly, Named):
         view = self._source.view
         if self.id not in view.servers:
             return f"<ServerState id={self.id!r}, not in this run>"
-        now = ServerState(ClusterState(view), self.id)
+        state = ServerState(ClusterState(view), self.id)
         names = ["id", "role", "term", "last_index", "commit_index", "kv_store"]
-        if now.paused:
+        if state.paused:
             names.append("paused")
-        if now.halted:
+        if state.halted:
             names.append("halted")
-        return summary(now, *names)
+        return summary(state, *names)
 
     def __eq__(self, other: object) -> bool:
         if isinstance(other, str):
@@ -93,7 +94,7 @@ class ServerState(ReadOnly, Named):
             return True
         if self._server.encoded_store != other._server.encoded_store:
             return False
-        return all(getattr(self, name) == getattr(other, name) for name in _COMPARED)
+        return all(getattr(self, name) == getattr(other, name) for name in _COMPARED_ATTRIBUTES)
 
     def __hash__(self) -> int:
         return hash(self.id)
@@ -145,8 +146,8 @@ class ServerState(ReadOnly, Named):
         """Whether it is a voter or a learner in the configuration of the latest leader."""
         server = self._server
         view = self._source.view
-        deciding = view.servers[view.last_elected] if view.last_elected else server
-        return self.id in deciding.configuration.members
+        deciding_server = view.servers[view.last_elected] if view.last_elected else server
+        return self.id in deciding_server.configuration.members
 
     @property
     def term(self) -> Term:
@@ -212,8 +213,10 @@ class ServerState(ReadOnly, Named):
         return ReadOnlyDict({key: read_only(_decode_cached(text)) for key, text in texts})
 
 
-# Stores are compared as text, which needs no copy.
-_COMPARED = [name for name in vars(ServerState) if not name.startswith("_") and name != "kv_store"]
+# `__eq__` compares the stores separately, in their encoded form, which avoids copying them.
+_COMPARED_ATTRIBUTES = [
+    name for name in vars(ServerState) if not name.startswith("_") and name != "kv_store"
+]
 
 
 @public_class
@@ -284,18 +287,18 @@ class Servers(ReadOnly, Mapping[ServerId, ServerState]):
         return html_table(_COLUMNS, self._rows())
 
     def _rows(self) -> list[list[object]]:
-        now = ClusterState(self._source.view)
-        return [_row(server, now.view) for server in now.servers.values()]
+        state = ClusterState(self._source.view)
+        return [_row(server, state.view) for server in state.servers.values()]
 
 
 def _row(server: ServerState, view: ClusterView) -> list[object]:
     role = server.role or "not leader"
     if server.paused:
         role += " (paused)"
-    keys = len(view.servers[server.id].encoded_store) if server.alive else None
-    numbers = server.term, server.last_index, server.commit_index, server.last_applied, keys
-    missing = "unknown" if server.alive else "-"
-    return [server.id, role, *(missing if number is None else number for number in numbers)]
+    key_count = len(view.servers[server.id].encoded_store) if server.alive else None
+    numbers = server.term, server.last_index, server.commit_index, server.last_applied, key_count
+    placeholder = "unknown" if server.alive else "-"
+    return [server.id, role, *(placeholder if number is None else number for number in numbers)]
 
 
 @public_class

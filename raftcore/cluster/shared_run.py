@@ -1,8 +1,8 @@
 """Encodes a run in the fragment of a URL: as JSON, compressed by zlib, in base64url.
 
 "-" and "_" are percent-encoded, since mail programs and Markdown take them for punctuation.
-zlib's checksum detects damage. A link has no version number: it is from another version if it is
-intact, and this lab does not understand it or computes another trace from it.
+zlib's checksum detects damage. A link has no version number. An intact link is taken to be from
+another version if this lab can't read it, or if replaying it gives a different trace.
 A link omits the settings that equal those of `PRODUCTION`. It never contains code.
 """
 
@@ -60,11 +60,11 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
     challenge: str = ""
 
     def __post_init__(self) -> None:
-        given: object = self.caption
-        is_text = isinstance(given, str) and not re.search("[\ud800-\udfff]", given)
+        caption: object = self.caption
+        is_text = isinstance(caption, str) and not re.search("[\ud800-\udfff]", caption)
         if not is_text or len(self.caption) > LONGEST_CAPTION:
             raise ConfigError(
-                f"caption={short_repr(given)} must be a text of at most {LONGEST_CAPTION} "
+                f"caption={short_repr(caption)} must be a text of at most {LONGEST_CAPTION} "
                 "characters"
             )
 
@@ -91,10 +91,10 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
                 "this run uses your own commands, invariants or client programs, which a link "
                 "can't carry; copy the run as code instead"
             )
-        swapped = (
+        swapped_rules = (
             name for action in actions if isinstance(action, SwapRules) for name in action.rules
         )
-        for name in (*scenario.rules, *swapped):
+        for name in (*scenario.rules, *swapped_rules):
             if name.rule == NODE or not name.is_builtin:
                 raise ControlError(
                     f"this run uses {name.display_name}, which a link can't carry; "
@@ -108,26 +108,26 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
 
     def fragment(self) -> str:
         """The end of an address, from "#" on. Raises ControlError if the run is too large."""
-        data = msgspec.to_builtins(self)
-        usual = msgspec.to_builtins(PRODUCTION)
-        config = data["scenario"]["config"]
-        data["scenario"]["config"] = {
-            key: value for key, value in config.items() if value != usual[key]
+        fields = msgspec.to_builtins(self)
+        defaults = msgspec.to_builtins(PRODUCTION)
+        config = fields["scenario"]["config"]
+        fields["scenario"]["config"] = {
+            key: value for key, value in config.items() if value != defaults[key]
         }
-        text = msgspec.json.encode(data)
+        text = msgspec.json.encode(fields)
         if len(text) > MAX_JSON_BYTES:
             raise ControlError(
                 f"this run's actions take {len(text):,} bytes, but a link holds at most "
                 f"{MAX_JSON_BYTES:,}; save its scenario as a file instead"
             )
-        packed = urlsafe_b64encode(zlib.compress(text, 9)).decode().rstrip("=")
-        return "#" + packed.replace("-", "%2D").replace("_", "%5F")
+        base64_text = urlsafe_b64encode(zlib.compress(text, 9)).decode().rstrip("=")
+        return "#" + base64_text.replace("-", "%2D").replace("_", "%5F")
 
     @classmethod
     def read(cls, url: str) -> "SharedRun":
         """The run in a URL or its fragment. No code runs. Raises FileError, ConfigError."""
-        given: object = url
-        if not isinstance(given, str) or "#" not in given:
+        unchecked_url: object = url
+        if not isinstance(unchecked_url, str) or "#" not in unchecked_url:
             raise ConfigError(
                 f"{short_repr(url)} is not a link to a run; give the whole address, including the "
                 "part after #"
@@ -139,11 +139,11 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
             fields = msgspec.json.decode(text, type=dict[str, Any])
             if "edited" in fields:
                 raise FileError(HAS_CODE)
-            shared = msgspec.json.decode(text, type=cls)
-            check_time("open a link at", shared.at_ms)
-            named = fields["scenario"].get("config", {})
-            settings = {name: getattr(shared.scenario.config, name) for name in named}
-            scenario = replace(shared.scenario, config=replace(PRODUCTION, **settings))
+            shared_run = msgspec.json.decode(text, type=cls)
+            check_time("open a link at", shared_run.at_ms)
+            config_in_link = fields["scenario"].get("config", {})
+            settings = {name: getattr(shared_run.scenario.config, name) for name in config_in_link}
+            scenario = replace(shared_run.scenario, config=replace(PRODUCTION, **settings))
             scenario = replace(scenario, actions=check_scenario(scenario))
         except (
             msgspec.DecodeError,
@@ -157,7 +157,7 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
             ) from None
         if scenario.application or scenario.programs:
             raise FileError(f"{OTHER_VERSION}: it names custom commands, invariants or programs")
-        return replace(shared, scenario=scenario)
+        return replace(shared_run, scenario=scenario)
 
 
 def trace_digest(trace: Trace, at_ms: float) -> str:

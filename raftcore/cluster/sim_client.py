@@ -68,28 +68,30 @@ class SubmittedCommand:
 
 
 class SimClient:
-    """A client that has no clock or network of its own.
+    """A client that uses the clock and the network that it is given.
 
     Commands wait in a queue until the ones before them are answered or given up.
 
-    servers: the servers that it may ask; the list may grow.
-    submitted: the number of the last command that an earlier client of this name sent.
-    backs_off: whether it waits longer with a large command. In a simulation, size costs no time.
+    Args:
+        servers: The servers that it may ask. The list may grow.
+        submitted: The number of the last command that an earlier client of this name sent.
+        backs_off: Whether it waits longer for the answer to a large command. A simulated client
+            need not, since size costs no time there.
     """
 
     __slots__ = (
-        "_asked",
-        "_asks_again",
         "_attempts",
         "_backs_off",
         "_clock",
-        "_current",
+        "_current_operation",
         "_deadline_ms",
         "_earlier_in_doubt",
         "_emit",
         "_give_up_ms",
         "_invoked_at_ms",
+        "_is_repeat_target",
         "_latest_in_doubt",
+        "_queue",
         "_redirects",
         "_request",
         "_request_began_ms",
@@ -97,11 +99,11 @@ class SimClient:
         "_servers",
         "_session_active_ms",
         "_session_id",
-        "_sessions_asked_for",
+        "_session_request_count",
+        "_target",
         "_timeouts",
-        "_tried",
+        "_tried_servers",
         "_turn",
-        "_waiting",
         "_wake_ms",
         "answered",
         "config",
@@ -132,9 +134,9 @@ class SimClient:
         self._backs_off = backs_off
 
         # ---- commands
-        self._waiting: deque[SubmittedCommand] = deque()
+        self._queue: deque[SubmittedCommand] = deque()
         """The commands that have not begun, oldest first."""
-        self._current: SubmittedCommand | None = None
+        self._current_operation: SubmittedCommand | None = None
         """The command in progress, which began at `_invoked_at_ms`."""
         self._invoked_at_ms = 0.0
         self._give_up_ms = inf
@@ -147,13 +149,13 @@ class SimClient:
         # ---- the session
         self._session_id: Index = 0
         """The index of the entry that opened the session; 0 without a session."""
-        self._sessions_asked_for = submitted
+        self._session_request_count = submitted
         self._session_active_ms = 0.0
         """The servers last received a request of this session at this time or later."""
 
         # ---- the current request
         self._request = ClientRequest(client_id, 0, OpenSession())
-        """It carries the current command, or first opens a session for that command."""
+        """The request being sent: the current command, or an OpenSession that must precede it."""
         self._request_began_ms = 0.0
         self._timeouts = 0
         """How often the wait for this request has timed out."""
@@ -161,13 +163,13 @@ class SimClient:
         """Whether a server may have accepted the latest attempt."""
         self._earlier_in_doubt = False
         """Whether a server may have accepted an attempt before the latest one."""
-        self._tried: set[ServerId] = set()
+        self._tried_servers: set[ServerId] = set()
         """The servers to which this request has been sent."""
-        self._asks_again = False
+        self._is_repeat_target = False
         """Whether the latest attempt went to a server that had been tried before."""
 
         # ---- which server to ask
-        self._asked = servers[0]
+        self._target = servers[0]
         """The server that was asked last. The next request goes there first."""
         self._turn = 0
         """A position in `_servers`, which advances whenever no answer arrives.
@@ -185,14 +187,14 @@ class SimClient:
 
     @property
     def is_idle(self) -> bool:
-        return self._current is None
+        return self._current_operation is None
 
     def submit(self, command: Command, through: ServerId | None) -> SubmittedCommand:
         """Submit a command, first to `through`, or to the leader that this client knows."""
         self.submitted += 1
         operation = SubmittedCommand(self.submitted, command, through, self._clock.now_ms)
-        self._waiting.append(operation)
-        if self._current is None:
+        self._queue.append(operation)
+        if self._current_operation is None:
             self._begin()
         elif self._emit:
             self._emit(Queued(self._clock.now_ms, self.id, operation.sequence_num, command))
@@ -200,12 +202,15 @@ class SimClient:
 
     def unfinished(self, sequence_num: int) -> SubmittedCommand | None:
         """The command with this number, if it is in progress or queued."""
-        commands = [self._current, *self._waiting] if self._current else []
-        return next((one for one in commands if one.sequence_num == sequence_num), None)
+        commands = [self._current_operation, *self._queue] if self._current_operation else []
+        for operation in commands:
+            if operation.sequence_num == sequence_num:
+                return operation
+        return None
 
     def receive(self, message: Message) -> None:
         """Process a reply. Replies to earlier requests are ignored."""
-        operation = self._current
+        operation = self._current_operation
         if (
             type(message) is not ClientReply
             or operation is None
@@ -219,19 +224,19 @@ class SimClient:
             if message.reason is Reason.SESSION_EXPIRED:
                 self._session_id = 0
             self._finish(operation, None)
-        elif message.server_id == self._asked:
+        elif message.server_id == self._target:
             self._follow_redirect(message.leader_id)
 
     def lose_connection(self, server: ServerId) -> None:
         """Ask another server immediately if this one was asked: its answer will not arrive."""
-        if self._current is not None and server == self._asked:
-            self._ask_next(self._current)
+        if self._current_operation is not None and server == self._target:
+            self._ask_next(self._current_operation)
 
     def stop(self) -> None:
         """Stop sending. The current command's outcome is unknown; queued ones are discarded."""
-        self._waiting.clear()
-        if self._current is not None:
-            self._finish(self._current, None)
+        self._queue.clear()
+        if self._current_operation is not None:
+            self._finish(self._current_operation, None)
 
     def _take_answer(self, operation: SubmittedCommand, reply: ClientReply) -> None:
         if type(self._request.command) is OpenSession:
@@ -242,15 +247,16 @@ class SimClient:
         if self._request.session_id:
             self._session_active_ms = self._request_began_ms
         elif self._earlier_in_doubt and not reply.ok:
-            # it may fail because an earlier attempt was applied
+            # Without a session, this attempt may have failed only because an earlier one was
+            # applied.
             self._finish(operation, None)
             return
         self._finish(operation, reply)
 
     def _begin(self) -> None:
-        operation = self._current = self._waiting.popleft()
+        operation = self._current_operation = self._queue.popleft()
         self._invoked_at_ms = self._clock.now_ms
-        self._give_up_ms = _end_of(self._invoked_at_ms, self.config.client_limit_ms)
+        self._give_up_ms = _add_rounding_up(self._invoked_at_ms, self.config.client_limit_ms)
         operation.called_at_ms = self._invoked_at_ms
         self._attempts = 0
         if self._emit:
@@ -287,9 +293,9 @@ class SimClient:
         These requests have negative numbers, so their answers are not mistaken for those to
         commands.
         """
-        self._sessions_asked_for += 1
+        self._session_request_count += 1
         self._start_asking(
-            ClientRequest(self.id, -self._sessions_asked_for, OpenSession()), self._asked
+            ClientRequest(self.id, -self._session_request_count, OpenSession()), self._target
         )
 
     # ---- asking
@@ -300,22 +306,22 @@ class SimClient:
         if type(command) is Get:
             command = Get(command.key, self._mode(command))
         request = ClientRequest(self.id, operation.sequence_num, command, session_id)
-        self._start_asking(request, operation.through or self._asked)
+        self._start_asking(request, operation.through or self._target)
 
     def _start_asking(self, request: ClientRequest, server: ServerId) -> None:
         self._request = request
         self._request_began_ms = self._clock.now_ms
         self._redirects = self._timeouts = 0
         self._latest_in_doubt = self._earlier_in_doubt = False
-        self._tried.clear()
+        self._tried_servers.clear()
         self._ask(server)
 
     def _ask(self, server: ServerId) -> None:
-        self._asked = server
+        self._target = server
         self._earlier_in_doubt = self._earlier_in_doubt or self._latest_in_doubt
         self._latest_in_doubt = True
-        self._asks_again = server in self._tried
-        self._tried.add(server)
+        self._is_repeat_target = server in self._tried_servers
+        self._tried_servers.add(server)
         opens_session = self._request.sequence_num < 0
         if not opens_session:
             self._attempts += 1
@@ -324,7 +330,7 @@ class SimClient:
 
     def _follow_redirect(self, leader: ServerId | None) -> None:
         # if this server was asked before, the refusal may be a duplicate of an earlier one
-        if not self._asks_again:
+        if not self._is_repeat_target:
             self._latest_in_doubt = False
         self._redirects += 1
         if leader is not None and self._redirects <= len(self._servers):
@@ -353,10 +359,11 @@ class SimClient:
         self._clock.call_at(self._deadline_ms, self._wake, self._deadline_ms)
 
     def _wake(self, at_ms: float) -> None:
-        if at_ms != self._wake_ms:  # replaced by an earlier one
+        # This call is obsolete if one for an earlier deadline was scheduled after it.
+        if at_ms != self._wake_ms:
             return
         self._wake_ms = inf
-        operation = self._current
+        operation = self._current_operation
         if operation is None:
             return
         if at_ms < self._deadline_ms:  # the deadline was moved
@@ -366,16 +373,16 @@ class SimClient:
             self._ask_next(operation)
 
     def _ask_next(self, operation: SubmittedCommand) -> None:
-        """Ask the next server.
+        """Send the request to the next server, or give up once `client_limit_ms` has passed.
 
-        After `client_limit_ms` give up, and ask that server for the next command.
+        After giving up, the client sends its next command to that server first.
         """
         self._redirects = 0
         self._turn = (self._turn + 1) % len(self._servers)
         if self._clock.now_ms < self._give_up_ms:
             self._ask(self._servers[self._turn])
         else:
-            self._asked = self._servers[self._turn]
+            self._target = self._servers[self._turn]
             self._finish(operation, None)
 
     def _finish(self, operation: SubmittedCommand, reply: ClientReply | None) -> None:
@@ -405,16 +412,19 @@ class SimClient:
             self._emit(operation.answer)
         if operation.on_answer:
             operation.on_answer(operation.answer)
-        self._current = None
-        if self._waiting:
+        self._current_operation = None
+        if self._queue:
             self._begin()
         elif self.on_idle:
             self.on_idle(self.id)
             self.on_idle = None
 
 
-def _end_of(start_ms: float, duration_ms: float) -> float:
-    """Add a duration, rounding up: checks compare a latency with the limit that ended it."""
+def _add_rounding_up(start_ms: float, duration_ms: float) -> float:
+    """Add a duration to a time, so that subtracting the start never gives less than the duration.
+
+    The checks compare a command's latency with the limit after which its client gave up.
+    """
     end_ms = start_ms + duration_ms
     if end_ms - start_ms < duration_ms:
         return nextafter(end_ms, inf)

@@ -45,7 +45,7 @@ from raftcore.cluster.savepoints import (
     RunSavepoint,
     copy_world,
     events_to_next_savepoint,
-    thinned,
+    thin_copies,
     with_undo_savepoint,
 )
 from raftcore.cluster.sim_client import SubmittedCommand
@@ -212,7 +212,7 @@ class Simulation:
         self._undo_savepoints: list[RunSavepoint] = []
         """The states shortly before the latest actions, oldest first."""
         self.expects_undo = False
-        """Whether the next action may take a savepoint. Each frame of a lab allows one."""
+        """Whether the next action may take an Undo savepoint. A lab sets this in each frame."""
 
         self._supervise_world()
         self._run_clock: RunClock = self.checks.run
@@ -295,13 +295,14 @@ class Simulation:
         return now_ms if is_same_time(at_ms, now_ms) else at_ms
 
     def run_for(self, duration_ms: float) -> None:
-        """Execute everything in this period, and what it misses only by a rounding error."""
+        """Run for this long, including what is due only a rounding error after the end."""
         until_ms = time_after(self.world.now_ms, duration_ms)
         self.run_to(until_ms)
         while True:
             with self.lock:
-                # Whole milliseconds often end beside a heartbeat. Including it would change the
-                # runs of existing scripts and seeds.
+                # A whole number of milliseconds often ends within a rounding error of a heartbeat.
+                # Including that heartbeat would change the runs of existing scripts and seeds, so
+                # then only actions are included.
                 due_ms = self._next_action_ms if duration_ms.is_integer() else self._next_ms
             if not is_same_time(until_ms, due_ms):
                 return
@@ -317,10 +318,10 @@ class Simulation:
         """Run one batch of steps, and return whether `until_ms` was reached."""
         with self.lock, Uninterrupted(self.world.clock.stop):
             with self.step_guard:
-                done = self._advance_time(until_ms, STEPS_PER_BATCH)
-            if done or self.checks.is_due:
+                is_done = self._advance_time(until_ms, STEPS_PER_BATCH)
+            if is_done or self.checks.is_due:
                 self.checks.check()
-            return done
+            return is_done
 
     def _run_due_steps(self) -> None:
         """Execute everything that is due at the current time."""
@@ -381,8 +382,10 @@ class Simulation:
         """Run until a majority follows a new leader, and return its name."""
         world = self.world
         with self.lock:
-            former = world.leader
-            former_term = world.servers[former].node.state.current_term if former else 0
+            former_leader = world.leader
+            former_term = (
+                world.servers[former_leader].node.state.current_term if former_leader else 0
+            )
 
         def new_leader() -> ServerId | None:
             if self._winner_after(former_term) is None:  # much faster than looking for a majority
@@ -391,8 +394,8 @@ class Simulation:
             is_new = leader and world.servers[leader].node.state.current_term > former_term
             return leader if is_new else None
 
-        if former:
-            failure = f"{former} was the leader already, and no election replaced it"
+        if former_leader:
+            failure = f"{former_leader} was the leader already, and no election replaced it"
             advice = (
                 "To accept the current leader too, write "
                 f"`cluster.leader or cluster.run_until_elected()`. {WAIT_ADVICE}"
@@ -401,11 +404,11 @@ class Simulation:
             failure = "no election gave a leader that a majority follows"
             advice = WAIT_ADVICE
         until_ms = self._end_of_wait(limit_ms)
-        elected = self._wait_for(new_leader, until_ms)
-        if elected is None:
+        elected_leader = self._wait_for(new_leader, until_ms)
+        if elected_leader is None:
             self.run_to(until_ms)
             raise self._not_reached(failure, limit_ms, advice)
-        return elected
+        return elected_leader
 
     def run_until_won(self, limit_ms: float = 60_000) -> ServerId:
         """Run until a server wins the next election, and return it before any other knows of that.
@@ -432,7 +435,7 @@ class Simulation:
         return None
 
     def _not_reached(
-        self, what: str, limit_ms: float, advice: str = WAIT_ADVICE
+        self, failure: str, limit_ms: float, advice: str = WAIT_ADVICE
     ) -> ConditionNotReached:
         world = self.world
         with self.lock:
@@ -440,14 +443,14 @@ class Simulation:
             is_idle = self._next_ms == math.inf
         if world.now_ms >= LONGEST_MS:
             return ConditionNotReached(
-                f"{what} before the run reached its time limit, {LONGEST_MS:g} ms"
+                f"{failure} before the run reached its time limit, {LONGEST_MS:g} ms"
             )
         if is_idle:
             advice = (
                 "Nothing is left to happen, so more time would change no server; restart or "
                 "resume those that have stopped"
             )
-        return ConditionNotReached(f"{what} within {precise_time(limit_ms)}; {state}. {advice}")
+        return ConditionNotReached(f"{failure} within {precise_time(limit_ms)}; {state}. {advice}")
 
     def submit(
         self, command: Command | str, *, client: ClientId = "C1", through: ServerId | None = None
@@ -455,9 +458,9 @@ class Simulation:
         """Give a client a command, or the text of one, now."""
         if isinstance(command, str):
             command = parse_command(command, self.world.scenario.commands)
-        submitted = self.act_now(Submit(0.0, client, command, through))
-        assert submitted is not None  # a Submit that is not refused always begins one
-        return submitted
+        operation = self.act_now(Submit(0.0, client, command, through))
+        assert operation is not None  # a Submit that is not refused always begins one
+        return operation
 
     def finish(self, submitted: SubmittedCommand) -> Completed:
         """Let time pass until the client knows the outcome, or has given up.
@@ -494,12 +497,13 @@ class Simulation:
     def _step_to_event_of(self, kinds: AbstractSet[type[Event]], until_ms: float) -> bool:
         """Repeat `_step_to_event`, for at most one batch, until an event is of these kinds."""
         trace = self._trace
-        assert trace is not None  # the view has been read
+        # `run_until` has required a trace.
+        assert trace is not None
         for _ in range(STEPS_PER_BATCH if kinds else 1):
-            before = len(trace)
+            length_before = len(trace)
             if not self._step_to_event(until_ms):
                 return False
-            if not kinds.isdisjoint(map(type, trace[before:])):
+            if not kinds.isdisjoint(map(type, trace[length_before:])):
                 break
         return True
 
@@ -508,8 +512,8 @@ class Simulation:
         trace = self._trace
         if trace is None:  # events can't be seen, so take one step
             return self._step_until(lambda: True, until_ms)
-        before = len(trace)
-        return self._step_until(lambda: len(trace) > before, until_ms)
+        length_before = len(trace)
+        return self._step_until(lambda: len(trace) > length_before, until_ms)
 
     def _step_until(self, is_done: Callable[[], object], until_ms: float) -> bool:
         """Run single steps until `is_done()` holds after one, but for at most one batch.
@@ -551,24 +555,24 @@ class Simulation:
                 self._take_savepoint()
             stop_ms = min(until_ms, action_ms)
             if not self._run_steps(stop_ms, limit):
-                # the steps are used up, perhaps because custom rules send messages without end
-                actions = len(self.taken_actions) + self.world.workload_commands
-                links = len(self.world.servers) ** 2
-                pending = len(clock.queue)
+                # The step limit was reached, perhaps because custom rules send messages endlessly.
+                action_count = len(self.taken_actions) + self.world.workload_commands
+                link_count = len(self.world.servers) ** 2
+                pending_count = len(clock.queue)
                 heartbeat_ms = self.world.config.heartbeat_ms
                 self._supervisor.check_runaway(
-                    clock.now_ms, pending, limit, actions + links, heartbeat_ms
+                    clock.now_ms, pending_count, limit, action_count + link_count, heartbeat_ms
                 )
                 return False
             clock.now_ms = max(clock.now_ms, stop_ms)
             if action_ms > until_ms:
                 return True
-            due = heappop(self._scheduled)
-            was_requested_earlier = due.request.requested_ms < action_ms
+            scheduled_request = heappop(self._scheduled)
+            was_requested_earlier = scheduled_request.request.requested_ms < action_ms
             if was_requested_earlier:
-                self._apply(due.request)
+                self._apply(scheduled_request.request)
             else:  # a replay has reached the time of the request
-                self._request(due.request)
+                self._request(scheduled_request.request)
 
     def _run_steps(self, until_ms: float, limit: int) -> bool:
         try:
@@ -581,7 +585,7 @@ class Simulation:
 
     @property
     def _can_be_copied(self) -> bool:
-        """Whether the world and the monitor hold all state. Custom rules may keep it anywhere."""
+        """Whether a savepoint would hold all state. Custom code may keep its state anywhere."""
         if self.world.rules.programs:  # a suspended coroutine can't be copied
             return False
         has_other_checks = self.checks.state_invariants or self.checks.comparison
@@ -593,7 +597,7 @@ class Simulation:
         self._next_savepoint = len(self._trace) + events_to_next_savepoint(self.world)
         if not self._can_be_copied:
             return
-        self.savepoints = thinned([*self.savepoints, self._savepoint()], MAX_SAVEPOINTS)
+        self.savepoints = thin_copies([*self.savepoints, self._savepoint()], MAX_SAVEPOINTS)
         self.checks.take_savepoint()
 
     def prepare_undo(self) -> None:
@@ -604,15 +608,15 @@ class Simulation:
                 self._take_undo_savepoint()
 
     def _is_undo_savepoint_due(self, share: float) -> bool:
-        """Whether the latest is older than this share of the gap between regular savepoints."""
+        """Whether the latest Undo savepoint is older than this share of the regular interval."""
         if self._trace is None or not self._can_be_copied:
             return False
-        latest = self._undo_savepoints[-1].position if self._undo_savepoints else 0
-        return len(self._trace) - latest >= share * events_to_next_savepoint(self.world)
+        latest_position = self._undo_savepoints[-1].position if self._undo_savepoints else 0
+        return len(self._trace) - latest_position >= share * events_to_next_savepoint(self.world)
 
     @property
     def _is_quiet(self) -> bool:
-        """Whether the latest action is some time ago. If not, a script is probably acting."""
+        """Whether many events have followed the latest action. If not, a script may be acting."""
         if not self.taken_actions:
             return True
         trace = self.require_trace()
@@ -626,7 +630,8 @@ class Simulation:
 
     def _savepoint(self) -> RunSavepoint:
         assert self._trace is not None
-        self._trace.chunks_before(len(self._trace))  # so that the first Undo need not build all
+        # Build the trace's chunks now, so that the first Undo need not build all of them.
+        self._trace.chunks_before(len(self._trace))
         return RunSavepoint(
             world=copy_world(self.world, Trace(())),
             position=len(self._trace),
@@ -636,18 +641,18 @@ class Simulation:
 
     def savepoints_for_fork(self, at_ms: float, without: Container[int]) -> list[RunSavepoint]:
         """The savepoints up to `at_ms`, and before the actions at the positions `without`."""
-        undone = [
+        undone_actions = [
             (position, request.action.at_ms)
             for position, request in enumerate(self.requested_actions)
             if position in without
         ]
-        usable = [
+        usable_savepoints = [
             savepoint
             for savepoint in (*self.savepoints, *self._undo_savepoints)
             if savepoint.world.now_ms <= at_ms
-            and all(savepoint.precedes(position, due_ms) for position, due_ms in undone)
+            and all(savepoint.precedes(position, due_ms) for position, due_ms in undone_actions)
         ]
-        return sorted(usable, key=lambda savepoint: savepoint.position)
+        return sorted(usable_savepoints, key=lambda savepoint: savepoint.position)
 
     def actions_for_fork(self, at_ms: float, without: Container[int]) -> list[RequestedAction]:
         """Copy the actions requested up to `at_ms`. Those at the positions `without` are undone."""
@@ -664,9 +669,10 @@ class Simulation:
         requests: list[RequestedAction],
     ) -> None:
         """Move this new run to the last of its parent's savepoints, and schedule what follows."""
-        if savepoints and self._can_be_copied:  # unlike its parent, it may have reference rules
-            self.savepoints = [one for one in savepoints if not one.is_for_undo]
-            self._undo_savepoints = [one for one in savepoints if one.is_for_undo]
+        # The fork may have reference rules that its parent lacks, and must then replay everything.
+        if savepoints and self._can_be_copied:
+            self.savepoints = [savepoint for savepoint in savepoints if not savepoint.is_for_undo]
+            self._undo_savepoints = [savepoint for savepoint in savepoints if savepoint.is_for_undo]
             self._restore(parent, savepoints[-1], requests)
         self.repeat(requests[len(self.requested_actions) :])
 
@@ -677,9 +683,13 @@ class Simulation:
         assert parent._trace is not None
         self._trace.inherit(parent._trace, savepoint.position)
         if self.savepoints:
-            regular = self.savepoints[-1]
-            self._next_savepoint = regular.position + events_to_next_savepoint(regular.world)
-        monitors = [one.monitor for one in self._undo_savepoints if one.monitor]
+            last_regular = self.savepoints[-1]
+            self._next_savepoint = last_regular.position + events_to_next_savepoint(
+                last_regular.world
+            )
+        monitors = [
+            undo_point.monitor for undo_point in self._undo_savepoints if undo_point.monitor
+        ]
         self.checks.inherit(parent.checks, savepoint.position, monitors)
         self.world = copy_world(savepoint.world, self._trace)
         # later actions may swap in functions that were not known yet
@@ -742,7 +752,8 @@ class Simulation:
                     f"act at {precise_time(action.at_ms)}"
                 )
             if action.at_ms > world.now_ms:
-                # otherwise a fork could take an action that this run never scheduled
+                # An interrupt between recording and scheduling would let a fork take an action that
+                # this run never takes.
                 with Uninterrupted():
                     self._request(self._new_request(action))
             else:
@@ -753,19 +764,20 @@ class Simulation:
         with self.lock:  # so that no time passes between reading the clock and acting
             action = check_action(action, self.world.clock.now_ms)
             self.world.check_names(action)
-            submitted = self._take(action)
+            operation = self._take(action)
         if isinstance(action, StartWorkload) and read_share(action) > 0:
             self.warn_without_leases(self.world.config.reads)
-        return submitted
+        return operation
 
-    def act_on_servers(self, planned: Sequence[ProcessAction]) -> None:
+    def act_on_servers(self, server_actions: Sequence[ProcessAction]) -> None:
         """Take actions on different servers now, or none of them if one is refused."""
         with self.one_gesture():
-            if len(planned) > 1:
-                self._run_due_steps()  # they come first, and may crash or restart a server
-                for action in planned:
+            if len(server_actions) > 1:
+                # Steps that are due now come before the actions, and may crash or restart a server.
+                self._run_due_steps()
+                for action in server_actions:
                     check_process_action(self.world, action)
-            for action in planned:
+            for action in server_actions:
                 self.act_now(action)
 
     def warn_without_leases(self, mode: ReadMode) -> None:

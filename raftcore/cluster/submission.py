@@ -1,4 +1,4 @@
-"""Finds a submitted command again in the run that its cluster stands for now."""
+"""Finds a submitted command again after a lab has pointed its cluster at another run."""
 
 from weakref import ref
 
@@ -13,7 +13,7 @@ class Submission:
     """Submits a command, which is then part of this run and of the forks that inherit it.
 
     Attributes:
-        unsent: The command as it was submitted, without anything that happened to it.
+        unsent: The command's state at its submission, before it was sent or answered.
     """
 
     def __init__(
@@ -24,28 +24,31 @@ class Submission:
         through: ServerId | None,
     ) -> None:
         with simulation.lock:
-            submitted = simulation.submit(command, client=client, through=through)
-            self._place = len(simulation.requested_actions) - 1
+            operation = simulation.submit(command, client=client, through=through)
+            self._request_position = len(simulation.requested_actions) - 1
             # Forks share this object. An equal action in another run is another submission.
-            self._action = simulation.requested_actions[self._place].action
+            self._action = simulation.requested_actions[self._request_position].action
         self._client = client
-        self.unsent = _as_unsent(submitted)
-        self._found: tuple[ref[Simulation], SubmittedCommand | None] = ref(simulation), submitted
+        self.unsent = _as_unsent(operation)
+        self._last_lookup: tuple[ref[Simulation], SubmittedCommand | None] = (
+            ref(simulation),
+            operation,
+        )
 
     def state_in(self, simulation: Simulation) -> SubmittedCommand | None:
         """The command in this run; None if it is not part of it."""
-        searched, submitted = self._found
-        if searched() is not simulation:
+        last_simulation, operation = self._last_lookup
+        if last_simulation() is not simulation:
             with simulation.lock:
-                submitted = self._find(simulation)
-            self._found = ref(simulation), submitted
-        return submitted
+                operation = self._find(simulation)
+            self._last_lookup = ref(simulation), operation
+        return operation
 
     def _find(self, simulation: Simulation) -> SubmittedCommand | None:
         requests = simulation.requested_actions
-        if self._place >= len(requests):
+        if self._request_position >= len(requests):
             return None
-        request = requests[self._place]
+        request = requests[self._request_position]
         if request.action is not self._action or request.is_void:
             return None
         client = simulation.world.clients[self._client]
@@ -53,22 +56,22 @@ class Submission:
 
     def _read_from_trace(self, simulation: Simulation) -> SubmittedCommand:
         """Rebuild a command that has ended, which its client no longer has."""
-        submitted = _as_unsent(self.unsent)
+        operation = _as_unsent(self.unsent)
         trace = simulation.require_trace()
-        for position in range(trace.position_before(submitted.submitted_at_ms), len(trace)):
+        for position in range(trace.position_before(operation.submitted_at_ms), len(trace)):
             event = trace[position]
             if not isinstance(event, Invoked | Completed):
                 continue
-            if (event.client, event.sequence_num) != (self._client, submitted.sequence_num):
+            if (event.client, event.sequence_num) != (self._client, operation.sequence_num):
                 continue
             if isinstance(event, Completed):
-                submitted.answer = event
+                operation.answer = event
                 break
-            submitted.called_at_ms = event.at_ms
-        return submitted
+            operation.called_at_ms = event.at_ms
+        return operation
 
 
-def _as_unsent(submitted: SubmittedCommand) -> SubmittedCommand:
+def _as_unsent(operation: SubmittedCommand) -> SubmittedCommand:
     return SubmittedCommand(
-        submitted.sequence_num, submitted.command, submitted.through, submitted.submitted_at_ms
+        operation.sequence_num, operation.command, operation.through, operation.submitted_at_ms
     )

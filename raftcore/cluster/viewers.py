@@ -14,8 +14,8 @@ def viewer(name: str) -> Callable[..., Any]:
 
     Raises ControlError.
     """
-    for found in entry_points(group="raftcore.viewers", name=name):
-        show: Callable[..., Any] = found.load()
+    for entry_point in entry_points(group="raftcore.viewers", name=name):
+        show: Callable[..., Any] = entry_point.load()
         return show
     raise ControlError(
         f"the {name!r} viewer is missing because the lab is not installed in this Python "

@@ -1,6 +1,7 @@
-"""The warm-up, which measures leave out: clients find the leader and open their sessions in it.
+"""The warm-up of a workload, in which clients find the leader and open their sessions.
 
-It follows from the scenario, so forks and recordings are measured like their cluster.
+Measures leave this period out. Its end follows from the scenario, so forks and recordings are
+measured in the same way as their cluster.
 """
 
 from raftcore.vocabulary.actions import StartWorkload

@@ -38,8 +38,8 @@ def clients_needed(workload: StartWorkload, config: Config, size: int) -> int:
     """The default number of clients for the workload's programs or rate."""
     if workload.programs:
         return max(PROGRAM_CLIENTS, len(workload.programs))
-    needed = ceil(_commands_in_progress(workload, config, size) / USUAL_BUSY_SHARE)
-    return min(max(needed, StartWorkload(0.0).clients), MAX_WORKLOAD_CLIENTS)
+    client_count = ceil(_commands_in_progress(workload, config, size) / USUAL_BUSY_SHARE)
+    return min(max(client_count, StartWorkload(0.0).clients), MAX_WORKLOAD_CLIENTS)
 
 
 def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> str | None:
@@ -47,10 +47,10 @@ def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> s
     busy_share = _commands_in_progress(workload, config, size) / workload.clients
     if busy_share <= MAX_BUSY_SHARE:
         return None
-    needed = clients_needed(workload, config, size)
+    client_count = clients_needed(workload, config, size)
     advice = "Lower the rate."
-    if needed < MAX_WORKLOAD_CLIENTS:
-        advice = f"Leave out `clients` to get {needed}, or lower the rate."
+    if client_count < MAX_WORKLOAD_CLIENTS:
+        advice = f"Leave out `clients` to get {client_count}, or lower the rate."
     return (
         f"clients={workload.clients} is too few for {workload.rate:g} commands a second. Each "
         "client sends one command at a time, so together they manage at most about "
@@ -66,8 +66,8 @@ def _commands_in_progress(workload: StartWorkload, config: Config, size: int) ->
     reply_ms = _mean(config.reply_delays_ms, request_ms) + _mean(config.late_replies_ms, 0.0)
     round_trip_ms = request_ms + reply_ms
     # a lost request or reply costs a timeout
-    delivered = 1 - config.loss
-    retries = 1 / max(delivered * delivered, 1e-9) - 1
+    delivery_share = 1 - config.loss
+    retries = 1 / max(delivery_share * delivery_share, 1e-9) - 1
     to_leader_ms = round_trip_ms + retries * config.client_retry_ms
     to_majority_ms = round_trip_ms if size > 1 else 0.0
     syncs = 2 if size > 1 else 1  # the leader's, and then a follower's
@@ -78,8 +78,8 @@ def _commands_in_progress(workload: StartWorkload, config: Config, size: int) ->
         read_ms = write_ms
     elif config.reads is ReadMode.STALE or has_lease:
         read_ms = to_leader_ms
-    reads = read_share(workload)
-    command_ms = reads * read_ms + (1 - reads) * write_ms
+    share_of_reads = read_share(workload)
+    command_ms = share_of_reads * read_ms + (1 - share_of_reads) * write_ms
     return workload.rate * min(command_ms, config.client_limit_ms) / 1_000
 
 
@@ -113,7 +113,7 @@ class Workload:
         self._turns = deque(client_names(settings))
         """While all clients are busy, they get commands in this order."""
         self._pool = list(reversed(self._turns))
-        """This stack has every idle client. Any other client returns to it when it is idle."""
+        """A stack that has every idle client. A busy client returns to it when it becomes idle."""
         self._is_stopped = False
         world.begin_warm_up()
         self._schedule()

@@ -211,11 +211,11 @@ class SimWorld:
             if self.rules.node_of(server.id):
                 cast(Adapter, server.node).finish()
 
-    def require_built_in(self, what: str) -> None:
-        """Raise ControlError if a server runs another Raft, for which this is not defined."""
+    def require_built_in(self, operation: str) -> None:
+        """Raise ControlError if a server runs another Raft, which can't do this operation."""
         if self.rules.nodes:
             raise ControlError(
-                f"only the built-in Raft can {what}, and this cluster runs a different one; "
+                f"only the built-in Raft can {operation}, and this cluster runs a different one; "
                 "create a cluster without node=…"
             )
 
@@ -223,9 +223,9 @@ class SimWorld:
     def now_ms(self) -> float:
         return self.clock.now_ms
 
-    def call_after(self, delay_ms: float, act: Callable[[], None]) -> None:
+    def call_after(self, delay_ms: float, function: Callable[[], None]) -> None:
         """Schedule a call after this much simulated time."""
-        self.clock.call_after(delay_ms, call, act)
+        self.clock.call_after(delay_ms, call, function)
 
     # ---- starting and restarting servers
 
@@ -274,13 +274,13 @@ class SimWorld:
 
     def restart_server(self, name: ServerId) -> None:
         """Restart a server from its disk. If recovery fails, it stays down with a Halted event."""
-        old = self.servers[name]
+        old_server = self.servers[name]
         server = self._try_to_recover(name)
         if server is None:
             return
-        server.set_clock_rate(old.node.state.clock_rate)
+        server.set_clock_rate(old_server.node.state.clock_rate)
         if self.emit:
-            self.emit(restarted_event(self.now_ms, old, server))
+            self.emit(restarted_event(self.now_ms, old_server, server))
         self._start(server)
 
     def _try_to_recover(self, name: ServerId) -> Server | None:
@@ -293,9 +293,9 @@ class SimWorld:
             return None
 
     def _start(self, server: Server) -> None:
-        if crashed := self.servers.get(server.id):
+        if crashed_server := self.servers.get(server.id):
             self._commit_index_before_restarts = max(
-                self._commit_index_before_restarts, crashed.node.state.commit_index
+                self._commit_index_before_restarts, crashed_server.node.state.commit_index
             )
         self.servers[server.id] = server
         self.network.join(server.id, server.receive, server.inbox)
@@ -303,18 +303,18 @@ class SimWorld:
         server.start()
 
     def _give_application(self, server: Server) -> None:
-        recorded = PrintRecorder(server.id, self.clock, self.emit).call
+        call_recording_prints = PrintRecorder(server.id, self.clock, self.emit).call
         commands = self.commands.of_server(server.id)
         server.use_application(
-            {verb: partial(recorded, command) for verb, command in commands.items()},
-            partial(recorded, self._invariants) if self._invariants else None,
+            {verb: partial(call_recording_prints, command) for verb, command in commands.items()},
+            partial(call_recording_prints, self._invariants) if self._invariants else None,
         )
 
     def _recover(self, name: ServerId, disk: SimDisk | None = None) -> Server:
         """Recover a server from its own disk, or from `disk`."""
         return self.rules.server(
             name,
-            # it is at index 0 of every log, even on servers created later
+            # Every log has the initial configuration at index 0, even on servers created later.
             self._initial_configuration,
             self.config,
             self._draws[name],
@@ -355,14 +355,14 @@ class SimWorld:
 
     def server_not_found(self, name: object) -> ServerNotFound:
         ids = self.server_ids
-        known = f"{ids[0]} … {ids[-1]}" if len(ids) > 1 else ids[0]
-        no_name = name is None or (isinstance(name, str) and not name)
+        known_names = f"{ids[0]} … {ids[-1]}" if len(ids) > 1 else ids[0]
+        is_missing = name is None or (isinstance(name, str) and not name)
         hint = ""
-        if no_name:
+        if is_missing:
             hint = " (there may be no leader now; run the cluster until there is one)"
         elif is_client_name(name):
             hint = f" ({name} is a client; partitions and cut links also work on clients)"
-        return ServerNotFound(f"no server {short_repr(name)}; this cluster has {known}{hint}")
+        return ServerNotFound(f"no server {short_repr(name)}; this cluster has {known_names}{hint}")
 
     def client(self, name: ClientId) -> SimClient:
         """The client with this name, created on first use. Raises ClientNotFound."""
@@ -422,13 +422,13 @@ class SimWorld:
 
         Links change in network.set_healthy.
         """
-        before = self.config
+        old_config = self.config
         self.config = config
         self._healthy_disk = DiskState(config.sync_ms)
         for client in self.clients.values():
             client.config = config
-        has_new_timeout = config.election_timeout_ms != before.election_timeout_ms
-        has_new_heartbeat = config.heartbeat_ms != before.heartbeat_ms
+        has_new_timeout = config.election_timeout_ms != old_config.election_timeout_ms
+        has_new_heartbeat = config.heartbeat_ms != old_config.heartbeat_ms
         if has_new_timeout or has_new_heartbeat:
             for server in self.servers.values():
                 server.set_config(config)
@@ -442,7 +442,7 @@ class SimWorld:
             self.warm_up_totals = self.totals
 
     def note_voters(self, configuration: Configuration) -> None:
-        """Take note of a configuration that servers may come to use."""
+        """If this configuration has only one voter, add that server to `sole_voters`."""
         if len(configuration.voters) == 1:
             self.sole_voters.update(configuration.voters)
 
@@ -476,13 +476,13 @@ class SimWorld:
     @property
     def leader(self) -> ServerId | None:
         """The same as `ClusterView.leader`, but without a trace."""
-        running = [server.node.state for server in self.servers.values() if server.alive]
-        leaders = [state for state in running if state.role is LEADER]
+        running_states = [server.node.state for server in self.servers.values() if server.alive]
+        leaders = [state for state in running_states if state.role is LEADER]
         leaders.sort(key=lambda state: state.current_term, reverse=True)
         for leader in leaders:
             followers = {
                 state.id
-                for state in running
+                for state in running_states
                 if (state.leader_id == leader.id or self.rules.known < Facts.FIGURE_2)
                 and state.current_term == leader.current_term
             }
@@ -508,11 +508,11 @@ class SimWorld:
         """The leader's configuration."""
         return self.leading_server().node.state.configuration
 
-    def leader_for_change(self, wanted: Configuration) -> Server:
+    def leader_for_change(self, new_configuration: Configuration) -> Server:
         """The leader. Raises ControlError if it can't start this membership change."""
         self.require_built_in("change its membership")
         leader = self.leading_server()
-        objection = leader.node.rules.why_no_change(leader.node.state, wanted)
+        objection = leader.node.rules.why_no_change(leader.node.state, new_configuration)
         if objection:
             raise ControlError(objection)
         return leader
@@ -520,23 +520,25 @@ class SimWorld:
 
 def restarted_event(now_ms: float, old: Server, new: Server) -> Restarted:
     """The event that says how much of its log, term and vote a server still has."""
-    before = old.node.state.log
+    old_log = old.node.state.log
     state = new.node.state
     base = state.log.base_index
     kept_index = base  # the trace already has the recovered log up to here
     # losing a snapshot brings back entries that the trace has dropped
     has_lost_snapshot = old.node.state.snapshot_index > base
     if not has_lost_snapshot:
-        kept_index = min(before.last_index, base + len(state.log.entries))
-        pairs = zip(before.after(base, before.last_index), state.log.entries, strict=False)
+        kept_index = min(old_log.last_index, base + len(state.log.entries))
+        pairs = zip(old_log.after(base, old_log.last_index), state.log.entries, strict=False)
         for index, (old_entry, new_entry) in enumerate(pairs, base + 1):
             if old_entry != new_entry:
                 kept_index = index - 1
                 break
     if old.unreported_indexes:  # the trace does not have these entries yet
         kept_index = max(base, min(kept_index, min(old.unreported_indexes) - 1))
-    rest = state.log.after(kept_index, state.log.last_index)
-    return Restarted(now_ms, new.id, state.current_term, state.voted_for, kept_index, rest, base)
+    entries_after_kept = state.log.after(kept_index, state.log.last_index)
+    return Restarted(
+        now_ms, new.id, state.current_term, state.voted_for, kept_index, entries_after_kept, base
+    )
 
 
 def client_not_found(name: object) -> ClientNotFound:

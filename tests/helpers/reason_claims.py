@@ -294,7 +294,7 @@ STATEMENTS: dict[str, Check] = {
     r"The request to <S> was dropped \((.*?)\)": lambda t, s, why: t.was_dropped(t.client, s, why),
     r"<S>'s answer was dropped \((.*?)\)": lambda t, s, why: t.was_dropped(s, t.client, why),
     "<S> has received the request, but ([^.]*)": lambda t, s, why: (
-        s in t.world.clients[t.client]._tried
+        s in t.world.clients[t.client]._tried_servers
         and not t.flights(s, t.client)
         and {
             "has crashed": s not in t.alive,
@@ -306,7 +306,7 @@ STATEMENTS: dict[str, Check] = {
     ),
     "<S> has applied it": Truth.has_applied,
     "<C> was refused": lambda t, c: (
-        t.world.clients[c]._current and not any(t.flights(c, s) for s in t.servers)
+        t.world.clients[c]._current_operation and not any(t.flights(c, s) for s in t.servers)
     ),
     # ---- refusals and drops
     "<S> is in a later term than the election": lambda t, s: "later term" in t.causes(s),

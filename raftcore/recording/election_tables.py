@@ -40,25 +40,27 @@ def elections_frame(rows: EventRows) -> pd.DataFrame:
             election.winner = event.server
             election.won_at_ms = event.at_ms
     ends_ms = _ends_of_candidacies(rows)
-    found = [_election(term, election, ends_ms.get(term)) for term, election in elections.items()]
-    return intervals_to_frame(ELECTIONS, found, "from_ms", "to_ms", rows.now_ms)
+    table_rows = [
+        _election_row(term, election, ends_ms.get(term)) for term, election in elections.items()
+    ]
+    return intervals_to_frame(ELECTIONS, table_rows, "from_ms", "to_ms", rows.now_ms)
 
 
 def _ends_of_candidacies(rows: EventRows) -> dict[Term, float]:
-    """When each term lost its last candidate, or a later term got one."""
+    """When each election ended: its last candidate gave up, or a later term got a candidate."""
     ends_ms: dict[Term, float] = {}
     candidates: dict[ServerId, Term] = {}
     for _, event in rows.events(ev.RoleChanged, ev.Crashed, ev.Halted):
-        before = set(candidates.values())
+        terms_before = set(candidates.values())
         candidates.pop(event.server, None)
         if type(event) is ev.RoleChanged and event.role is CANDIDATE:
             candidates = {server: term for server, term in candidates.items() if term >= event.term}
             candidates[event.server] = event.term
-        ends_ms |= dict.fromkeys(before - set(candidates.values()), event.at_ms)
+        ends_ms |= dict.fromkeys(terms_before - set(candidates.values()), event.at_ms)
     return {term: at_ms for term, at_ms in ends_ms.items() if term not in candidates.values()}
 
 
-def _election(term: Term, election: _Election, ended_ms: float | None) -> dict[str, Any]:
+def _election_row(term: Term, election: _Election, ended_ms: float | None) -> dict[str, Any]:
     return {
         "term": term,
         "from_ms": election.from_ms,
@@ -86,24 +88,24 @@ _ENDS_OF_PRE_VOTES = (
 def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
     """One row for each round of pre-votes, in chronological order (thesis 9.6)."""
     rounds: list[dict[str, Any]] = []
-    running: dict[ServerId, dict[str, Any]] = {}
+    open_rounds: dict[ServerId, dict[str, Any]] = {}
     for _, event in rows.events(
         ev.VoteCounted, ev.VoteDenied, ev.PreVoteStarted, *_ENDS_OF_PRE_VOTES
     ):
         if type(event) is ev.VoteCounted:
-            _count(running.get(event.server), event)
+            _count_pre_vote(open_rounds.get(event.server), event)
             continue
         if type(event) is ev.VoteDenied:
-            _count(running.get(event.candidate), event)
+            _count_pre_vote(open_rounds.get(event.candidate), event)
             continue
-        ended = running.pop(event.server, None)
-        if ended is not None:
-            ended |= {
-                "outcome": _outcome(event, ended["term"]),
+        ended_round = open_rounds.pop(event.server, None)
+        if ended_round is not None:
+            ended_round |= {
+                "outcome": _outcome(event, ended_round["term"]),
                 "to_ms": event.at_ms,
             }
         if type(event) is ev.PreVoteStarted:
-            running[event.server] = {
+            open_rounds[event.server] = {
                 "server": event.server,
                 "term": event.term,
                 "from_ms": event.at_ms,
@@ -111,12 +113,12 @@ def pre_votes_frame(rows: EventRows) -> pd.DataFrame:
                 "granted": 0,
                 "denied_by": set(),
             }
-            rounds.append(running[event.server])
-    found = [round_ | {"denied": len(round_["denied_by"])} for round_ in rounds]
-    return intervals_to_frame(PRE_VOTES, found, "from_ms", "to_ms", rows.now_ms)
+            rounds.append(open_rounds[event.server])
+    table_rows = [round_ | {"denied": len(round_["denied_by"])} for round_ in rounds]
+    return intervals_to_frame(PRE_VOTES, table_rows, "from_ms", "to_ms", rows.now_ms)
 
 
-def _count(round_: dict[str, Any] | None, event: ev.VoteCounted | ev.VoteDenied) -> None:
+def _count_pre_vote(round_: dict[str, Any] | None, event: ev.VoteCounted | ev.VoteDenied) -> None:
     """Count a pre-vote that was granted or denied in this round."""
     if round_ is None or not event.pre_vote or event.term != round_["term"]:
         return
@@ -134,7 +136,8 @@ def _outcome(event: Any, term: Term) -> str:
         case ev.PreVoteWithdrawn():
             return "withdrew"
         case ev.RoleChanged() if event.term < term:
-            # it asked as a candidate, and that election is decided after all
+            # The server asked while it was still a candidate, and that earlier election has now
+            # been decided.
             return "won the previous election" if event.role is LEADER else "heard a leader"
         case ev.RoleChanged():
             return "stood for election" if event.role is CANDIDATE else "later term"
@@ -164,21 +167,29 @@ def leaderships_frame(rows: EventRows) -> pd.DataFrame:
 
 def _find_leaderships(rows: EventRows) -> Iterable[Leadership]:
     tracker = LeadershipTracker()
-    begun = [tracker.absorb(event, position) for position, event in rows.events(*LEADERSHIP_EVENTS)]
-    return filter(None, begun)
+    new_leaderships = [
+        tracker.absorb(event, position) for position, event in rows.events(*LEADERSHIP_EVENTS)
+    ]
+    return filter(None, new_leaderships)
 
 
 class _Commits:
-    """The commit indexes of each server, read from the columns since there are many."""
+    """Each server's Committed events, read from the columns since there are too many to decode."""
 
     def __init__(self, rows: EventRows) -> None:
         self._index = rows.numbers("index")
-        at = rows.where(ev.Committed)
-        codes = rows.codes("server")[at]
-        self._at = {server: at[codes == code] for code, server in enumerate(rows.words("server"))}
+        positions = rows.where(ev.Committed)
+        codes = rows.codes("server")[positions]
+        self._positions_by_server = {
+            server: positions[codes == code] for code, server in enumerate(rows.words("server"))
+        }
 
     def during(self, leadership: Leadership) -> Index | None:
         """The last index that the leader committed, or None."""
-        at = self._at[leadership.leader]
-        last = bisect_left(at, leadership.ended) - 1
-        return int(self._index[at[last]]) if last >= 0 and at[last] > leadership.began else None
+        positions = self._positions_by_server[leadership.leader]
+        last_commit = bisect_left(positions, leadership.ended) - 1
+        return (
+            int(self._index[positions[last_commit]])
+            if last_commit >= 0 and positions[last_commit] > leadership.began
+            else None
+        )

@@ -21,11 +21,11 @@ def entries_frame(rows: EventRows, log: pd.DataFrame) -> pd.DataFrame:
     )
     # the command tells entries apart where a wrong rule has violated Log Matching
     copies = log.groupby(["index", "term", "command"], sort=False, dropna=False)
-    of_all_copies = copies.agg(
+    summary = copies.agg(
         {"committed_at_ms": "min", "removed_at_ms": "max", "is_held": "any", "was_replaced": "any"}
     )
     table = copies.head(1).reset_index(drop=True)
-    table[of_all_copies.columns] = of_all_copies.reset_index(drop=True)
+    table[summary.columns] = summary.reset_index(drop=True)
     leader_of_term = {
         event.term: event.server for _, event in rows.events(ev.RoleChanged) if event.role is LEADER
     }
@@ -39,9 +39,9 @@ def entries_frame(rows: EventRows, log: pd.DataFrame) -> pd.DataFrame:
 def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
     """Add whether and when each entry was committed, lost or overwritten."""
     is_committed = table["committed_at_ms"].notna()
-    committed = table[is_committed].drop_duplicates("index").set_index("index")
+    committed_entries = table[is_committed].drop_duplicates("index").set_index("index")
     # The rival of an uncommitted entry is the entry that was committed at its index, if any.
-    rivals = committed.reindex(table["index"].mask(is_committed)).reset_index(drop=True)
+    rivals = committed_entries.reindex(table["index"].mask(is_committed)).reset_index(drop=True)
     is_gone = ~table["is_held"]
     is_lost = is_gone & ~table["was_replaced"]
     is_overwritten = is_gone | rivals["term"].notna()
@@ -67,26 +67,27 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
 
 def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
     """Add what each entry did on the first server that applied it."""
-    applied = _first_of_each_index(rows, ev.Applied)
-    called = _first_of_each_index(rows, ev.Called)
-    written = [event.index for event in applied if event.changed_key is not None]
-    written += [event.index for event in called if event.changes]
-    changes = {event.index: changes_column(event.changes, rows.decode) for event in called}
+    applied_events = _first_of_each_index(rows, ev.Applied)
+    called_events = _first_of_each_index(rows, ev.Called)
+    writing_indexes = [event.index for event in applied_events if event.changed_key is not None]
+    writing_indexes += [event.index for event in called_events if event.changes]
+    changes = {event.index: changes_column(event.changes, rows.decode) for event in called_events}
     # the reason for a failure is a sentence, and not the text of a value
     results = {
-        event.index: rows.decode(event.value) if event.ok else event.value for event in called
+        event.index: rows.decode(event.value) if event.ok else event.value
+        for event in called_events
     }
     # Only committed entries were applied. No entry has the index 0.
     index = table["index"].astype("int64").where(table["status"] == "committed", 0)
     return table.assign(
-        repeated=index.isin([event.index for event in applied if event.repeated]),
-        took_effect=index.isin(written),
+        repeated=index.isin([event.index for event in applied_events if event.repeated]),
+        took_effect=index.isin(writing_indexes),
         result=object_column(list(map(results.get, index))),
         changes=object_column(list(map(changes.get, index))),
     )
 
 
 def _first_of_each_index(rows: EventRows, kind: type[ev.Applied | ev.Called]) -> list[Any]:
-    at = rows.where(kind)
-    _, first = np.unique(rows.numbers("index")[at], return_index=True)
-    return rows.events_at(kind, at[first])
+    positions = rows.where(kind)
+    _, first_occurrences = np.unique(rows.numbers("index")[positions], return_index=True)
+    return rows.events_at(kind, positions[first_occurrences])

@@ -24,7 +24,7 @@ from raftcore.vocabulary.events import AnyEvent, Event
 from raftcore.vocabulary.messages import Message
 
 CHUNK_EVENTS = 8_192
-"""Events per conversion: each is read several times, and this many fit in a processor's cache."""
+"""How many events are converted at once. Each is read several times, so they must fit in cache."""
 
 STRING_CODES = pa.dictionary(pa.int32(), pa.string())
 
@@ -135,7 +135,7 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
     columns = {
         field: name
         for field, name in columns.items()
-        if field in enums or _fits(types[field], name)
+        if field in enums or _fits_column(types[field], name)
     }
     rest = tuple(field for field in fields if field not in columns)
     assert len(set(columns.values())) == len(columns), (
@@ -160,10 +160,13 @@ def _columns_of(kind: type[Event]) -> list[str]:
     """The columns from which `decode_events` makes events of this type."""
     layout = column_layout(kind)
     has_message = kind is ev.MessageSent or kind in OF_SENT_MESSAGES
-    return ["at_ms", *layout.columns.values(), *(["rest"] if layout.rest or has_message else [])]
+    columns = ["at_ms", *layout.columns.values()]
+    if layout.rest or has_message:
+        columns.append("rest")
+    return columns
 
 
-def _fits(field: Any, column: str) -> bool:
+def _fits_column(field: Any, column: str) -> bool:
     """Whether this column exists, and can hold a field of this type."""
     if column in NUMERIC_COLUMNS:
         return field is int or field is float
@@ -184,15 +187,15 @@ class _Numbering(dict[Any, int]):
         return self[value]
 
 
-def masked_array(values: np.ndarray[Any, Any], absent: np.ndarray[Any, Any]) -> pa.Array:
-    """A tenfold faster `pa.array(values, mask=absent)` for numbers."""
+def masked_array(values: np.ndarray[Any, Any], is_missing: np.ndarray[Any, Any]) -> pa.Array:
+    """A tenfold faster `pa.array(values, mask=is_missing)` for numbers."""
     values = np.ascontiguousarray(values)
-    buffers = [pa.py_buffer(np.packbits(~absent, bitorder="little")), pa.py_buffer(values)]
+    buffers = [pa.py_buffer(np.packbits(~is_missing, bitorder="little")), pa.py_buffer(values)]
     return pa.Array.from_buffers(pa.from_numpy_dtype(values.dtype), len(values), buffers)
 
 
 class _StringColumn:
-    """A column of strings while it is filled, as codes; -1 means null."""
+    """A column of strings while it is being filled, as codes; -1 means null."""
 
     def __init__(self, length: int) -> None:
         self.codes = np.full(length, -1, dtype=np.int32)
@@ -218,7 +221,7 @@ class _StringColumn:
 
 
 class _NumericColumn:
-    """A numeric column while it is filled."""
+    """A numeric column while it is being filled."""
 
     def __init__(self, length: int, dtype: type) -> None:
         self.values: np.ndarray[Any, Any] = np.zeros(length, dtype=dtype)
@@ -240,7 +243,9 @@ class EventEncoder:
     It reads the events field by field, since a tuple for each event would burden the garbage
     collector.
 
-    with_rest: False leaves out the column `rest`, which has a copy of a value for each event.
+    Args:
+        with_rest: Whether to include the column `rest`. It can be large, since it repeats a stored
+            value for each event that refers to it.
     """
 
     def __init__(self, *, with_rest: bool = True) -> None:
@@ -252,16 +257,16 @@ class EventEncoder:
         count = len(events)
         columns: dict[str, Any] = {name: _StringColumn(count) for name in STRING_COLUMNS}
         columns |= {name: _NumericColumn(count, dtype) for name, dtype in NUMERIC_COLUMNS.items()}
-        rest = np.empty(count, dtype=object)  # filled with None
-        for kind, positions, of_kind in _by_kind(events):
-            columns["at_ms"].put(positions, [event.at_ms for event in of_kind])
+        rest = np.empty(count, dtype=object)  # starts as all None
+        for kind, positions, group in _by_kind(events):
+            columns["at_ms"].put(positions, [event.at_ms for event in group])
             columns["kind"].fill(positions, kind.__name__)
-            _put_fields(column_layout(kind), of_kind, positions, columns)
+            _put_fields(column_layout(kind), group, positions, columns)
             if kind is ev.MessageSent:
-                self._put_messages(of_kind, positions, columns)
+                self._put_messages(group, positions, columns)
             elif kind in _WITH_ENTRIES:
-                columns["entries"].put(positions, map(len, map(attrgetter("entries"), of_kind)))
-            if self._with_rest and (encoded := self._rest(kind, of_kind)) is not None:
+                columns["entries"].put(positions, map(len, map(attrgetter("entries"), group)))
+            if self._with_rest and (encoded := self._rest(kind, group)) is not None:
                 rest[positions] = np.fromiter(encoded, object, len(positions))
         arrays = {name: column.to_arrow() for name, column in columns.items()}
         if not self._with_rest:
@@ -276,7 +281,7 @@ class EventEncoder:
             return map(_ENCODE, messages)
         if kind in OF_SENT_MESSAGES:
             find = self._in_flight.pop if kind in _END_OF_FLIGHT else self._in_flight.get
-            return self._of_sent_messages(events, find)
+            return self._encode_unless_stored(events, find)
         values_by_field = [map(attrgetter(field), events) for field in column_layout(kind).rest]
         return map(_ENCODE, zip(*values_by_field, strict=True)) if values_by_field else None
 
@@ -285,22 +290,20 @@ class EventEncoder:
         """Put the most useful fields of the messages into columns."""
         messages = [event.message for event in events]
         columns["size_bytes"].put(positions, map(len, map(_ENCODE, messages)))
-        for kind, rows, of_kind in _by_kind(messages):
+        for kind, rows, group in _by_kind(messages):
             columns["what"].fill(positions[rows], kind.__name__)
             term, index = _TERM_AND_INDEX_OF.get(kind, (None, None))
             if term:
-                columns["term"].put(positions[rows], map(attrgetter(term), of_kind))
+                columns["term"].put(positions[rows], map(attrgetter(term), group))
             if index:
-                columns["index"].put(positions[rows], map(attrgetter(index), of_kind))
+                columns["index"].put(positions[rows], map(attrgetter(index), group))
             if kind is msg.Opaque:
-                terms = np.array([message.term for message in of_kind])
+                terms = np.array([message.term for message in group])
                 columns["term"].put(positions[rows][terms > 0], terms[terms > 0])
             if kind is msg.AppendEntries:
-                columns["entries"].put(
-                    positions[rows], map(len, map(attrgetter("entries"), of_kind))
-                )
+                columns["entries"].put(positions[rows], map(len, map(attrgetter("entries"), group)))
 
-    def _of_sent_messages(
+    def _encode_unless_stored(
         self, events: list[Any], find: Callable[[int, None], Message | None]
     ) -> list[bytes | None]:
         """The encoded messages, with None for each that was stored with its MessageSent."""
@@ -319,12 +322,12 @@ def _by_kind(values: Sequence[Any]) -> Iterable[tuple[type, Positions, list[Any]
     codes = np.fromiter(map(numbers.__getitem__, map(type, values)), np.int32, len(values))
     # faster than np.array, which would ask each value whether it is a sequence
     all_values = np.fromiter(values, object, len(values))
-    for kind in sorted(numbers, key=_order):
+    for kind in sorted(numbers, key=_processing_order):
         positions = np.flatnonzero(codes == numbers[kind])
         yield kind, positions, all_values[positions].tolist()
 
 
-def _order(kind: type) -> int:
+def _processing_order(kind: type) -> int:
     """Sort deliveries and drops last, since they remove a message from those in flight."""
     if kind in _END_OF_FLIGHT:
         return 2
@@ -354,7 +357,9 @@ def to_events(table: pa.Table) -> list[Any]:
     in_flight: dict[int, Message] = {}
     codes, names = dictionary_codes(table.column("kind"))
     events = np.empty(len(table), dtype=object)
-    for code in sorted(np.unique(codes), key=lambda code: _order(EVENT_TYPES[names[code]])):
+    for code in sorted(
+        np.unique(codes), key=lambda code: _processing_order(EVENT_TYPES[names[code]])
+    ):
         positions = np.flatnonzero(codes == code)
         events[positions] = np.fromiter(
             decode_events(EVENT_TYPES[names[code]], table, positions, in_flight),
@@ -369,11 +374,12 @@ def decode_events(
 ) -> Iterable[Any]:
     """The events at these positions, which are of one type.
 
-    in_flight: the messages by id, from their MessageSent to their end.
+    `in_flight` maps ids to messages. This adds each message that is sent, and removes each one that
+    is delivered or dropped.
     """
     layout = column_layout(kind)
-    of_kind = table.select(_columns_of(kind)).take(positions)
-    columns = {name: column_to_list(of_kind.column(name)) for name in of_kind.column_names}
+    rows = table.select(_columns_of(kind)).take(positions)
+    columns = {name: column_to_list(rows.column(name)) for name in rows.column_names}
     fields: dict[str, Iterable[Any]] = {"at_ms": columns["at_ms"]}
     for field, column in layout.columns.items():
         fields[field] = columns[column]
@@ -388,10 +394,11 @@ def decode_events(
         fields["message"] = list(map(_MESSAGES.decode, columns["rest"]))
         in_flight.update(zip(columns["id"], fields["message"], strict=True))
     elif kind in OF_SENT_MESSAGES:
-        stored = zip(columns["id"], columns["rest"], strict=True)
+        ids_and_messages = zip(columns["id"], columns["rest"], strict=True)
         find = in_flight.pop if kind in _END_OF_FLIGHT else in_flight.__getitem__
         fields["message"] = [
-            _MESSAGES.decode(rest) if rest is not None else find(number) for number, rest in stored
+            _MESSAGES.decode(rest) if rest is not None else find(message_id)
+            for message_id, rest in ids_and_messages
         ]
     return map(kind, *(fields[field] for field in kind.__struct_fields__))
 
@@ -404,42 +411,42 @@ def column_to_list(column: pa.ChunkedArray) -> list[Any]:
         values: list[Any] = np.array([*strings, None], dtype=object)[codes].tolist()
         return values
     if pa.types.is_binary(column.type):
-        decoded: list[Any] = column.to_pylist()
-        return decoded
-    numbers: list[Any] = filled(column, 0).tolist()
+        byte_strings: list[Any] = column.to_pylist()
+        return byte_strings
+    numbers: list[Any] = fill_missing(column, 0).tolist()
     return numbers
 
 
-def filled(numbers: pa.Array | pa.ChunkedArray, missing: int) -> np.ndarray[Any, Any]:
-    """These numbers, with this value for the missing ones."""
+def fill_missing(numbers: pa.Array | pa.ChunkedArray, missing: int) -> np.ndarray[Any, Any]:
+    """Convert a numeric column to NumPy, with `missing` in place of each null."""
     values: np.ndarray[Any, Any]
     if not numbers.null_count:
         values = numbers.to_numpy()
     elif pa.types.is_floating(numbers.type):
         values = numbers.fill_null(missing).to_numpy()
-    elif missing == 0 and not (slots(numbers).astype(bool) & ~is_present(numbers)).any():
-        values = slots(numbers)  # the encoder leaves zeros there, which saves a copy
+    elif missing == 0 and not (raw_values(numbers).astype(bool) & ~is_present(numbers)).any():
+        values = raw_values(numbers)  # the encoder leaves zeros there, which saves a copy
     else:  # fill_null branches at each value, and takes three times as long
-        values = slots(numbers) - missing
+        values = raw_values(numbers) - missing
         values *= is_present(numbers)
         values += missing
     return values
 
 
-def slots(numbers: pa.Array | pa.ChunkedArray) -> np.ndarray[Any, Any]:
+def raw_values(numbers: pa.Array | pa.ChunkedArray) -> np.ndarray[Any, Any]:
     """The raw buffer of a numeric column. Missing values are undefined."""
-    one = _in_one_piece(numbers)
+    array = _in_one_piece(numbers)
     values: np.ndarray[Any, Any] = pa.Array.from_buffers(
-        one.type, len(one), [None, one.buffers()[1]], offset=one.offset
+        array.type, len(array), [None, array.buffers()[1]], offset=array.offset
     ).to_numpy()
     return values
 
 
 def is_present(values: pa.Array | pa.ChunkedArray) -> np.ndarray[Any, Any]:
     """Which values are not missing. NumPy unpacks the bits ten times as fast as Arrow."""
-    valid = _in_one_piece(values).is_valid()
-    bits = np.unpackbits(np.frombuffer(valid.buffers()[1], np.uint8), bitorder="little")
-    return bits[valid.offset : valid.offset + len(valid)].view(bool)
+    validity = _in_one_piece(values).is_valid()
+    bits = np.unpackbits(np.frombuffer(validity.buffers()[1], np.uint8), bitorder="little")
+    return bits[validity.offset : validity.offset + len(validity)].view(bool)
 
 
 def _in_one_piece(values: pa.Array | pa.ChunkedArray) -> pa.Array:
@@ -453,7 +460,7 @@ def dictionary_codes(
     column: pa.ChunkedArray,
 ) -> tuple[np.ndarray[Any, np.dtype[np.int32]], list[str]]:
     """The codes of a string column, with -1 for null, and the strings."""
-    one = column.unify_dictionaries()
-    codes = [filled(chunk.indices, -1) for chunk in one.chunks]
-    strings = one.chunk(0).dictionary.to_pylist() if one.num_chunks else []
+    unified_column = column.unify_dictionaries()
+    codes = [fill_missing(chunk.indices, -1) for chunk in unified_column.chunks]
+    strings = unified_column.chunk(0).dictionary.to_pylist() if unified_column.num_chunks else []
     return np.concatenate(codes) if codes else np.zeros(0, dtype=np.int32), strings

@@ -16,7 +16,7 @@ from raftcore.recording.event_columns import (
     column_to_list,
     decode_events,
     dictionary_codes,
-    filled,
+    fill_missing,
     is_present,
 )
 from raftcore.statemachine.entry_fields import Decode, read_only_value
@@ -28,16 +28,18 @@ Array: TypeAlias = np.ndarray[Any, Any]
 
 
 class EventRows:
-    """The columns of a recording. Positions are those of events in the trace.
+    """The columns of a recording. A row's position is that of its event in the trace.
 
-    now_ms: the end of the recording, which may be later than its last event.
-    trace: the events themselves, for a table without the column `rest`.
+    Args:
+        table: The events as Arrow columns.
+        now_ms: The end of the recording, which may be later than its last event.
+        trace: The events as objects. This is needed if the table lacks the column `rest`.
     """
 
     def __init__(self, table: pa.Table, now_ms: float = 0.0, trace: Trace | None = None) -> None:
         self.table = table
         self.decode: Decode = cache(read_only_value)
-        """Gives the value of a text, as the same object for all rows and tables."""
+        """Decodes a stored value. Results are cached, so all rows and tables share one object."""
         self._trace = trace
         self._numbers: dict[str, Array] = {}
         self._words: dict[str, tuple[Array, list[str]]] = {}
@@ -54,7 +56,7 @@ class EventRows:
     def numbers(self, column: str) -> Array:
         """A numeric column, with 0 for missing values."""
         if column not in self._numbers:
-            self._numbers[column] = filled(self.table.column(column), 0)
+            self._numbers[column] = fill_missing(self.table.column(column), 0)
         return self._numbers[column]
 
     def present(self, column: str) -> Array:
@@ -78,26 +80,31 @@ class EventRows:
 
     def where(self, *kinds: type[Event]) -> Array:
         """The positions of all events of these types, in order."""
-        wanted = {kind.__name__ for kind in kinds}
+        kind_names = {kind.__name__ for kind in kinds}
         is_wanted = np.zeros(len(self), dtype=bool)
         for code, name in enumerate(self.words("kind")):
-            if name in wanted:
+            if name in kind_names:
                 is_wanted |= self.codes("kind") == code
         return np.flatnonzero(is_wanted)
 
     def events(self, *kinds: type[Event]) -> list[tuple[int, Any]]:
         """The events of these types with their positions, in order.
 
-        Slower than the columns; not for messages.
+        This is slower than reading the columns, so don't use it for messages, which are numerous.
         """
-        found: list[tuple[int, Any]] = []
+        positioned_events: list[tuple[int, Any]] = []
         for kind in kinds:
             positions = self.where(kind)
-            found += zip(positions.tolist(), self.events_at(kind, positions), strict=True)
-        return sorted(found, key=itemgetter(0))
+            positioned_events += zip(
+                positions.tolist(), self.events_at(kind, positions), strict=True
+            )
+        return sorted(positioned_events, key=itemgetter(0))
 
     def events_at(self, kind: type[Event], positions: Array) -> list[Any]:
-        """The events at these positions, which are of one type. Not for the ends of messages."""
+        """The events at these positions, which must all be of this type.
+
+        The type can't be one that refers to an earlier MessageSent, such as MessageDelivered.
+        """
         if self._trace is not None:
             return list(map(self._trace.__getitem__, positions.tolist()))
         return list(decode_events(kind, self.table, positions, {})) if len(positions) else []
@@ -109,8 +116,10 @@ class EventRows:
         if self._trace is not None:
             events = self.events_at(kind, positions)
             return zip(*(map(attrgetter(field), events) for field in layout.rest), strict=True)
-        encoded = column_to_list(self.table.column("rest").take(positions))
-        return map(cache(layout.decode), encoded)  # all servers have the same entries and changes
+        encoded_rests = column_to_list(self.table.column("rest").take(positions))
+        return map(
+            cache(layout.decode), encoded_rests
+        )  # all servers have the same entries and changes
 
     def actions(self) -> tuple[Action, ...]:
         return tuple(event.action for _, event in self.events(Acted))

@@ -33,7 +33,7 @@ NS_PER_MS = 1_000_000
 
 
 def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -> Iterator[str]:
-    """One EDN map for each call and each outcome, in order. server_ids: the initial servers.
+    """One EDN map for each call and each outcome, in order. `server_ids` are the initial servers.
 
     As in Jepsen, a process ends with an unknown outcome; its client continues as a new process,
     whose number is higher by the number of clients. So does a second client of the same name in a
@@ -44,21 +44,23 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
     events = _without_stale_reads(rows, ClientHistory(server_ids, config))
     clients = sorted({event.client for event in events}, key=natural_sort_key)
     processes = {client: number for number, client in enumerate(clients)}
-    appended = {event.command.key for event in events if isinstance(event.command, Append)}
-    events = _without_type_mismatches(events, appended)
-    open_calls: dict[tuple[ClientId, int], int] = {}  # the process of each
+    appended_keys = {event.command.key for event in events if isinstance(event.command, Append)}
+    events = _without_type_mismatches(events, appended_keys)
+    # Maps each call that has no outcome yet to its process.
+    open_calls: dict[tuple[ClientId, int], int] = {}
     for event in events:
         call = event.client, event.sequence_num
         if type(event) is ev.Invoked:
             if processes[event.client] in open_calls.values():
                 processes[event.client] += len(clients)
-            process = open_calls[call] = processes[event.client]
+            process = processes[event.client]
+            open_calls[call] = process
         else:
             process = open_calls.pop(call)
         outcome = _OUTCOMES[event.ok] if type(event) is ev.Completed else "invoke"
         if isinstance(event.command, Call):
             fields = _call_fields(event)
-        elif event.command.key in appended:
+        elif event.command.key in appended_keys:
             fields = _key_fields(event, _edn_joinable)
         else:
             fields = _key_fields(event, _edn_comparable)
@@ -70,12 +72,12 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
 
 def _key_fields(event: Any, to_edn: Callable[[str | None], str]) -> str:
     command = event.command
-    held = observed_value(event) if _is_answer(event) else UNSET
+    observed_text = observed_value(event) if _is_answer(event) else UNSET
     fields = f":f :{_function_name(command)}, :key {edn_text(command.key)}"
     if isinstance(command, Get):
-        return f"{fields}, :value {to_edn(None if held is UNSET else held)}"
+        return f"{fields}, :value {to_edn(None if observed_text is UNSET else observed_text)}"
     fields += f", :value {_command_value(command, to_edn)}"
-    return fields if held is UNSET else f"{fields}, :result {to_edn(held)}"
+    return fields if observed_text is UNSET else f"{fields}, :result {to_edn(observed_text)}"
 
 
 def _call_fields(event: Any) -> str:
@@ -93,15 +95,15 @@ def _without_stale_reads(rows: EventRows, operations: ClientHistory) -> list[Any
     events = [event for _, event in rows.events(*ClientHistory.EVENT_TYPES)]
     operations.absorb(events)
     history = operations.first(len(operations))
-    stale = [events[int(operation.began)] for operation in history if operation.stale]
-    skipped = {(event.client, event.sequence_num) for event in stale}
-    asked = [
+    stale_calls = [events[int(operation.began)] for operation in history if operation.stale]
+    stale_ids = {(event.client, event.sequence_num) for event in stale_calls}
+    client_events = [
         event
         for event in events
         if isinstance(event, ev.Invoked | ev.Completed)
-        and (event.client, event.sequence_num) not in skipped
+        and (event.client, event.sequence_num) not in stale_ids
     ]
-    return [*_earlier_commands(history), *asked]
+    return [*_earlier_commands(history), *client_events]
 
 
 def _without_type_mismatches(events: list[Any], untyped_keys: set[str]) -> list[Any]:
@@ -109,15 +111,15 @@ def _without_type_mismatches(events: list[Any], untyped_keys: set[str]) -> list[
 
     It changed nothing, and a checker that sees no types would expect it to succeed.
     """
-    skipped = set()
+    mismatch_ids = set()
     for event in filter(_is_answer, events):
         command = event.command
         if event.ok or not isinstance(command, Cas) or command.key not in untyped_keys:
             continue
         looks_equal = _edn_joinable(command.expected) == _edn_joinable(event.value)
         if looks_equal and command.expected != event.value:
-            skipped.add((event.client, event.sequence_num))
-    return [event for event in events if (event.client, event.sequence_num) not in skipped]
+            mismatch_ids.add((event.client, event.sequence_num))
+    return [event for event in events if (event.client, event.sequence_num) not in mismatch_ids]
 
 
 def _earlier_commands(history: Iterable[Operation]) -> Iterator[Any]:

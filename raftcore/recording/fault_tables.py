@@ -18,14 +18,16 @@ from raftcore.vocabulary.scenario import Scenario
 
 def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]:
     """The tables faults and outages."""
-    numbered = list(enumerate(find_faults(rows, scenario), 1))
-    leaders = _leaders_at(rows, [fault.began for _, fault in numbered])
+    numbered_faults = list(enumerate(find_faults(rows, scenario), 1))
+    leaders = _leaders_at(rows, [fault.began for _, fault in numbered_faults])
     commits = Commits(rows)
-    found = find_outages(rows, scenario.config, commits, [fault for _, fault in numbered])
-    outages = intervals_to_frame(OUTAGES, found, "from_ms", "to_ms", rows.now_ms)
+    outage_rows = find_outages(
+        rows, scenario.config, commits, [fault for _, fault in numbered_faults]
+    )
+    outages = intervals_to_frame(OUTAGES, outage_rows, "from_ms", "to_ms", rows.now_ms)
     outage_ms = outages.groupby("fault")["duration_ms"].sum()
     faults = []
-    for number, fault in numbered:
+    for number, fault in numbered_faults:
         row = asdict(fault)
         row["fault"] = number
         row["to_ms"] = fault.to_ms if fault.to_ms < inf else None
@@ -52,11 +54,11 @@ def find_faults(rows: EventRows, scenario: Scenario) -> list[Fault]:
 def _leaders_at(rows: EventRows, positions: list[int]) -> dict[int, set[ServerId]]:
     """The leaders just before each of these sorted positions."""
     tracker = LeadershipTracker()
-    unread = deque(rows.events(*LEADERSHIP_EVENTS))
+    unread_events = deque(rows.events(*LEADERSHIP_EVENTS))
     leaders = {}
     for position in positions:
-        while unread and unread[0][0] < position:
-            _, event = unread.popleft()
+        while unread_events and unread_events[0][0] < position:
+            _, event = unread_events.popleft()
             tracker.absorb(event)
         leaders[position] = set(tracker.current)
     return leaders

@@ -20,12 +20,13 @@ from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.events import Event, MessageSent
 
 LONG_EVENTS = 1_500_000
-"""Up to this length all events are kept as objects, which is several times faster to read, and
-takes less than 1 GB.
+"""The most events that are all kept as objects.
+
+Objects are several times faster to read than columns, and this many take less than 1 GB.
 """
 
 KEPT_CHUNKS = 8
-"""The decoded chunks of a longer recording that stay in memory."""
+"""How many decoded chunks of a longer recording stay in memory."""
 
 
 class DecodedEvents(Sequence[Event]):
@@ -34,11 +35,11 @@ class DecodedEvents(Sequence[Event]):
     def __init__(self, table: pa.Table, chunk_events: int = CHUNK_EVENTS) -> None:
         self._positions = range(len(table))
         self._chunk_events = chunk_events
-        sent = EventRows(table).where(MessageSent)
-        ids = table.column("id").take(sent).to_numpy()
+        sent_positions = EventRows(table).where(MessageSent)
+        ids = table.column("id").take(sent_positions).to_numpy()
         order = np.argsort(ids, kind="stable")
         self._chunk = lru_cache(KEPT_CHUNKS)(
-            partial(_decode, table, ids[order], sent[order], chunk_events)
+            partial(_decode, table, ids[order], sent_positions[order], chunk_events)
         )
 
     def __len__(self) -> int:
@@ -61,19 +62,22 @@ class DecodedEvents(Sequence[Event]):
         return self._chunk(position - offset)[offset]
 
 
-def _decode(table: pa.Table, ids: Array, sent: Array, count: int, start: int) -> list[Event]:
-    """This many events, starting at this position.
+def _decode(
+    table: pa.Table, ids: Array, sent_positions: Array, count: int, start: int
+) -> list[Event]:
+    """Decode `count` events, beginning at the position `start`.
 
-    ids: of all messages, sorted. sent: the position of the MessageSent of each.
+    `ids` has the ids of all messages in ascending order, and `sent_positions` has the position of
+    the MessageSent for each of them.
     """
     chunk = EventRows(table.slice(start, count))
     places = np.searchsorted(ids, chunk.numbers("id")[chunk.where(*OF_SENT_MESSAGES)])
-    needed = np.unique(sent[places[places < len(ids)]])
+    needed_positions = np.unique(sent_positions[places[places < len(ids)]])
     # A message is stored only with its MessageSent, which may be in an earlier chunk.
-    earlier = needed[needed < start]
-    positions = np.concatenate([earlier, np.arange(start, start + len(chunk))])
+    earlier_positions = needed_positions[needed_positions < start]
+    positions = np.concatenate([earlier_positions, np.arange(start, start + len(chunk))])
     events = to_events(table.take(positions))
-    return events[len(earlier) :]
+    return events[len(earlier_positions) :]
 
 
 class FileTrace(Trace):

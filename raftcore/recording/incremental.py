@@ -17,7 +17,7 @@ from raftcore.vocabulary.events import Event
 EMPTY = pa.Table.from_batches([], SCHEMA)
 
 MAX_PARTS = 32
-"""Small parts are joined early, since the process does not return their memory to the system."""
+"""The most parts before they are joined. The process does not give back their memory."""
 
 PART_BYTES = 1 << 22
 """The size that a part of a file should not exceed. Only large values reach it."""
@@ -35,15 +35,15 @@ class IncrementalColumns:
 
     def __init__(self, run: Source, table: pa.Table | None = None) -> None:
         self._run = run
-        self._finished = table is not None
+        self._is_from_file = table is not None
         self._lock = RLock()  # a widget and a cell may ask at the same time
         self._parts: list[pa.Table] = [table] if table is not None else []
         self._count = sum(map(len, self._parts))
 
     @property
     def trace(self) -> Trace | None:
-        """The events, if `table` lacks their column `rest`. That of a loaded file has it."""
-        return None if self._finished else self._run.trace
+        """The run's events, which supply the fields of `rest`. None for a file, which has them."""
+        return None if self._is_from_file else self._run.trace
 
     def table(self) -> pa.Table:
         """The columns of all events up to now."""
@@ -63,10 +63,10 @@ class IncrementalColumns:
 
     def parts(self) -> Iterable[pa.Table]:
         """The columns of all events up to now, in parts, for a file. They are not kept."""
-        return list(self._parts) if self._finished else _small_parts(self._run.trace)
+        return list(self._parts) if self._is_from_file else _small_parts(self._run.trace)
 
     def _convert_new_events(self) -> None:
-        if self._finished:
+        if self._is_from_file:
             return
         for events in event_chunks(self._run.trace, self._count):
             self._convert(events)
@@ -96,8 +96,8 @@ def _small_parts(trace: Trace) -> Iterator[pa.Table]:
     while position < end:
         part = encoder.table(trace[position : min(position + count, end)])
         position += len(part)
-        fitting = max(1, len(part) * PART_BYTES // part.nbytes)
-        count = min(fitting, 2 * count, CHUNK_EVENTS)
+        events_that_fit = max(1, len(part) * PART_BYTES // part.nbytes)
+        count = min(events_that_fit, 2 * count, CHUNK_EVENTS)
         yield part
 
 

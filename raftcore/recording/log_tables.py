@@ -43,19 +43,19 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
     servers = rows.words("server")
     known = min((event.known for _, event in rows.events(ev.NodeStarted)), default=Facts.ALL)
     logs = [_Log(table, number, server, known) for number, server in enumerate(servers)]
-    decoded = dict(rows.events(*_DECODED))
+    decoded_events = dict(rows.events(*_DECODED))
     kinds = {kind.__name__: kind for kind in (*_READ_FROM_COLUMNS, *_DECODED)}
     kind_of = [kinds.get(name) for name in rows.words("kind")]
-    at = rows.where(*_READ_FROM_COLUMNS, *_DECODED)
+    positions = rows.where(*_READ_FROM_COLUMNS, *_DECODED)
     columns = [
-        rows.codes("kind")[at],
-        rows.codes("server")[at],
-        rows.numbers("at_ms")[at],
-        rows.numbers("index")[at],
+        rows.codes("kind")[positions],
+        rows.codes("server")[positions],
+        rows.numbers("at_ms")[positions],
+        rows.numbers("index")[positions],
     ]
-    appended = (entries for (entries,) in rows.rests(ev.EntriesAppended))
+    appended_entries = (entries for (entries,) in rows.rests(ev.EntriesAppended))
     for position, code, server, at_ms, index in zip(
-        at.tolist(), *(column.tolist() for column in columns), strict=True
+        positions.tolist(), *(column.tolist() for column in columns), strict=True
     ):
         log = logs[server]
         kind = kind_of[code]
@@ -64,17 +64,17 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
         elif kind is ev.Applied:
             log.apply(at_ms, index)
         elif kind is ev.EntriesAppended:
-            log.append(at_ms, index, next(appended))
+            log.append(at_ms, index, next(appended_entries))
         elif kind is ev.LogTruncated:
             log.truncate(at_ms, index)
         elif kind is ev.SnapshotTaken:
             log.compact(at_ms, index)
         elif kind is ev.SnapshotInstalled:
-            log.install(at_ms, decoded[position])
+            log.install(at_ms, decoded_events[position])
         elif kind is ev.Started:
-            log.append(at_ms, 1, decoded[position].entries)
+            log.append(at_ms, 1, decoded_events[position].entries)
         elif kind is ev.Restarted:
-            log.restart(at_ms, decoded[position])
+            log.restart(at_ms, decoded_events[position])
         elif kind is ev.Created:
             log.empty(at_ms)
         else:  # RoleChanged or LeaderRecognized
@@ -87,11 +87,14 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
 
 
 def _with_proposal_times(log: pd.DataFrame, rows: EventRows, known: Facts) -> pd.DataFrame:
-    """Use the time of each entry's first copy, since its own timestamp is by the leader's clock."""
+    """Set `proposed_at_ms` to the time of each entry's first copy.
+
+    The entry's own timestamp can't be used, since it comes from the leader's clock.
+    """
     if known < Facts.FIGURE_2:  # copies appear only when they are applied, and no-ops have no time
         return log.assign(proposed_at_ms=log["proposed_at_ms"].where(log["command"].notna()))
-    initial = rows.numbers("entries")[rows.where(ev.Started)].sum()
-    appended_ms = log["appended_at_ms"].mask(log.index < initial)
+    initial_row_count = rows.numbers("entries")[rows.where(ev.Started)].sum()
+    appended_ms = log["appended_at_ms"].mask(log.index < initial_row_count)
     copies = appended_ms.groupby([log["index"], log["term"]])
     return log.assign(proposed_at_ms=copies.transform("first", skipna=False))
 
@@ -102,7 +105,7 @@ def _peer(rows: EventRows, position: int) -> ServerId | None:
 
 
 class _Table:
-    """The rows so far, as columns. fields_of: gives the columns of an entry."""
+    """The rows of `log` so far, as one list for each column. `fields_of` describes an entry."""
 
     def __init__(self, fields_of: Callable[[Entry], EntryFields]) -> None:
         self._fields_of = fields_of
@@ -131,22 +134,24 @@ class _Table:
         return range(first_row, len(self.entries))
 
     def frame(self, servers: Sequence[str]) -> pd.DataFrame:
-        data = {
-            name: [entry[place] for entry in self.entries]
-            for place, name in enumerate(EntryFields._fields)
+        entry_columns = {
+            name: [entry[field_number] for entry in self.entries]
+            for field_number, name in enumerate(EntryFields._fields)
         }
         return to_frame(
-            LOG, data | vars(self) | {"server": CategoryValues.of(self.server, servers)}
+            LOG, entry_columns | vars(self) | {"server": CategoryValues.of(self.server, servers)}
         )
 
 
 class _Log:
-    """One server's log as row numbers of the table.
+    """One server's log, as row numbers of the table.
 
-    `rows[i - 1]` is the row of the entry at index i, or NO_ROW if it arrived in a snapshot.
-
-    base: the last index in the server's snapshot. known: below FIGURE_2, the rows are only what the
-    server has applied, so that a restart says nothing about its log.
+    Attributes:
+        rows: `rows[i - 1]` is the row of the entry at index i, or NO_ROW if that entry arrived in a
+            snapshot.
+        base: The last index in the server's snapshot.
+        known: What the nodes report. Below FIGURE_2, only applied entries have rows, so a restart
+            does not show which entries were lost.
     """
 
     def __init__(self, table: _Table, number: int, server: ServerId, known: Facts) -> None:
@@ -176,25 +181,25 @@ class _Log:
         self._remove(at_ms, "conflict", self.rows[last_index:])
         del self.rows[last_index:]
 
-    def compact(self, at_ms: float, included: Index) -> None:
+    def compact(self, at_ms: float, snapshot_index: Index) -> None:
         """Record a compaction.
 
         The rows stay, since a crash may restore an older snapshot and these entries.
         """
-        present = [row for row in self.rows[self.base : included] if row != NO_ROW]
-        self._add_removal(at_ms, "compaction", present)
-        self.base = included
+        compacted_rows = [row for row in self.rows[self.base : snapshot_index] if row != NO_ROW]
+        self._add_removal(at_ms, "compaction", compacted_rows)
+        self.base = snapshot_index
 
     def install(self, at_ms: float, event: ev.SnapshotInstalled) -> None:
         """Record that a leader's snapshot replaced the log, or its beginning."""
-        included = event.last_included_index
+        snapshot_index = event.last_included_index
         if not event.kept:
             self._remove(at_ms, "snapshot", [row for row in self.rows if self._is_uncommitted(row)])
             self.rows = [NO_ROW if self._is_uncommitted(row) else row for row in self.rows]
-        self.compact(at_ms, included)
+        self.compact(at_ms, snapshot_index)
         if not event.kept:
-            self._end_at(included)
-        self.commit_index = included
+            self._end_at(snapshot_index)
+        self.commit_index = snapshot_index
 
     def restart(self, at_ms: float, event: ev.Restarted) -> None:
         """Record the loss of unsynced entries.
@@ -203,18 +208,18 @@ class _Log:
         """
         self.term = event.current_term
         self.leader = None
-        kept = max(event.kept_index, event.snapshot_index)
-        before = self.rows[kept:]
-        self._end_at(kept)
+        kept_index = max(event.kept_index, event.snapshot_index)
+        unrestored_rows = self.rows[kept_index:]
+        self._end_at(kept_index)
         for offset, entry in enumerate(event.entries):
-            row = before[offset] if offset < len(before) else NO_ROW
+            row = unrestored_rows[offset] if offset < len(unrestored_rows) else NO_ROW
             if row != NO_ROW and self.table.entries[row].term == entry.term:
-                before[offset] = NO_ROW
+                unrestored_rows[offset] = NO_ROW
                 self.rows.append(row)
             else:
-                self.rows += self.table.add(self.number, at_ms, kept + offset + 1, [entry])
+                self.rows += self.table.add(self.number, at_ms, kept_index + offset + 1, [entry])
         if self.known >= Facts.FIGURE_2:
-            self._remove(at_ms, "crash", before)
+            self._remove(at_ms, "crash", unrestored_rows)
         self.commit_index = self.base = event.snapshot_index
 
     def empty(self, at_ms: float) -> None:
@@ -244,23 +249,23 @@ class _Log:
 
     def _remove(self, at_ms: float, removed_by: str, rows: Sequence[int]) -> None:
         """Record that these rows have left the log."""
-        gone = [row for row in rows if row != NO_ROW]
-        self._set_first_time(self.table.removed_at_ms, at_ms, gone)
-        for row in gone:
+        removed_rows = [row for row in rows if row != NO_ROW]
+        self._set_first_time(self.table.removed_at_ms, at_ms, removed_rows)
+        for row in removed_rows:
             self.table.removed_by[row] = removed_by
-        self._add_removal(at_ms, removed_by, gone)
+        self._add_removal(at_ms, removed_by, removed_rows)
 
-    def _add_removal(self, at_ms: float, removed_by: str, gone: Sequence[int]) -> None:
-        if gone:
-            first = self.table.index[gone[0]]
-            last = self.table.index[gone[-1]]
+    def _add_removal(self, at_ms: float, removed_by: str, removed_rows: Sequence[int]) -> None:
+        if removed_rows:
+            first_index = self.table.index[removed_rows[0]]
+            last_index = self.table.index[removed_rows[-1]]
             self.table.removals.append(
                 {
                     "at_ms": at_ms,
                     "server": self.server,
-                    "first_index": first,
-                    "last_index": last,
-                    "entries": len(gone),
+                    "first_index": first_index,
+                    "last_index": last_index,
+                    "entries": len(removed_rows),
                     "removed_by": removed_by,
                     "server_term": self.term,
                     "leader": self.leader,

@@ -25,24 +25,25 @@ from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Mess
 
 
 def events_frame(rows: EventRows) -> pd.DataFrame:
-    data: dict[str, Any] = {}
+    columns: dict[str, Any] = {}
     for name, column in EVENTS.items():
         if name == "ballot":
-            data[name] = _ballots(rows)
+            columns[name] = _ballots(rows)
         elif name in STRING_COLUMNS:
-            data[name] = CategoryValues(rows.codes(name), rows.words(name))
+            columns[name] = CategoryValues(rows.codes(name), rows.words(name))
         elif column.dtype == TIME:
-            data[name] = rows.table.column(name).to_numpy()
+            columns[name] = rows.table.column(name).to_numpy()
         else:
-            data[name] = NullableIntegers(rows.numbers(name), rows.present(name))
-    return to_frame(EVENTS, data)
+            columns[name] = NullableIntegers(rows.numbers(name), rows.present(name))
+    return to_frame(EVENTS, columns)
 
 
 def _ballots(rows: EventRows) -> CategoryValues:
     """Whether each event is about a vote or a pre-vote. A file has this only in `rest`."""
     words = ("vote", "pre-vote")
     codes = np.full(len(rows), -1, dtype=np.int8)
-    codes[rows.where(ev.VoteGranted)] = words.index("vote")  # a pre-vote is granted without one
+    # Granting a pre-vote emits no VoteGranted.
+    codes[rows.where(ev.VoteGranted)] = words.index("vote")
     for position, event in rows.events(ev.VoteDenied, ev.VoteCounted):
         codes[position] = words.index("pre-vote" if event.pre_vote else "vote")
     return CategoryValues(codes, words)
@@ -50,79 +51,89 @@ def _ballots(rows: EventRows) -> CategoryValues:
 
 def messages_frame(rows: EventRows) -> pd.DataFrame:
     """One row for each message, in the order of sending."""
-    sent = rows.where(ev.MessageSent)
-    ended = ends_of(rows, sent)
-    ends = np.maximum(ended, 0)  # valid positions, which mean something only where `has_ended`
-    has_ended = ended >= 0
+    sent_positions = rows.where(ev.MessageSent)
+    end_positions = ends_of(rows, sent_positions)
+    ends = np.maximum(
+        end_positions, 0
+    )  # valid positions, which mean something only where `has_ended`
+    has_ended = end_positions >= 0
     at_ms = rows.numbers("at_ms")
-    what = rows.codes("what")
-    dropped = has_ended & (what[ends] >= 0)  # only a drop has a reason
-    copy_of = rows.numbers("copy_of")[sent]
-    data: dict[str, Any] = {
-        name: CategoryValues(rows.codes(name)[sent], rows.words(name))
+    what_codes = rows.codes("what")
+    is_dropped = has_ended & (what_codes[ends] >= 0)  # only a drop has a reason
+    copy_of = rows.numbers("copy_of")[sent_positions]
+    columns: dict[str, Any] = {
+        name: CategoryValues(rows.codes(name)[sent_positions], rows.words(name))
         for name in ("source", "target")
     }
-    data["kind"] = CategoryValues(what[sent], rows.words("what"))
-    data["reason"] = CategoryValues(np.where(dropped, what[ends], -1), rows.words("what"))
-    outcomes = np.full(len(sent), MESSAGE_ENDS.index("in flight"))
+    columns["kind"] = CategoryValues(what_codes[sent_positions], rows.words("what"))
+    columns["reason"] = CategoryValues(
+        np.where(is_dropped, what_codes[ends], -1), rows.words("what")
+    )
+    outcomes = np.full(len(sent_positions), MESSAGE_ENDS.index("in flight"))
     outcomes[has_ended] = MESSAGE_ENDS.index("delivered")
-    outcomes[dropped] = MESSAGE_ENDS.index("dropped")
-    data["outcome"] = CategoryValues(outcomes, MESSAGE_ENDS)
-    data |= {
-        name: NullableIntegers(rows.numbers(name)[sent], rows.present(name)[sent])
+    outcomes[is_dropped] = MESSAGE_ENDS.index("dropped")
+    columns["outcome"] = CategoryValues(outcomes, MESSAGE_ENDS)
+    columns |= {
+        name: NullableIntegers(
+            rows.numbers(name)[sent_positions], rows.present(name)[sent_positions]
+        )
         for name in ("id", "term", "entries", "size_bytes")
     }
-    data["copy_of"] = NullableIntegers(copy_of, copy_of > 0)
-    data["sent_at_ms"] = at_ms[sent]
+    columns["copy_of"] = NullableIntegers(copy_of, copy_of > 0)
+    columns["sent_at_ms"] = at_ms[sent_positions]
     to_ms = np.where(has_ended, at_ms[ends], np.nan)
-    data |= interval_columns(data["sent_at_ms"], to_ms, rows.now_ms)
-    data["flight_ms"] = np.where(has_ended & ~dropped, data["duration_ms"], np.nan)
-    is_append = _is_kind(rows, sent, AppendEntries)
-    data["prev_log_index"] = NullableIntegers(rows.numbers("index")[sent], is_append)
-    data["answer"] = _append_answers(rows, sent)
-    return to_frame(MESSAGES, data | _opaque_columns(rows, sent))
+    columns |= interval_columns(columns["sent_at_ms"], to_ms, rows.now_ms)
+    columns["flight_ms"] = np.where(has_ended & ~is_dropped, columns["duration_ms"], np.nan)
+    is_append = _is_kind(rows, sent_positions, AppendEntries)
+    columns["prev_log_index"] = NullableIntegers(rows.numbers("index")[sent_positions], is_append)
+    columns["answer"] = _append_answers(rows, sent_positions)
+    return to_frame(MESSAGES, columns | _opaque_columns(rows, sent_positions))
 
 
-def _is_kind(rows: EventRows, sent: Array, kind: type[Message]) -> Array:
+def _is_kind(rows: EventRows, sent_positions: Array, kind: type[Message]) -> Array:
     """Which of the messages that were sent at these positions are of this kind."""
     matches = np.array([word == kind.__name__ for word in rows.words("what")], dtype=bool)
-    return matches.take(rows.codes("what")[sent])
+    return matches.take(rows.codes("what")[sent_positions])
 
 
-def _append_answers(rows: EventRows, sent: Array) -> CategoryValues:
+def _append_answers(rows: EventRows, sent_positions: Array) -> CategoryValues:
     """Whether each AppendEntriesReply accepts its request. A file has this only in `rest`."""
-    is_reply = _is_kind(rows, sent, AppendEntriesReply)
-    events = rows.events_at(ev.MessageSent, sent[is_reply])
-    codes = np.full(len(sent), -1, dtype=np.int8)
+    is_reply = _is_kind(rows, sent_positions, AppendEntriesReply)
+    events = rows.events_at(ev.MessageSent, sent_positions[is_reply])
+    codes = np.full(len(sent_positions), -1, dtype=np.int8)
     codes[is_reply] = [event.message.success for event in events]
     return CategoryValues(codes, APPEND_ANSWERS)
 
 
-def _opaque_columns(rows: EventRows, sent: Array) -> dict[str, CategoryValues]:
+def _opaque_columns(rows: EventRows, sent_positions: Array) -> dict[str, CategoryValues]:
     """The labels and fields of the messages that were sent at these positions."""
-    opaque_rows = _is_kind(rows, sent, Opaque)
-    messages = [event.message for event in rows.events_at(ev.MessageSent, sent[opaque_rows])]
+    opaque_rows = _is_kind(rows, sent_positions, Opaque)
+    messages = [
+        event.message for event in rows.events_at(ev.MessageSent, sent_positions[opaque_rows])
+    ]
     texts = {
         "label": [message.label for message in messages],
         "fields": [msgspec.json.encode(message.fields).decode() for message in messages],
     }
     columns = {}
     for name, values in texts.items():
-        codes = np.full(len(sent), -1, dtype=np.int32)
-        found = encode_categories(values)
-        codes[opaque_rows] = found.codes
-        columns[name] = CategoryValues(codes, found.words)
+        codes = np.full(len(sent_positions), -1, dtype=np.int32)
+        categories = encode_categories(values)
+        codes[opaque_rows] = categories.codes
+        columns[name] = CategoryValues(codes, categories.words)
     return columns
 
 
-def ends_of(rows: EventRows, sent: Array) -> Array:
+def ends_of(rows: EventRows, sent_positions: Array) -> Array:
     """The position at which each message was delivered or dropped; -1 if it is still in flight."""
-    ended = rows.where(ev.MessageDelivered, ev.MessageDropped)
+    all_ends = rows.where(ev.MessageDelivered, ev.MessageDropped)
     ids = rows.numbers("id")
-    found = np.full(len(sent), -1, dtype=np.int64)
-    if len(sent) and len(ended):
-        by_id = ended[np.argsort(ids[ended], kind="stable")]
-        places = np.minimum(np.searchsorted(ids[by_id], ids[sent]), len(by_id) - 1)
-        same = ids[by_id[places]] == ids[sent]
-        found[same] = by_id[places[same]]
-    return found
+    end_positions = np.full(len(sent_positions), -1, dtype=np.int64)
+    if len(sent_positions) and len(all_ends):
+        ends_by_id = all_ends[np.argsort(ids[all_ends], kind="stable")]
+        places = np.minimum(
+            np.searchsorted(ids[ends_by_id], ids[sent_positions]), len(ends_by_id) - 1
+        )
+        has_end = ids[ends_by_id[places]] == ids[sent_positions]
+        end_positions[has_end] = ends_by_id[places[has_end]]
+    return end_positions

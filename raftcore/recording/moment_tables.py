@@ -40,20 +40,20 @@ def sample(table: pd.DataFrame, times_ms: Array, order: list[str]) -> pd.DataFra
     """Repeat each row for every one of these times in its interval [from_ms, to_ms)."""
     # A time includes the events that it misses only by a rounding error.
     latest_ms = times_ms + np.minimum(times_ms * RELATIVE_ERROR, MAX_ERROR_MS)
-    first = latest_ms.searchsorted(table["from_ms"])
-    counts = latest_ms.searchsorted(table["to_ms"].fillna(np.inf)) - first
+    first_moments = latest_ms.searchsorted(table["from_ms"])
+    counts = latest_ms.searchsorted(table["to_ms"].fillna(np.inf)) - first_moments
     # With counts [2, 0, 3], `rows` is [0, 0, 2, 2, 2] and `repetition` is [0, 1, 0, 1, 2].
     rows = np.repeat(np.arange(len(table)), counts)
     repetition = np.arange(len(rows)) - (counts.cumsum() - counts)[rows]
-    found = table.drop(columns=["from_ms", "to_ms", "duration_ms", "open"]).take(rows)
-    found.insert(0, "at_ms", times_ms[first[rows] + repetition])
-    return found.sort_values(["at_ms", *order], ignore_index=True)
+    samples = table.drop(columns=["from_ms", "to_ms", "duration_ms", "open"]).take(rows)
+    samples.insert(0, "at_ms", times_ms[first_moments[rows] + repetition])
+    return samples.sort_values(["at_ms", *order], ignore_index=True)
 
 
 def with_lag(states: pd.DataFrame) -> pd.DataFrame:
     """Add the leader of the highest term at each moment, and how far each member is behind it."""
     leaders = states[states["role"] == "leader"].sort_values("term", kind="stable")
-    latest = leaders.drop_duplicates("at_ms", keep="last").set_index("at_ms")
-    leader = latest.reindex(states["at_ms"]).reset_index(drop=True)
+    latest_leaders = leaders.drop_duplicates("at_ms", keep="last").set_index("at_ms")
+    leader = latest_leaders.reindex(states["at_ms"]).reset_index(drop=True)
     lag = (leader["last_index"] - states["last_index"]).clip(lower=0)
     return states.assign(leader=leader["server"], lag=lag.where(states["member"]))

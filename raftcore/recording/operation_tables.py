@@ -17,25 +17,25 @@ _SAME_COMMAND = ["client", "sequence_num", "operation", "key", "command"]
 
 def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
     """One row for each client command, in the order in which they were submitted."""
-    found: dict[tuple[ClientId, int], dict[str, Any]] = {}
+    row_by_command: dict[tuple[ClientId, int], dict[str, Any]] = {}
     for _, event in rows.events(ev.Queued, ev.Invoked, ev.Completed):
         key = event.client, event.sequence_num
-        if key not in found:
-            found[key] = _submitted(event, rows.decode)
-        row = found[key]
+        if key not in row_by_command:
+            row_by_command[key] = _new_row(event, rows.decode)
+        row = row_by_command[key]
         if type(event) is ev.Invoked:
             row |= {"called_at_ms": event.at_ms, "outcome": "pending"}
         elif type(event) is ev.Completed:
-            row |= _returned(event, row["submitted_at_ms"], rows.decode)
+            row |= _outcome_fields(event, row["submitted_at_ms"], rows.decode)
     table = intervals_to_frame(
-        OPERATIONS, list(found.values()), "submitted_at_ms", "returned_at_ms", rows.now_ms
+        OPERATIONS, list(row_by_command.values()), "submitted_at_ms", "returned_at_ms", rows.now_ms
     )
-    committed = _without_read_modes(entries[entries["status"] == "committed"])
-    of_all_entries = committed.groupby(_SAME_COMMAND, as_index=False, dropna=False).agg(
+    committed_entries = _without_read_modes(entries[entries["status"] == "committed"])
+    effects_by_command = committed_entries.groupby(_SAME_COMMAND, as_index=False, dropna=False).agg(
         {"index": "min", "took_effect": "any", "changes": "first"}
     )
-    effects = _without_read_modes(table)[_SAME_COMMAND].merge(of_all_entries, how="left")
-    # a session answers the retry of a read with what its first entry saw
+    effects = _without_read_modes(table)[_SAME_COMMAND].merge(effects_by_command, how="left")
+    # A session answers a retried read with the value that the read's first entry saw.
     retries = entries.loc[entries["repeated"], "index"]
     was_repeated = effects["index"].notna() & table["read_index"].isin(retries)
     return table.assign(
@@ -47,12 +47,18 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
 
 
 def _without_read_modes(table: pd.DataFrame) -> pd.DataFrame:
-    """Leave out the commands of reads, whose entries also name the mode that the client chose."""
+    """Blank the column `command` for reads, so that operations and entries can be matched.
+
+    A read's entry also names the read mode that the client chose, and its operation may not.
+    """
     return table.assign(command=table["command"].mask(table["operation"] == "get"))
 
 
-def _submitted(event: ev.Queued | ev.Invoked | ev.Completed, decode: Decode) -> dict[str, Any]:
-    """The row for a command's first event. A live client may have lost those before its outcome."""
+def _new_row(event: ev.Queued | ev.Invoked | ev.Completed, decode: Decode) -> dict[str, Any]:
+    """The row for a command's first event.
+
+    That event may already be the outcome, if a live client has lost the earlier ones.
+    """
     return {
         "client": event.client,
         "sequence_num": event.sequence_num,
@@ -63,7 +69,7 @@ def _submitted(event: ev.Queued | ev.Invoked | ev.Completed, decode: Decode) -> 
     }
 
 
-def _returned(event: ev.Completed, submitted_at_ms: float, decode: Decode) -> dict[str, Any]:
+def _outcome_fields(event: ev.Completed, submitted_at_ms: float, decode: Decode) -> dict[str, Any]:
     is_sentence = not event.ok and type(event.command) is Call
     return {
         "returned_at_ms": event.at_ms,

@@ -51,10 +51,10 @@ class Commits:
         self._rows = rows
         self._appends = rows.where(ev.EntriesAppended)
         positions = rows.where(ev.Committed)
-        highest = np.maximum.accumulate(rows.numbers("index")[positions])
-        rose = np.diff(highest, prepend=0) > 0
-        self.times_ms = rows.numbers("at_ms")[positions[rose]]
-        self._index_before = np.append(0, highest[rose])
+        highest_indexes = np.maximum.accumulate(rows.numbers("index")[positions])
+        has_risen = np.diff(highest_indexes, prepend=0) > 0
+        self.times_ms = rows.numbers("at_ms")[positions[has_risen]]
+        self._index_before = np.append(0, highest_indexes[has_risen])
 
     def count_until(self, times_ms: Array) -> Array:
         """The number of commits up to each of these moments."""
@@ -84,12 +84,12 @@ class Commits:
 
     def _appends_of_leader(self, period: QuorumPeriod) -> Array:
         """The positions at which the leader appended, from its election until the period's end."""
-        ended = int(min(period.ended, len(self._rows)))
-        first, last = self._appends.searchsorted([period.elected, ended])
+        end_position = int(min(period.ended, len(self._rows)))
+        first, last = self._appends.searchsorted([period.elected, end_position])
         appends = self._appends[first:last]
         servers = self._rows.codes("server")
-        own: Array = appends[servers[appends] == servers[period.elected]]
-        return own
+        leader_appends: Array = appends[servers[appends] == servers[period.elected]]
+        return leader_appends
 
 
 def find_outages(
@@ -187,7 +187,10 @@ def _continues(part: _Outage, outage: _Outage, commits: Commits) -> bool:
 
 
 def _extend(outage: _Outage, part: _Outage) -> None:
-    """Add a part. A sudden one gives the cause if it outlasts the wait before it."""
+    """Extend an outage by a part that continues it.
+
+    A sudden part, such as a crash, becomes the cause if it lasts longer than the outage before it.
+    """
     outlasts_wait = part.to_ms - part.from_ms > part.from_ms - outage.from_ms
     if not part.is_sudden:
         outage.fault = outage.fault or part.fault
@@ -207,32 +210,32 @@ class _Blame:
 
     def for_event(self, period: QuorumPeriod) -> int | None:
         """The fault that began with the period's end, or else the latest one of a suspect."""
-        active = []
+        active_faults = []
         for number, fault in self._faults.items():
             if fault.began == period.ended:
                 return number
             if fault.began < period.ended < fault.ended and _can_harm(fault, period):
-                active.append(number)
-        return self._latest_of(period.suspects, active)
+                active_faults.append(number)
+        return self._latest_of(period.suspects, active_faults)
 
     def for_timeout(self, period: QuorumPeriod, trigger: Trigger) -> int | None:
         """The latest fault of a suspect while the timer ran. It may be over by now (thesis 9.6)."""
         from_ms = trigger.at_ms - period.timeout_ms
-        recent = self._harmful_between(from_ms, trigger.at_ms, period)
+        recent_faults = self._harmful_between(from_ms, trigger.at_ms, period)
         for servers in trigger.suspects:
-            if fault := self._latest_of(servers, recent):
+            if fault := self._latest_of(servers, recent_faults):
                 return fault
         return None
 
     def for_stall(self, period: QuorumPeriod, from_ms: float) -> int | None:
         """The latest fault that can explain a stall, preferably one of the leader."""
         window = from_ms - period.timeout_ms, from_ms + period.timeout_ms
-        near = [
+        nearby_faults = [
             number
             for number in self._harmful_between(*window, period)
             if _can_stall(self._faults[number], *window)
         ]
-        return self._latest_of({period.leader}, near) or max(near, default=None)
+        return self._latest_of({period.leader}, nearby_faults) or max(nearby_faults, default=None)
 
     def _harmful_between(self, from_ms: float, to_ms: float, period: QuorumPeriod) -> list[int]:
         return [
@@ -242,11 +245,16 @@ class _Blame:
         ]
 
     def _latest_of(self, servers: set[ServerId], numbers: list[int]) -> int | None:
-        return max((it for it in numbers if self._faults[it].names & servers), default=None)
+        return max(
+            (number for number in numbers if self._faults[number].names & servers), default=None
+        )
 
 
 def _can_harm(fault: Fault, period: QuorumPeriod) -> bool:
-    """Duplicates can't, nor can a clock with which two heartbeats still fit into every timeout."""
+    """Whether this fault could cause an outage at all.
+
+    Duplication can't, nor can a clock with which two heartbeats still fit into every timeout.
+    """
     if fault.kind == "clock":
         if fault.setting < 1 and period.leader not in fault.names:
             return False  # A slow clock only makes a follower more patient.
@@ -257,7 +265,10 @@ def _can_harm(fault: Fault, period: QuorumPeriod) -> bool:
 
 
 def _can_stall(fault: Fault, from_ms: float, to_ms: float) -> bool:
-    """A fault such as a crash delays commits only when it begins or ends: others must catch up."""
+    """Whether this fault could delay commits between these two times.
+
+    A fault such as a crash does so only when it begins or ends, while servers catch up.
+    """
     if fault.kind in _GRADUAL:
         return True
     return from_ms <= fault.from_ms <= to_ms or from_ms <= fault.to_ms <= to_ms

@@ -42,34 +42,36 @@ _CHANGES_OF_SETTINGS = (
 
 def run_parameters(scenario: Scenario) -> Parameters:
     """See `Recording.parameters`."""
-    workload = _first(scenario.actions, act.StartWorkload)
-    nemesis = _first(scenario.actions, act.StartNemesis)
-    remaining = [
+    workload = _first_start(scenario.actions, act.StartWorkload)
+    nemesis = _first_start(scenario.actions, act.StartNemesis)
+    other_actions = [
         action
         for action in scenario.actions
         if action is not workload and action is not nemesis and not _is_initial_config(action)
     ]
-    from_actions = {
+    action_parameters = {
         **_workload(workload or _NO_WORKLOAD),
         **_nemesis(nemesis or _NO_NEMESIS),
-        **_remaining_actions(remaining),
+        **_remaining_actions(other_actions),
     }
     if scenario.live:  # its actions are not recorded
-        from_actions = dict.fromkeys(from_actions, "live")
+        action_parameters = dict.fromkeys(action_parameters, "live")
     return {
         **_settings(scenario),
-        **from_actions,
+        **action_parameters,
         **_custom_code(scenario),
-        "initial_logs": _listed(f"{name}: {log}" for name, log in sorted(scenario.logs.items())),
+        "initial_logs": _join_texts(
+            f"{name}: {log}" for name, log in sorted(scenario.logs.items())
+        ),
         "initial_term": scenario.term,
     }
 
 
-def _first(actions: Sequence[act.Action], kind: type[Start]) -> Start | None:
+def _first_start(actions: Sequence[act.Action], kind: type[Start]) -> Start | None:
     """The first action of this kind that was not replaced at the same moment."""
     starts = [action for action in actions if isinstance(action, kind)]
-    earliest = [start for start in starts if start.at_ms == starts[0].at_ms]
-    return earliest[-1] if earliest else None
+    earliest_starts = [start for start in starts if start.at_ms == starts[0].at_ms]
+    return earliest_starts[-1] if earliest_starts else None
 
 
 def _is_initial_config(action: act.Action) -> bool:
@@ -78,7 +80,7 @@ def _is_initial_config(action: act.Action) -> bool:
 
 def _settings(scenario: Scenario) -> Parameters:
     config = scenario.until(0).latest_config
-    settings: Parameters = {"size": scenario.size, "seed": scenario.seed, **_flat(config)}
+    settings: Parameters = {"size": scenario.size, "seed": scenario.seed, **_flatten_config(config)}
     if scenario.live:
         for name in settings:
             if name.startswith(("seed", *SIMULATED_ONLY)):
@@ -86,17 +88,17 @@ def _settings(scenario: Scenario) -> Parameters:
     return settings
 
 
-def _flat(config: Config) -> Parameters:
+def _flatten_config(config: Config) -> Parameters:
     """The options, as values that fit into a table's cells."""
-    flat: Parameters = {}
+    options: Parameters = {}
     for name, value in asdict(config).items():
         if name in ("delay_quantiles", "reply_delays_ms", "late_replies_ms"):
-            flat[name] = " ".join(map(str, value)) or NONE
+            options[name] = " ".join(map(str, value)) or NONE
         elif isinstance(value, tuple):
-            flat[f"{name}_min"], flat[f"{name}_max"] = value
+            options[f"{name}_min"], options[f"{name}_max"] = value
         else:
-            flat[name] = value.value if isinstance(value, Enum) else value
-    return flat
+            options[name] = value.value if isinstance(value, Enum) else value
+    return options
 
 
 def _workload(start: act.StartWorkload) -> Parameters:
@@ -105,14 +107,14 @@ def _workload(start: act.StartWorkload) -> Parameters:
         "workload_rate": start.rate,
         "workload_read_share": start.read_share,
         "workload_keys": start.keys,
-        "workload_requests": _listed(map(str, start.requests or ())),
-        "workload_programs": _listed(start.programs or ()),
+        "workload_requests": _join_texts(map(str, start.requests or ())),
+        "workload_programs": _join_texts(start.programs or ()),
     }
 
 
 def _nemesis(start: act.StartNemesis) -> Parameters:
     return {
-        "nemesis_kinds": _listed(sorted(start.kinds)),
+        "nemesis_kinds": _join_texts(sorted(start.kinds)),
         "nemesis_every_ms": start.every_ms,
         "nemesis_duration_ms": start.duration_ms or start.every_ms / 2,
         "nemesis_leader_share": start.leader_share,
@@ -121,15 +123,15 @@ def _nemesis(start: act.StartNemesis) -> Parameters:
 
 def _custom_code(scenario: Scenario) -> Parameters:
     return {
-        "rules": _named(rule for rule in scenario.rules if rule.rule != NODE),
-        "node": _named(rule for rule in scenario.rules if rule.rule == NODE),
-        "commands": _named(command.source for command in scenario.commands),
-        "invariants": _named(scenario.invariants),
+        "rules": _list_rules(rule for rule in scenario.rules if rule.rule != NODE),
+        "node": _list_rules(rule for rule in scenario.rules if rule.rule == NODE),
+        "commands": _list_rules(command.source for command in scenario.commands),
+        "invariants": _list_rules(scenario.invariants),
     }
 
 
-def _named(rules: Iterable[CustomRule]) -> str:
-    return _listed(sorted(map(_describe_rule, rules)))
+def _list_rules(rules: Iterable[CustomRule]) -> str:
+    return _join_texts(sorted(map(_describe_rule, rules)))
 
 
 def _describe_rule(rule: CustomRule) -> str:
@@ -146,13 +148,15 @@ def _remaining_actions(actions: Sequence[act.Action]) -> Parameters:
     if any(isinstance(action, act.SetLink) for action in actions):
         kinds = (*kinds, act.Heal)  # it resets the settings of links
     changes = [action for action in actions if isinstance(action, kinds)]
-    others = {type(action).__name__ for action in actions if not isinstance(action, kinds)}
+    other_kinds = {type(action).__name__ for action in actions if not isinstance(action, kinds)}
     return {
-        "setup": _listed(_describe(it, asdict(it)) for it in changes if it.at_ms == 0),
-        "later_changes": _listed(
-            _describe(it, _without_servers(it)) for it in changes if it.at_ms > 0
+        "setup": _join_texts(
+            _describe(action, asdict(action)) for action in changes if action.at_ms == 0
         ),
-        "other_actions": _listed(sorted(others)),
+        "later_changes": _join_texts(
+            _describe(action, _without_servers(action)) for action in changes if action.at_ms > 0
+        ),
+        "other_actions": _join_texts(sorted(other_kinds)),
     }
 
 
@@ -176,9 +180,9 @@ def _describe(action: act.Action, fields: dict[str, object]) -> str:
     return f"{type(action).__name__}({arguments})"
 
 
-def _listed(items: Iterable[str]) -> str:
-    """The items as one text. If that is cut, a digest of all of them keeps different runs apart."""
-    text = ", ".join(items) or NONE
+def _join_texts(texts: Iterable[str]) -> str:
+    """Join the texts with commas. A long result is cut, and gets a hash to keep it distinct."""
+    text = ", ".join(texts) or NONE
     if len(text) <= LONGEST_LIST:
         return text
     digest = sha256(text.encode()).hexdigest()[:12]

@@ -30,13 +30,13 @@ from raftcore.vocabulary.scenario import Scenario, check_scenario, warn_of_chang
 
 FORMAT = "raftlab recording"
 VERSION = 10
-"""Version 8 has the same layout, but its Completed lacks the field `raised`."""
+"""The version that is written. Version 8 has the same layout, but no `Completed.raised`."""
 
 _RANDOM_CLIENT_VERSION = 9
 """Up to this version, workloads also chose clients that were busy."""
 
 _UNTYPED_VERSION = 7
-"""It has the same layout, but its APPEND and CAS treated all values as text."""
+"""This version has the current layout, but its APPEND and CAS treated all values as text."""
 
 _READ_BY_0_3_0 = range(3, 8)
 """The versions that release 0.3.0 reads. No release wrote an earlier one."""
@@ -47,7 +47,7 @@ _CHECKSUM = b"raftlab_checksum"
 _UNSEALED = b"0" * 8  # stands in for the checksum, a hexadecimal CRC-32, while that is computed
 
 ROW_GROUP_EVENTS = 1 << 16
-"""The events that are in memory as columns while a file is written."""
+"""How many events are in memory as columns at one time while a file is written."""
 
 ROW_GROUP_BYTES = 1 << 24
 """With large values, a row group ends at this size instead."""
@@ -59,8 +59,9 @@ That is slower, but Arrow's allocator keeps 40 % more than it needs.
 """
 
 SPOOLED_BYTES = 1 << 24
-"""A larger file waits on the disk while it is written, since the writer needs ten times the size of
-the header at the end.
+"""A file that is larger than this is written to a temporary file, and not to memory.
+
+That leaves room for the writer, which finally needs ten times the header's size in memory.
 """
 
 _ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms": 15}
@@ -69,7 +70,7 @@ _ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms"
 Only high ones find the three bytes that similar times in `until_ms` share.
 """
 
-_WHAT_PYARROW_RAISES = (
+_PYARROW_ERRORS = (
     pa.ArrowException,
     OSError,
     ValueError,
@@ -80,18 +81,22 @@ _WHAT_PYARROW_RAISES = (
 
 
 _DTYPES = {pa.int64(): "Int64", pa.float64(): "float64", pa.binary(): "object"}
-_IN_PANDAS = pd.DataFrame(
+_EMPTY_FRAME = pd.DataFrame(
     {field.name: pd.Series(dtype=_DTYPES.get(field.type, "category")) for field in SCHEMA}
 )
-_TYPED = SCHEMA.with_metadata(pa.Schema.from_pandas(_IN_PANDAS, preserve_index=False).metadata)
-"""With metadata that makes pandas read integer columns with missing values as Int64."""
+_SCHEMA_FOR_PANDAS = SCHEMA.with_metadata(
+    pa.Schema.from_pandas(_EMPTY_FRAME, preserve_index=False).metadata
+)
+"""SCHEMA, with metadata that makes pandas read integer columns with missing values as Int64."""
 
 
 class Header(Struct, frozen=True, kw_only=True):
     """The metadata of a run, stored as JSON under "raftlab".
 
-    made_with: versions of the software. events: the number of events. violations: None if the run
-    was not checked.
+    Attributes:
+        made_with: The versions of the software that wrote the file.
+        events: The number of events.
+        violations: The run's violations, or None if it was not checked.
     """
 
     format: str = FORMAT
@@ -113,30 +118,30 @@ def versions() -> dict[str, str]:
 
 
 def to_parquet(parts: Iterable[pa.Table], make_header: Callable[[], Header]) -> bytes:
-    """The bytes of a file. make_header: called after the last part."""
+    """Encode a recording as Parquet. `make_header` is called after the last part is written."""
     with Uninterrupted():  # pyarrow's writer loses an interrupt, or turns it into a ValueError
-        return _written(_row_groups(parts), lambda: msgspec.json.encode(make_header()))
+        return _file_bytes(_row_groups(parts), lambda: msgspec.json.encode(make_header()))
 
 
 def _row_groups(parts: Iterable[pa.Table]) -> Iterator[pa.Table]:
     """These tables, combined until they reach ROW_GROUP_EVENTS or ROW_GROUP_BYTES."""
-    found = []
+    group = []
     rows = 0
     size_bytes = 0
     for part in parts:
-        found.append(part)
+        group.append(part)
         rows += len(part)
         size_bytes += part.nbytes
         if rows >= ROW_GROUP_EVENTS or size_bytes >= ROW_GROUP_BYTES:
-            yield pa.concat_tables(found).unify_dictionaries()
-            found = []
+            yield pa.concat_tables(group).unify_dictionaries()
+            group = []
             rows = 0
             size_bytes = 0
-    if found:
-        yield pa.concat_tables(found).unify_dictionaries()
+    if group:
+        yield pa.concat_tables(group).unify_dictionaries()
 
 
-def _written(tables: Iterable[pa.Table], make_header: Callable[[], bytes]) -> bytes:
+def _file_bytes(tables: Iterable[pa.Table], make_header: Callable[[], bytes]) -> bytes:
     with SpooledTemporaryFile(SPOOLED_BYTES) as file:
         _write(file, tables, make_header)
         file.seek(0)
@@ -146,7 +151,7 @@ def _written(tables: Iterable[pa.Table], make_header: Callable[[], bytes]) -> by
 def _write(file: IO[bytes], tables: Iterable[pa.Table], make_header: Callable[[], bytes]) -> None:
     with pq.ParquetWriter(
         file,
-        _TYPED,
+        _SCHEMA_FOR_PANDAS,
         compression="zstd",
         compression_level=_ZSTD_LEVELS,
         use_dictionary=list(STRING_COLUMNS),
@@ -154,33 +159,33 @@ def _write(file: IO[bytes], tables: Iterable[pa.Table], make_header: Callable[[]
         write_statistics=False,  # nothing filters these files
     ) as writer:
         for table in tables:
-            writer.write_table(table.cast(_TYPED))
+            writer.write_table(table.cast(_SCHEMA_FOR_PANDAS))
         # metadata of the schema would be written twice
         writer.add_key_value_metadata({_HEADER: make_header(), _CHECKSUM: _UNSEALED})
 
 
 def sealed(file: BytesIO) -> bytes:
     """Fill in the file's checksum, without copying its contents."""
-    place = _place_of_checksum(file.getvalue())
-    checksum = _checksum(file.getvalue(), place)
-    file.seek(place)
+    offset = _checksum_offset(file.getvalue())
+    checksum = _checksum(file.getvalue(), offset)
+    file.seek(offset)
     file.write(checksum)
     return file.getvalue()
 
 
-def _place_of_checksum(data: bytes) -> int:
+def _checksum_offset(data: bytes) -> int:
     """The offset of the checksum in the metadata, or -1 if there is none."""
-    name = data.rfind(_CHECKSUM)
+    key_offset = data.rfind(_CHECKSUM)
     # Thrift puts two bytes between a key and its value: the field's header, and the length.
-    return name + len(_CHECKSUM) + 2 if name >= 0 else -1
+    return key_offset + len(_CHECKSUM) + 2 if key_offset >= 0 else -1
 
 
-def _checksum(data: bytes, place: int) -> bytes:
+def _checksum(data: bytes, offset: int) -> bytes:
     """The checksum of the whole file with _UNSEALED in place of the checksum."""
     view = memoryview(data)
-    checksum = crc32(view[:place])
+    checksum = crc32(view[:offset])
     checksum = crc32(_UNSEALED, checksum)
-    checksum = crc32(view[place + len(_UNSEALED) :], checksum)
+    checksum = crc32(view[offset + len(_UNSEALED) :], checksum)
     return b"%08x" % checksum
 
 
@@ -204,20 +209,20 @@ def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
             f"{name} is truncated: it ends after {len(data):,} bytes without the "
             f"{PARQUET.decode()} at the end of a Parquet file"
         )
-    place = _place_of_checksum(data)
-    intact = place >= 0 and data[place : place + len(_UNSEALED)] == _checksum(data, place)
+    offset = _checksum_offset(data)
+    is_intact = offset >= 0 and data[offset : offset + len(_UNSEALED)] == _checksum(data, offset)
     try:
         file = pq.ParquetFile(pa.BufferReader(data), thrift_string_size_limit=len(data))
-        header = _read_header(file.metadata.metadata or {}, name, intact)
+        header = _read_header(file.metadata.metadata or {}, name, is_intact)
         _check_schema(file.schema_arrow, name)
         # The last column is the largest, so reading it first lowers the peak of memory.
         columns = {column: _read_column(file, column) for column in reversed(SCHEMA.names)}
         return pa.table(columns, schema=SCHEMA), header
     except FileError:
         raise
-    except _WHAT_PYARROW_RAISES as error:
+    except _PYARROW_ERRORS as error:
         raise FileError(
-            f"{name} is damaged: {shortened(error) if intact else _WRONG_CHECKSUM}"
+            f"{name} is damaged: {shortened(error) if is_intact else _WRONG_CHECKSUM}"
         ) from None
 
 
@@ -245,23 +250,23 @@ def _check_schema(schema: pa.Schema, name: str) -> None:
         raise FileError(f"{name} is damaged: it does not have the columns of a recording")
 
 
-def _read_header(metadata: dict[bytes, bytes], name: str, intact: bool) -> Header:
+def _read_header(metadata: dict[bytes, bytes], name: str, is_intact: bool) -> Header:
     if _HEADER not in metadata:
         raise FileError(
             f"{name} is a Parquet file, but not a recording from this lab: its metadata has no "
             f"{_HEADER.decode()!r}"
         )
-    encoded = metadata[_HEADER]
+    header_json = metadata[_HEADER]
     try:
-        kind = msgspec.json.decode(encoded, type=_FormatAndVersion)
-        if not intact:
+        kind = msgspec.json.decode(header_json, type=_FormatAndVersion)
+        if not is_intact:
             raise FileError(f"{name} is damaged: {_WRONG_CHECKSUM}")
         _check_kind(kind, name)
-        header = msgspec.json.decode(encoded, type=Header)
+        header = msgspec.json.decode(header_json, type=Header)
         check_scenario(header.scenario)
     except (*UNREADABLE, ConfigError, CommandError) as error:
         raise FileError(
-            f"{name} is a damaged recording: {shortened(error) if intact else _WRONG_CHECKSUM}"
+            f"{name} is a damaged recording: {shortened(error) if is_intact else _WRONG_CHECKSUM}"
         ) from None
     return header
 

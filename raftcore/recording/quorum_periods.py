@@ -27,7 +27,7 @@ from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import is_quorum
 
-_RELEVANT = (
+_QUORUM_EVENTS = (
     ev.RoleChanged,
     ev.ConfigurationChanged,
     ev.Crashed,
@@ -43,7 +43,7 @@ _RELEVANT = (
     ev.TransferStarted,
 )
 
-_OF_THE_LEADER: Mapping[type, str] = {
+_CAUSE_AT_LEADER: Mapping[type, str] = {
     ev.Crashed: "leader crashed",
     ev.Halted: "leader halted",
     ev.Paused: "leader paused",
@@ -52,7 +52,7 @@ _OF_THE_LEADER: Mapping[type, str] = {
     ev.DiskChanged: "leader's disk stuck",
     ev.ProgressChanged: "majority waits for a snapshot",
 }
-_OF_OTHERS: Mapping[type, str] = {
+_CAUSE_ELSEWHERE: Mapping[type, str] = {
     ev.Crashed: "majority down",
     ev.Halted: "majority down",
     ev.Paused: "majority down",
@@ -104,29 +104,29 @@ def find_quorum_periods(rows: EventRows, config: Config) -> list[QuorumPeriod]:
     """The periods in chronological order. They don't overlap."""
     cluster = _Cluster(config)
     periods: list[QuorumPeriod] = []
-    current: QuorumPeriod | None = None
+    period: QuorumPeriod | None = None
     for position, event in sorted(
-        rows.events(*_RELEVANT) + _snapshot_progress(rows), key=itemgetter(0)
+        rows.events(*_QUORUM_EVENTS) + _snapshot_progress(rows), key=itemgetter(0)
     ):
         cluster.absorb(event, position)
         leader = cluster.leader_that_can_commit()
-        if current is not None:
-            current.config = cluster.config
-            if leader == current.leader and cluster.timeout_ms() == current.timeout_ms:
+        if period is not None:
+            period.config = cluster.config
+            if leader == period.leader and cluster.timeout_ms() == period.timeout_ms:
                 continue
-            current.to_ms = event.at_ms
-            current.ended = position
+            period.to_ms = event.at_ms
+            period.ended = position
             if leader is None:
-                current.cause = _cause(event, current.leader, cluster)
-                current.trigger = cluster.trigger_of(event, current.leader)
-                current.suspects = cluster.suspects_of(event, current.leader)
-            current = None
+                period.cause = _cause(event, period.leader, cluster)
+                period.trigger = cluster.trigger_of(event, period.leader)
+                period.suspects = cluster.suspects_of(event, period.leader)
+            period = None
         if leader is not None:
-            elected = cluster.servers[leader].elected
-            current = QuorumPeriod(
-                leader, elected, cluster.timeout_ms(), event.at_ms, cluster.config
+            election_position = cluster.servers[leader].elected
+            period = QuorumPeriod(
+                leader, election_position, cluster.timeout_ms(), event.at_ms, cluster.config
             )
-            periods.append(current)
+            periods.append(period)
     return periods
 
 
@@ -142,7 +142,7 @@ def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
         np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))
     ]
     is_sending = rows.codes("what")[positions] == rows.words("what").index(SNAPSHOT.value)
-    # and the next event about the same follower
+    # The positions are grouped by leader and follower, so the event after a SNAPSHOT ends it.
     positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])
     return list(
         zip(
@@ -160,7 +160,9 @@ def _cause(event: Any, leader: ServerId, cluster: "_Cluster") -> str:
         return cluster.what_is_too_slow(leader)
     if type(event) is ev.LinkChanged and event.link.carries:
         return "links too slow"
-    return (_OF_THE_LEADER if getattr(event, "server", None) == leader else _OF_OTHERS)[type(event)]
+    is_at_leader = getattr(event, "server", None) == leader
+    causes = _CAUSE_AT_LEADER if is_at_leader else _CAUSE_ELSEWHERE
+    return causes[type(event)]
 
 
 class _Server(Struct):
@@ -201,7 +203,10 @@ class _Cluster:
         return self.config.election_timeout_ms[1] / self._fastest_clock_rate()
 
     def _fastest_clock_rate(self) -> float:
-        """This sets the cluster's pace, since a follower's slow clock may have no effect at all."""
+        """The rate of the fastest running clock.
+
+        It sets the cluster's pace, since a follower's slow clock may have no effect at all.
+        """
         rates = [server.clock_rate for server in self.servers.values() if server.alive]
         return max(rates, default=1.0)
 
@@ -211,7 +216,7 @@ class _Cluster:
         disk = server.disk or DiskState(self.config.sync_ms)
         return disk.sync_fails or disk.sync_ms * self._fastest_clock_rate() >= limit_ms
 
-    def _answers(self, server: _Server) -> bool:
+    def _answers_in_time(self, server: _Server) -> bool:
         """Whether a server stores entries and answers in time."""
         return server.alive and not (server.paused or self._has_slow_disk(server))
 
@@ -269,7 +274,7 @@ class _Cluster:
         leaders = [
             name
             for name, server in self.servers.items()
-            if server.role is LEADER and self._answers(server)
+            if server.role is LEADER and self._answers_in_time(server)
         ]
         return max(
             filter(self._reaches_majority, leaders),
@@ -280,16 +285,17 @@ class _Cluster:
     def _reaches_majority(self, leader: ServerId) -> bool:
         configuration = self.servers[leader].configuration
         return is_quorum(
-            configuration, {name for name in configuration.all_voters if self._reach(leader, name)}
+            configuration,
+            {name for name in configuration.all_voters if self._can_replicate_to(leader, name)},
         )
 
-    def _reach(self, leader: ServerId, name: ServerId) -> bool:
+    def _can_replicate_to(self, leader: ServerId, name: ServerId) -> bool:
         if name == leader:
             return True
         server = self._server(name)
-        leading = self.servers[leader]
-        can_append = server.term <= leading.term and name not in leading.sends_snapshot_to
-        return can_append and self._connected(leader, name) and self._answers(server)
+        leader_state = self.servers[leader]
+        can_append = server.term <= leader_state.term and name not in leader_state.sends_snapshot_to
+        return can_append and self._is_connected(leader, name) and self._answers_in_time(server)
 
     def trigger_of(self, event: ev.Event, leader: ServerId) -> Trigger | None:
         """The timeout that led to this event, if it is a change of role or term."""
@@ -319,7 +325,7 @@ class _Cluster:
         if isinstance(event, ev.LinkChanged):
             return {event.source, event.target}
         voters = self.servers[leader].configuration.all_voters
-        return {name for name in voters if not self._reach(leader, name)}
+        return {name for name in voters if not self._can_replicate_to(leader, name)}
 
     def _trigger_of_stepping_down(self, leader: ServerId, at_ms: float) -> Trigger:
         """A leader steps down in its own term if it misses a quorum, or has been removed."""
@@ -331,17 +337,21 @@ class _Cluster:
 
     def what_is_too_slow(self, leader: ServerId) -> str:
         """What keeps this leader from committing after timeouts, clocks or delays have changed."""
-        if not self._answers(self.servers[leader]):
+        if not self._answers_in_time(self.servers[leader]):
             return "leader's disk stuck"
         configuration = self.servers[leader].configuration
-        connected = {
+        connected_voters = {
             name
             for name in configuration.all_voters
-            if name == leader or self._connected(leader, name)
+            if name == leader or self._is_connected(leader, name)
         }
-        return "majority's disks stuck" if is_quorum(configuration, connected) else "links too slow"
+        return (
+            "majority's disks stuck"
+            if is_quorum(configuration, connected_voters)
+            else "links too slow"
+        )
 
-    def _connected(self, leader: ServerId, follower: ServerId) -> bool:
+    def _is_connected(self, leader: ServerId, follower: ServerId) -> bool:
         problem = link_problem(
             self.config,
             self.links.get((leader, follower)),

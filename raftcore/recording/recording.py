@@ -112,7 +112,7 @@ class Recording(RunHandle):
         *,
         table: pa.Table | None = None,
         find_violations: Callable[[], tuple[Violation, ...]] | None = None,
-        # it can be entered many times
+        # Sharing this default is safe, since a nullcontext can be entered many times.
         paused: AbstractContextManager[object] = nullcontext(),  # noqa: B008
     ) -> None:
         # `table` has the events of a finished run, if they are already in Arrow columns.
@@ -132,7 +132,8 @@ class Recording(RunHandle):
         )
         self._columns = IncrementalColumns(self._run, table)
         self._rows = EventRows(EMPTY)
-        self._is_fixed = False  # while several tables of one moment are made
+        # This is true inside `_one_moment`, where new events must not be picked up.
+        self._is_fixed = False
         self._frames: dict[str, _Frame] = {}
         self._lock = RLock()  # a widget and a cell may ask at the same time
 
@@ -386,7 +387,7 @@ class Recording(RunHandle):
         # Some columns are Arrow's read-only memory. pandas copies them on write only while the
         # stored table exists, so that must live as long as the caller's.
         table = original.copy(deep=False)
-        weakref.finalize(table, id, original)  # only holds the reference
+        weakref.finalize(table, id, original)  # `id` is a no-op: this only keeps `original` alive
         return table
 
     def _frame(self, name: str) -> _Frame:
@@ -447,10 +448,12 @@ class Recording(RunHandle):
                 self._is_fixed = was_fixed
                 raise
 
-    def _violations(self, events: int) -> tuple[Violation, ...]:
-        """The violations in the first events."""
+    def _violations(self, event_count: int) -> tuple[Violation, ...]:
+        """The violations whose evidence lies within the first `event_count` events."""
         return tuple(
-            violation for violation in self._find_violations() if violation.evidence[-1] < events
+            violation
+            for violation in self._find_violations()
+            if violation.evidence[-1] < event_count
         )
 
     # ---- files
@@ -491,8 +494,13 @@ class Recording(RunHandle):
         def header() -> Header:
             # The run may have gone on, and the events also have what a workload or nemesis did.
             scenario = run.scenario
-            saved = iter(actions)
-            positions = [place for place, action in enumerate(scenario.actions) if action in saved]
+            # `in` consumes this iterator, so each saved action matches once, and in order.
+            saved_actions = iter(actions)
+            positions = [
+                position
+                for position, action in enumerate(scenario.actions)
+                if action in saved_actions
+            ]
             scenario = select_actions(scenario, positions)
             return Header(
                 made_with=versions(),

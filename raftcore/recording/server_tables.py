@@ -1,4 +1,4 @@
-"""The table of servers' states over time.
+"""The table of servers' states over time, and the table of printed lines.
 
 A run has millions of events, so this works on whole columns. Each event in STATE_EVENTS gets a row
 with the fields that it sets. The other fields are then copied from the server's previous row, and
@@ -82,9 +82,9 @@ def _membership_changes(rows: EventRows) -> Iterator[tuple[int, int, bool]]:
         elif event.role is LEADER and event.term >= term:
             leader = event.server
             term = event.term
-        before = outsiders
+        previous_outsiders = outsiders
         outsiders = {name for name in members_at if name not in members_at.get(leader or name, ())}
-        for name in sorted(before ^ outsiders):
+        for name in sorted(previous_outsiders ^ outsiders):
             yield position, rows.words("server").index(name), name not in outsiders
 
 
@@ -128,19 +128,21 @@ class _Changes:
         count = len(self.positions)
         order = np.argsort(self.servers, kind="stable")  # by server, and then by time
         servers = self.servers[order]
-        first = np.ones(count, dtype=bool)  # whether a row is the first of its server
-        first[1:] = servers[1:] != servers[:-1]
-        changed = first.copy()
+        is_first = np.ones(count, dtype=bool)  # whether a row is the first of its server
+        is_first[1:] = servers[1:] != servers[:-1]
+        has_changed = is_first.copy()
         for name in STATE:
             values = self.state[name][order]
-            known = self.known[name][order]
-            values[first & ~known] = INITIAL_STATE.get(name, 0)
-            last_known_row = np.maximum.accumulate(np.where(known | first, np.arange(count), 0))
+            is_known = self.known[name][order]
+            values[is_first & ~is_known] = INITIAL_STATE.get(name, 0)
+            last_known_row = np.maximum.accumulate(
+                np.where(is_known | is_first, np.arange(count), 0)
+            )
             values = values[last_known_row]
-            changed[1:] |= values[1:] != values[:-1]
+            has_changed[1:] |= values[1:] != values[:-1]
             self.state[name][order] = values
         self.changed = np.zeros(count, dtype=bool)
-        self.changed[order] = changed
+        self.changed[order] = has_changed
 
 
 def servers_frame(rows: EventRows) -> pd.DataFrame:
@@ -154,25 +156,29 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
     role_of_word = np.array(
         [ROLES.index(word) if word in ROLES else -1 for word in rows.words("what")], dtype=np.int64
     )
-    at = rows.where(ev.RoleChanged)
-    changes.set(at, role=role_of_word[rows.codes("what")[at]] if len(at) else 0, term=term[at])
-    at = rows.where(ev.Started)
-    changes.set(at, term=term[at], last_index=entries[at])
-    at = rows.where(ev.Committed)
-    changes.set(at, commit_index=index[at])
-    at = rows.where(ev.Applied)
-    changes.set(at, last_applied=index[at])
-    at = rows.where(ev.EntriesAppended)
-    changes.set(at, last_index=index[at] + entries[at] - 1)
-    at = rows.where(ev.LogTruncated)
-    changes.set(at, last_index=index[at])
-    at = rows.where(ev.SnapshotTaken)
-    changes.set(at, snapshot_index=index[at])
+    positions = rows.where(ev.RoleChanged)
+    changes.set(
+        positions,
+        role=role_of_word[rows.codes("what")[positions]] if len(positions) else 0,
+        term=term[positions],
+    )
+    positions = rows.where(ev.Started)
+    changes.set(positions, term=term[positions], last_index=entries[positions])
+    positions = rows.where(ev.Committed)
+    changes.set(positions, commit_index=index[positions])
+    positions = rows.where(ev.Applied)
+    changes.set(positions, last_applied=index[positions])
+    positions = rows.where(ev.EntriesAppended)
+    changes.set(positions, last_index=index[positions] + entries[positions] - 1)
+    positions = rows.where(ev.LogTruncated)
+    changes.set(positions, last_index=index[positions])
+    positions = rows.where(ev.SnapshotTaken)
+    changes.set(positions, snapshot_index=index[positions])
     changes.set(rows.where(ev.Paused), paused=1)
     changes.set(rows.where(ev.Resumed), paused=0)
-    as_at_start = {"paused": 0, "role": ROLES.index(FOLLOWER.value)}
+    follower_state = {"paused": 0, "role": ROLES.index(FOLLOWER.value)}
     changes.set(
-        rows.where(ev.Crashed, ev.Halted), alive=0, commit_index=0, last_applied=0, **as_at_start
+        rows.where(ev.Crashed, ev.Halted), alive=0, commit_index=0, last_applied=0, **follower_state
     )
     changes.set(rows.where(ev.Created), alive=1, term=0, last_index=0, snapshot_index=0)
     for position, event in rows.events(ev.Restarted):
@@ -186,50 +192,52 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
             last_applied=base,
             last_index=last_index,
             snapshot_index=base,
-            **as_at_start,
+            **follower_state,
         )
     for position, event in rows.events(ev.SnapshotInstalled):
-        included = event.last_included_index
+        snapshot_index = event.last_included_index
         changes.set(
             [position],
-            commit_index=included,
-            last_applied=included,
-            snapshot_index=included,
+            commit_index=snapshot_index,
+            last_applied=snapshot_index,
+            snapshot_index=snapshot_index,
         )
         if not event.kept:
-            changes.set([position], last_index=included)
+            changes.set([position], last_index=snapshot_index)
     changes.fill()
     return _intervals_frame(rows, changes)
 
 
 def _intervals_frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     """Turn the changes into intervals, each of which ends at its server's next change."""
-    changed = np.flatnonzero(changes.changed)
-    at = changes.positions[changed]
-    from_ms = pd.Series(rows.numbers("at_ms")[at])
-    to_ms = from_ms.groupby(changes.servers[changed]).shift(-1).to_numpy()
+    changed_rows = np.flatnonzero(changes.changed)
+    positions = changes.positions[changed_rows]
+    from_ms = pd.Series(rows.numbers("at_ms")[positions])
+    to_ms = from_ms.groupby(changes.servers[changed_rows]).shift(-1).to_numpy()
     # of a server's changes at the same time, only the last one is shown
     has_duration = from_ms.to_numpy() != to_ms
-    at = at[has_duration]
-    shown = changed[has_duration]
-    data: dict[str, Any] = {name: values[shown] for name, values in changes.state.items()}
-    data |= {name: data[name].astype(bool) for name in ("alive", "paused", "member")}
+    positions = positions[has_duration]
+    shown_rows = changed_rows[has_duration]
+    columns: dict[str, Any] = {name: values[shown_rows] for name, values in changes.state.items()}
+    columns |= {name: columns[name].astype(bool) for name in ("alive", "paused", "member")}
     # An opaque node does not report its log or commit index, and of its role only whether it leads.
-    opaque = [
+    opaque_servers = [
         rows.words("server").index(event.server)
         for _, event in rows.events(ev.NodeStarted)
         if event.known < Facts.FIGURE_2
     ]
-    reports_state = ~np.isin(changes.servers[shown], opaque)
-    is_leader = data["role"] == ROLES.index(LEADER.value)
-    roles = np.where(reports_state | is_leader, data["role"], -1)
-    data["role"] = CategoryValues(np.where(data["alive"], roles, ROLES.index("down")), ROLES)
-    data["commit_index"] = NullableIntegers(data["commit_index"], data["alive"] & reports_state)
-    data["last_applied"] = NullableIntegers(data["last_applied"], data["alive"])
-    data["last_index"] = NullableIntegers(data["last_index"], reports_state)
-    data["server"] = CategoryValues(changes.servers[shown], rows.words("server"))
-    data |= interval_columns(rows.numbers("at_ms")[at], to_ms[has_duration], rows.now_ms)
-    return to_frame(SERVERS, data)
+    reports_state = ~np.isin(changes.servers[shown_rows], opaque_servers)
+    is_leader = columns["role"] == ROLES.index(LEADER.value)
+    roles = np.where(reports_state | is_leader, columns["role"], -1)
+    columns["role"] = CategoryValues(np.where(columns["alive"], roles, ROLES.index("down")), ROLES)
+    columns["commit_index"] = NullableIntegers(
+        columns["commit_index"], columns["alive"] & reports_state
+    )
+    columns["last_applied"] = NullableIntegers(columns["last_applied"], columns["alive"])
+    columns["last_index"] = NullableIntegers(columns["last_index"], reports_state)
+    columns["server"] = CategoryValues(changes.servers[shown_rows], rows.words("server"))
+    columns |= interval_columns(rows.numbers("at_ms")[positions], to_ms[has_duration], rows.now_ms)
+    return to_frame(SERVERS, columns)
 
 
 def printed_frame(rows: EventRows) -> pd.DataFrame:

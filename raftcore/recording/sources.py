@@ -1,4 +1,4 @@
-"""What a recording needs from a run, and how a file provides it."""
+"""The interface through which a recording reads a run, and its implementation for a file."""
 
 from functools import cached_property
 from typing import Protocol

@@ -28,38 +28,51 @@ _SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
 
 def stores_frame(rows: EventRows) -> pd.DataFrame:
     """One row for each period in which a key had one value on one server."""
-    data: dict[str, Any] = {
+    columns: dict[str, Any] = {
         name: [] for name in ("server", "key", "value", "index", "from_ms", "to_ms")
     }
-    stores = [_Store(server, data) for server in rows.words("server")]
-    decoded = dict(rows.events(*_DECODED))
+    stores = [_Store(server, columns) for server in rows.words("server")]
+    decoded_events = dict(rows.events(*_DECODED))
     for position, server, at_ms, index, change in _changes(rows):
         if change is None:
-            stores[server].absorb(decoded[position])
-        elif change[0] is not None:
-            stores[server].set(at_ms, change[0], change[1], index)
-    data["value"] = list(map(rows.decode, data["value"]))
-    table = to_frame(STORES, data | interval_columns(data["from_ms"], data["to_ms"], rows.now_ms))
+            stores[server].absorb(decoded_events[position])
+            continue
+        key, value = change[:2]
+        if key is not None:
+            stores[server].set(at_ms, key, value, index)
+    columns["value"] = list(map(rows.decode, columns["value"]))
+    table = to_frame(
+        STORES, columns | interval_columns(columns["from_ms"], columns["to_ms"], rows.now_ms)
+    )
     return table[table["from_ms"] != table["to_ms"]].reset_index(drop=True)
 
 
 def _changes(rows: EventRows) -> Iterator[tuple[int, int, float, Index, Any]]:
-    """The position, server, time and index of each event, and the key and value of an Applied."""
+    """The position, server code, time, index and change of each event that can affect a store.
+
+    The change of an Applied begins with its key and new value. For other events it is None.
+    """
     rests = iter(rows.rests(ev.Applied))
-    at = rows.where(ev.Applied, *_DECODED)
-    columns = at, rows.codes("server")[at], rows.numbers("at_ms")[at], rows.numbers("index")[at]
+    positions = rows.where(ev.Applied, *_DECODED)
+    columns = (
+        positions,
+        rows.codes("server")[positions],
+        rows.numbers("at_ms")[positions],
+        rows.numbers("index")[positions],
+    )
     changes = (
-        None if is_decoded else next(rests) for is_decoded in np.isin(at, rows.where(*_DECODED))
+        None if is_decoded else next(rests)
+        for is_decoded in np.isin(positions, rows.where(*_DECODED))
     )
     return zip(*(column.tolist() for column in columns), changes, strict=True)
 
 
 class _Store:
-    """One server's store, which adds its changes to the columns in `data`."""
+    """One server's store, which adds its changes to the table's columns."""
 
-    def __init__(self, server: ServerId, data: dict[str, Any]) -> None:
+    def __init__(self, server: ServerId, columns: dict[str, Any]) -> None:
         self.server = server
-        self.data = data
+        self.columns = columns
         self.values: dict[str, str] = {}
         self.open_rows: dict[str, int] = {}
         """The row of each key's current value, which has no `to_ms` yet."""
@@ -83,22 +96,22 @@ class _Store:
     def _restore(self, at_ms: float, snapshot_index: Index, data: bytes | None) -> None:
         if data:
             self.snapshots[snapshot_index] = _SNAPSHOTS.decode(data).kv_store
-        restored = self.snapshots.get(snapshot_index, {})
-        for key in {**self.values, **restored}:
-            self.set(at_ms, key, restored.get(key), None)
+        snapshot_store = self.snapshots.get(snapshot_index, {})
+        for key in {**self.values, **snapshot_store}:
+            self.set(at_ms, key, snapshot_store.get(key), None)
 
     def set(self, at_ms: float, key: str, value: str | None, index: Index | None) -> None:
         if self.values.get(key) == value:
             return
-        data = self.data
+        columns = self.columns
         if self.values.pop(key, None) is not None:
-            data["to_ms"][self.open_rows.pop(key)] = at_ms
+            columns["to_ms"][self.open_rows.pop(key)] = at_ms
         if value is not None:
             self.values[key] = value
-            self.open_rows[key] = len(data["key"])
-            data["server"].append(self.server)
-            data["key"].append(key)
-            data["value"].append(value)
-            data["index"].append(index)
-            data["from_ms"].append(at_ms)
-            data["to_ms"].append(nan)
+            self.open_rows[key] = len(columns["key"])
+            columns["server"].append(self.server)
+            columns["key"].append(key)
+            columns["value"].append(value)
+            columns["index"].append(index)
+            columns["from_ms"].append(at_ms)
+            columns["to_ms"].append(nan)

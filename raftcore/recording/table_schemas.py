@@ -1,5 +1,4 @@
-"""The columns of each table, with dtypes and meanings, and the functions that create tables with
-them.
+"""The columns of each table, with dtypes and meanings, and the functions that create the tables.
 
 All times are simulated milliseconds since the start of the run.
 """
@@ -34,8 +33,12 @@ VALUE = "inferred"
 class Column(NamedTuple):
     """A column of a table.
 
-    categories: the same in every run; empty for other dtypes.
-    is_shared: whether its texts may be long, so that rows refer to them instead of copying them.
+    Attributes:
+        dtype: Its pandas dtype, or VALUE.
+        meaning: Its description in docstrings and in the reference.
+        categories: The values of a categorical column, which are the same in every run.
+        is_shared: Whether its texts may be long, so that rows refer to them instead of copying
+            them.
     """
 
     dtype: str
@@ -603,7 +606,7 @@ def _series(values: Any, column: Column) -> Any:
 def encode_categories(values: Iterable[str | None]) -> CategoryValues:
     numbers: dict[str | None, int] = {None: -1}
     codes = [numbers.setdefault(value, len(numbers) - 1) for value in values]
-    # the first is None
+    # The first key is None, which is not a word.
     return CategoryValues(np.array(codes, dtype=np.int32), list(numbers)[1:])  # type: ignore[arg-type]
 
 
@@ -611,15 +614,15 @@ def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
     """A categorical column with the categories `words`, and any other values that it has."""
     categories = list(words)
     if not set(column.words) <= set(words):  # only then does it matter which words the rows use
-        used = np.flatnonzero(
+        used_codes = np.flatnonzero(
             np.bincount(column.codes[column.codes >= 0], minlength=len(column.words))
         ).tolist()
-        categories = list(dict.fromkeys([*words, *(column.words[number] for number in used)]))
+        categories = list(dict.fromkeys([*words, *(column.words[number] for number in used_codes)]))
     number_of = {category: number for number, category in enumerate(categories)}
-    # -1 is the last, and stays
-    places = np.array([*(number_of.get(name, -1) for name in column.words), -1], dtype=np.int32)
+    # The code -1 (missing) selects the last element, which is -1 again.
+    new_codes = np.array([*(number_of.get(name, -1) for name in column.words), -1], dtype=np.int32)
     return pd.Categorical.from_codes(
-        places.take(column.codes), categories=pd.Index(categories, dtype="str")
+        new_codes.take(column.codes), categories=pd.Index(categories, dtype="str")
     )
 
 

@@ -46,8 +46,8 @@ def check_untyped_commands(table: pa.Table, name: str) -> None:
             store[event.changed_key] = event.new_value
 
 
-def _differs(command: Append | Cas, before: KeyState) -> bool:
-    effect = expected_effect(command, before)
+def _differs(command: Append | Cas, old_value: KeyState) -> bool:
+    effect = expected_effect(command, old_value)
     if isinstance(command, Cas):
-        return effect.ok != (before == command.expected)
-    return effect.after != (before or "") + command.value
+        return effect.ok != (old_value == command.expected)
+    return effect.after != (old_value or "") + command.value

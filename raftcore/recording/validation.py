@@ -56,12 +56,12 @@ def check_names(table: pa.Table, name: str) -> None:
                     )
 
 
-def check_actions(table: pa.Table, checked: Scenario, name: str) -> None:
-    """Raise FileError if the events contain an invalid action. `checked` is from the header."""
+def check_actions(table: pa.Table, header_scenario: Scenario, name: str) -> None:
+    """Raise FileError if the events contain an invalid action."""
     try:
         actions = tuple(action for part in _parts(table) for action in EventRows(part).actions())
-        if actions != checked.actions:
-            check_scenario(replace(checked, actions=actions))
+        if actions != header_scenario.actions:
+            check_scenario(replace(header_scenario, actions=actions))
     except (*UNREADABLE, ConfigError, CommandError) as error:
         raise FileError(f"{name} is a damaged recording: {shortened(error)}") from None
 

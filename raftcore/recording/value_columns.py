@@ -31,7 +31,7 @@ def object_column(values: Sequence[Any]) -> "pd.Series[Any]":
 
 
 def _dtype(values: Sequence[Any]) -> Any:
-    """As pandas infers it, except that no integer is rounded or becomes a float beside None."""
+    """The dtype that pandas would infer, but no integer is rounded, or made a float by a None."""
     types = set(map(type, values)) - {NoneType}
     integers = (value for value in values if type(value) is int)
     if types == {str}:

@@ -11,10 +11,10 @@ from raftcore.recording.table_schemas import VIOLATIONS, rows_to_frame
 
 
 def violations_frame(violations: Iterable[Violation]) -> pd.DataFrame:
-    return rows_to_frame(VIOLATIONS, [_violation(violation) for violation in violations])
+    return rows_to_frame(VIOLATIONS, [_violation_row(violation) for violation in violations])
 
 
-def _violation(violation: Violation) -> dict[str, Any]:
+def _violation_row(violation: Violation) -> dict[str, Any]:
     servers = " ".join(violation.servers)
     evidence = json.dumps(violation.evidence)
     return {

@@ -22,10 +22,10 @@ from raftcore.recording.event_columns import (
     STRING_COLUMNS,
     EventEncoder,
     column_layout,
-    filled,
+    fill_missing,
     is_present,
     masked_array,
-    slots,
+    raw_values,
     to_events,
 )
 from raftcore.vocabulary import events as ev
@@ -210,7 +210,7 @@ def test_what_is_in_the_slots_of_missing_numbers_never_shows(pieces, missing):
     absent = np.arange(20) % 3 == 0
     numbers = masked_array(np.where(absent, np.iinfo(np.int64).max, np.arange(20)), absent)
     column = pa.chunked_array([numbers.slice(*piece) for piece in pieces], pa.int64())
-    assert filled(column, missing).tolist() == column.fill_null(missing).to_pylist()
+    assert fill_missing(column, missing).tolist() == column.fill_null(missing).to_pylist()
     assert is_present(column).tolist() == column.is_valid().to_pylist()
 
 
@@ -225,4 +225,4 @@ def test_dictionary_indexes_are_in_range_also_in_null_rows():
         for name in STRING_COLUMNS:
             [column] = table[name].chunks
             # Arrow itself puts zeros into a column that has only nulls
-            assert set(slots(column.indices)) <= {0, *range(len(column.dictionary))}
+            assert set(raw_values(column.indices)) <= {0, *range(len(column.dictionary))}

@@ -23,13 +23,13 @@ from raftcore.workers import LocalProcesses
 BATCH_S = 0.25
 MAX_BATCH = 1_024
 BATCHES_AHEAD = 256
-"""Batches that wait at the executor, however many workers it has.
+"""How many batches are submitted at a time, however many workers the executor has.
 
-Before their speed is known, a batch is one job.
+Until the speed of the jobs is known, each batch has one job.
 """
 
 ATTEMPTS = 2
-"""How often a job is tried whose worker process ends."""
+"""How often a job is tried if its worker process dies."""
 
 
 class _Batch(Struct, frozen=True):
@@ -40,78 +40,82 @@ class _Batch(Struct, frozen=True):
 class JobQueue:
     """Runs jobs on an executor. A batch that is lost with its worker is tried again, job by job."""
 
-    def __init__(self, executor: Executor, packed: bytes) -> None:
+    def __init__(self, executor: Executor, packed_trial: bytes) -> None:
         self._executor = executor
-        self._packed = packed
+        self._packed_trial = packed_trial
         self._work = (
             run_batch
             if isinstance(executor, LocalProcesses)
             else partial(_run_in_child, _this_process())
         )
-        self._running: dict[Future[BatchResult], _Batch] = {}
-        self._size = 1
+        self._pending_batches: dict[Future[BatchResult], _Batch] = {}
+        self._batch_size = 1
 
     def results(self, jobs: Iterable[Job]) -> Iterator[Row]:
         """Yield the row of each job as soon as it is ready.
 
         Raises ConfigError and BrokenExecutor.
         """
-        rest = iter(jobs)
+        remaining_jobs = iter(jobs)
         try:
             while True:
-                while len(self._running) < BATCHES_AHEAD and (
-                    batch := tuple(islice(rest, self._size))
-                ):
-                    self._submit(_Batch(batch))
-                if not self._running:
+                self._fill_queue(remaining_jobs)
+                if not self._pending_batches:
                     return
-                for future in wait(self._running, return_when=FIRST_COMPLETED).done:
+                for future in wait(self._pending_batches, return_when=FIRST_COMPLETED).done:
                     yield from self._finish(future)
         finally:
             # Dask prints a traceback for each batch that ends while it is cancelled
-            for future in reversed(self._running):
+            for future in reversed(self._pending_batches):
                 future.cancel()
 
+    def _fill_queue(self, jobs: Iterator[Job]) -> None:
+        """Submit batches until BATCHES_AHEAD are pending, or no job is left."""
+        while len(self._pending_batches) < BATCHES_AHEAD:
+            next_jobs = tuple(islice(jobs, self._batch_size))
+            if not next_jobs:
+                return
+            self._submit(_Batch(next_jobs))
+
     def _submit(self, batch: _Batch) -> None:
-        self._running[self._executor.submit(self._work, self._packed, batch.jobs, token_hex(8))] = (
-            batch
-        )
+        future = self._executor.submit(self._work, self._packed_trial, batch.jobs, token_hex(8))
+        self._pending_batches[future] = batch
 
     def _finish(self, future: Future[BatchResult]) -> Iterable[Row]:
-        batch = self._running.pop(future)
+        batch = self._pending_batches.pop(future)
         try:
             result = future.result()
         except (ConfigError, BrokenExecutor):
             raise
         except Exception as error:  # noqa: BLE001  executors report a lost worker in different ways
             return self._retry(batch, error)
-        self._size = max(
-            1, min(int(BATCH_S * len(batch.jobs) / max(result.seconds, 1e-6)), MAX_BATCH)
-        )
+        ideal_size = int(BATCH_S * len(batch.jobs) / max(result.seconds, 1e-6))
+        self._batch_size = max(1, min(ideal_size, MAX_BATCH))
         return result.rows
 
     def _retry(self, batch: _Batch, error: Exception) -> Iterable[Row]:
         """Try each job alone, so that only the one that ends its worker is lost."""
         if len(batch.jobs) == 1 and batch.attempt == ATTEMPTS:
             return [Row(batch.jobs[0], failure=f"{type(error).__name__}: {error}")]
+        # An attempt counts against a job only if that job ran alone.
+        attempt = batch.attempt + 1 if len(batch.jobs) == 1 else 1
         for job in batch.jobs:
-            self._submit(_Batch((job,), batch.attempt + 1 if len(batch.jobs) == 1 else 1))
+            self._submit(_Batch((job,), attempt))
         return []
 
 
 def _run_in_child(
-    campaign_process: tuple[str, int], packed: bytes, jobs: tuple[Job, ...], unique: str
+    campaign_process: tuple[str, int], packed_trial: bytes, jobs: tuple[Job, ...], nonce: str
 ) -> BatchResult:
-    """Run a batch in a child of the executor's worker process, so that a run can't kill that
-    worker.
+    """Run a batch in a child process, so that a run can't kill the executor's worker.
 
     A ProcessPoolExecutor does not survive a dead worker. Dask tries the batch on three more
     workers, blames the batches that wait there too, and in the end gives up its workers. An
     executor of threads has no worker process to protect.
     """
     if _this_process() == campaign_process:
-        return run_batch(packed, jobs, unique)
-    return _children().submit(run_batch, packed, jobs, unique).result()
+        return run_batch(packed_trial, jobs, nonce)
+    return _children().submit(run_batch, packed_trial, jobs, nonce).result()
 
 
 def _this_process() -> tuple[str, int]:

@@ -1,6 +1,4 @@
-"""Runs one cluster for each seed and each point of the parameters, and collects their measures in
-one table.
-"""
+"""Runs a cluster for each seed and each point of the parameters, and tabulates their measures."""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
@@ -77,37 +75,38 @@ def campaign(
         RuntimeError: All of the first runs end with an exception.
     """
     cells = check_points(parameters)
-    numbers = check_numbers(seeds)
-    packed = pack_trial(run, measure, parameters, limit_s)
+    seed_numbers = check_numbers(seeds)
+    packed_trial = pack_trial(run, measure, parameters, limit_s)
     table = open_table(cells, path, {} if path is None else hash_sources(run, measure, parameters))
-    jobs, count = table.missing_jobs(numbers)
-    if not count:
+    jobs, missing_count = table.missing_jobs(seed_numbers)
+    if not missing_count:
         table.finish()
-        return table.frame(numbers)
-    first = list(islice(jobs, max(FIRST_RUNS, len(cells))))
-    counter = RunCounter(count, len(cells) * len(numbers) - count, first)
+        return table.frame(seed_numbers)
+    first_jobs = list(islice(jobs, max(FIRST_RUNS, len(cells))))
+    counter = RunCounter(missing_count, len(cells) * len(seed_numbers) - missing_count, first_jobs)
     with (
         given_or_local(executor) as workers,
         progress_callback(on_progress) as show,
         table,
     ):
-        for row in JobQueue(workers, packed).results(chain(first, jobs)):
+        for row in JobQueue(workers, packed_trial).results(chain(first_jobs, jobs)):
             table.add(row)
             counter.add(row)
             show(str(counter))
-    return table.frame(numbers)
+    return table.frame(seed_numbers)
 
 
 def check_numbers(seeds: int | Iterable[int]) -> Collection[int]:
     """The seeds, each once. Raises ConfigError."""
     count = as_int(seeds)
-    given = seeds if count is None else range(count)
-    # a range needs no memory
-    numbers = (
-        given if isinstance(given, range) and given else dict.fromkeys(check_seeds(seeds)).keys()
-    )
-    ends = (numbers[0], numbers[-1]) if isinstance(numbers, range) else numbers
-    if max(ends) >= 1 << 63 or min(ends) < -1 << 63:
+    seed_values = seeds if count is None else range(count)
+    numbers: Collection[int]
+    if isinstance(seed_values, range) and seed_values:
+        numbers = seed_values  # A range has no duplicates, and needs no memory.
+    else:
+        numbers = dict.fromkeys(check_seeds(seeds)).keys()
+    extremes = (numbers[0], numbers[-1]) if isinstance(numbers, range) else numbers
+    if max(extremes) >= 1 << 63 or min(extremes) < -1 << 63:
         raise ConfigError("a table can't hold seeds of more than 64 bits; use smaller ones")
     return numbers
 
@@ -120,13 +119,13 @@ def pack_trial(run: Run, measure: Measure, parameters: Sequence[Point], limit_s:
     limit = as_float(limit_s)
     if limit is None or not limit > 0:
         raise ConfigError(f"limit_s={short_repr(limit_s)} must be a number of seconds above 0")
-    packed = pack(Trial(run, measure, tuple(parameters), limit))
-    if packed is None:
+    packed_trial = pack(Trial(run, measure, tuple(parameters), limit))
+    if packed_trial is None:
         raise ConfigError(
             "run or measure uses an object that can't be sent to another process, such as a file, "
             "a thread or a cluster"
         )
-    return packed
+    return packed_trial
 
 
 @contextmanager
@@ -159,9 +158,9 @@ def check_points(parameters: object) -> list[dict[str, Value]]:
             "5]) returns"
         )
     cells = [labels(point) for point in parameters]
-    if any(point.keys() != cells[0].keys() for point in cells) or not cells[0].keys().isdisjoint(
-        OWN_COLUMNS
-    ):
+    names = cells[0].keys()
+    has_same_names = all(point.keys() == names for point in cells)
+    if not has_same_names or not names.isdisjoint(OWN_COLUMNS):
         raise ConfigError(
             "parameters must have the same names in each point, "
             f"and none of {', '.join(OWN_COLUMNS)}"

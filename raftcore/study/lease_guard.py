@@ -1,5 +1,4 @@
-"""The rules of LeaseGuard (Davis, Demirbas and Deng, SIGMOD 2026,
-https://arxiv.org/abs/2512.15659).
+"""The rules of LeaseGuard (Davis, Demirbas and Deng, SIGMOD 2026, https://arxiv.org/abs/2512.15659).
 
 A committed entry gives its leader a lease for LEASE_MS after it was appended. Elections do not wait
 for the lease. Instead, a new leader commits nothing until the lease of its predecessor has ended.
@@ -56,7 +55,8 @@ def predecessor_ms(me: NodeState) -> float:
     If the log does not have that entry, because a snapshot covers it or there was no predecessor,
     the leader's own first entry counts.
     """
-    return me.log.entries[max(own_first_index(me) - me.log.base_index - 2, 0)].at_ms
+    own_first_offset = own_first_index(me) - me.log.base_index - 1
+    return me.log.entries[max(own_first_offset - 1, 0)].at_ms
 
 
 def own_first_index(me: NodeState) -> Index:
@@ -86,16 +86,14 @@ def has_lease(me: NodeState) -> bool:
 
     A predecessor may have appended it.
     """
-    place = me.commit_index - me.log.base_index - 1
-    return place >= 0 and me.now_ms - me.log.entries[place].at_ms <= LEASE_MS
+    offset = me.commit_index - me.log.base_index - 1
+    return offset >= 0 and me.now_ms - me.log.entries[offset].at_ms <= LEASE_MS
 
 
 def may_have_changed(me: NodeState, key: str) -> bool:
-    """Whether a predecessor has appended a change of this key that this leader does not know to be
-    committed.
-    """
-    unknown = me.log.after(me.commit_index, own_first_index(me) - 1 - me.commit_index)
-    return any(getattr(entry.command, "key", None) == key for entry in unknown)
+    """Whether a predecessor's entry changes this key, and is not yet known to be committed."""
+    undecided_entries = me.log.after(me.commit_index, own_first_index(me) - 1 - me.commit_index)
+    return any(getattr(entry.command, "key", None) == key for entry in undecided_entries)
 
 
 LEASE_GUARD = Rules(
@@ -107,8 +105,9 @@ LEASE_GUARD = Rules(
 LONG_TIMEOUTS = replace(
     PRODUCTION, election_timeout_ms=(1.1 * LEASE_MS, 1.2 * LEASE_MS), reads=ReadMode.LEASE
 )
-"""The lease of thesis 6.4.1 lasts as long as the shortest election timeout, less the drift of the
-clocks.
+"""Timeouts with which the ordinary lease (thesis 6.4.1) lasts about as long as LeaseGuard's.
+
+That lease lasts for the shortest election timeout, less the drift of the clocks.
 """
 
 METHODS: Mapping[str, tuple[Config, Rules]] = {
@@ -159,10 +158,14 @@ def answered(cluster: Cluster) -> dict[str, Value]:
         cluster: The result of `lose_leader`.
     """
     operations = cluster.recording.operations
-    submitted = operations[
+    measured_operations = operations[
         operations["submitted_at_ms"].between(
             cluster.now_ms - LEASE_MS, cluster.now_ms - LEASE_MS / 10
         )
     ]
-    shares = (submitted["outcome"] == "ok").groupby(submitted["operation"] == "get").mean()
+    shares = (
+        (measured_operations["outcome"] == "ok")
+        .groupby(measured_operations["operation"] == "get")
+        .mean()
+    )
     return {"reads": float(shares[True]), "writes": float(shares[False])}

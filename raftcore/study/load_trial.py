@@ -1,6 +1,4 @@
-"""A run in which clients send commands, for sweeps over any option of the cluster, its
-clients and its rules.
-"""
+"""A ready-made run under load, for sweeps over any option of the cluster, its clients or rules."""
 
 from collections.abc import Sequence
 from typing import Any, cast

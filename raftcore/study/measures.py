@@ -4,7 +4,7 @@ All but `throughput` need a trace, and accept recordings too.
 
 Times are simulated milliseconds. A value is None where a run has nothing to measure, such as the
 commit latency in a run without commands.
-Several measures make one: `lambda cluster: {**availability(cluster), **commit_latency(cluster)}`.
+To combine measures, write `lambda cluster: {**availability(cluster), **commit_latency(cluster)}`.
 The time without a leader after a crash is in
 `raftcore.study.raft_paper`, and needs no trace.
 """
@@ -38,7 +38,8 @@ def _require_cluster(value: object) -> None:
 def recording_of(run: Run) -> "Recording":
     """The tables of a cluster or a recording. Raises ConfigError for anything else."""
     require_run(run)
-    recording = getattr(run, "recording", run)  # a recording has none
+    # A Recording has no `recording` attribute, so it is returned as it is.
+    recording = getattr(run, "recording", run)
     return cast("Recording", recording)
 
 
@@ -55,10 +56,10 @@ def availability(run: Run) -> Measures:
     """
     outages = recording_of(run).outages
     now_ms = run.now_ms
-    at_start = (outages["cause"] == "start") & outages["next_leader"].notna()
-    began_ms = float(outages.loc[at_start, "duration_ms"].sum())
-    lengths_ms = outages["duration_ms"][~at_start]
-    share = 1 - float(lengths_ms.sum()) / (now_ms - began_ms) if began_ms < now_ms else 0.0
+    is_startup = (outages["cause"] == "start") & outages["next_leader"].notna()
+    startup_ms = float(outages.loc[is_startup, "duration_ms"].sum())
+    lengths_ms = outages["duration_ms"][~is_startup]
+    share = 1 - float(lengths_ms.sum()) / (now_ms - startup_ms) if startup_ms < now_ms else 0.0
     return {
         "availability": share,
         "outages": len(lengths_ms),

@@ -36,8 +36,10 @@ def normal(mean_ms: float, deviation_ms: float) -> Delays:
     """
     check_positive(mean_ms=mean_ms, deviation_ms=deviation_ms)
     delay = NormalDist(mean_ms, deviation_ms)
-    negative = delay.cdf(0.0)
-    return _from_quantiles(lambda share: delay.inv_cdf(negative + share * (1 - negative)))
+    negative_share = delay.cdf(0.0)
+    return _from_quantiles(
+        lambda share: delay.inv_cdf(negative_share + share * (1 - negative_share))
+    )
 
 
 @public_function
@@ -65,15 +67,15 @@ def empirical(delays_ms: Iterable[float]) -> Delays:
         ConfigError: There are fewer than two, or one is negative or not a finite number.
     """
     try:
-        given = list(map(as_float, delays_ms))
+        numbers = list(map(as_float, delays_ms))
     except TypeError:  # it is not iterable
-        given = []
-    measured = sorted(delay for delay in given if delay is not None and 0 <= delay < inf)
-    if len(measured) < max(2, len(given)):
+        numbers = []
+    valid_delays = sorted(delay for delay in numbers if delay is not None and 0 <= delay < inf)
+    if len(valid_delays) < max(2, len(numbers)):
         raise ConfigError(
             f"delays_ms={short_repr(delays_ms)} must be two or more delays in milliseconds"
         )
-    return _from_quantiles(lambda share: measured[int(share * len(measured))])
+    return _from_quantiles(lambda share: valid_delays[int(share * len(valid_delays))])
 
 
 @public_function
@@ -108,8 +110,11 @@ def late_replies(delays: Delays) -> Delays:
 
 def _quantiles_ms(delays: Delays) -> tuple[float, ...]:
     """The quantiles of a distribution. Raises ConfigError for any other value."""
-    given: object = delays
-    if not isinstance(given, Mapping) or given.keys() != {"delay_ms", "delay_quantiles"}:
+    unchecked_delays: object = delays
+    if not isinstance(unchecked_delays, Mapping) or unchecked_delays.keys() != {
+        "delay_ms",
+        "delay_quantiles",
+    }:
         raise ConfigError(
             f"delays={short_repr(delays)} must be a distribution, such as normal(20, 5)"
         )
@@ -139,17 +144,17 @@ def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
         return {"delay_ms": (shortest, longest), "delay_quantiles": ()}
     shares = ((delay - shortest) / (longest - shortest) for delay in delays)
     digits = max(1, 2 - floor(log10(longest)))
-    rounded = round(shortest, digits)
-    # all short delays move with the shortest
-    is_close = abs(rounded - shortest) <= delays[STEPS // 2] / 100
+    rounded_shortest = round(shortest, digits)
+    # Rounding the shortest delay shifts all short ones, so allow at most 1% of the median.
+    is_close = abs(rounded_shortest - shortest) <= delays[STEPS // 2] / 100
     return {
-        "delay_ms": (rounded if is_close else shortest, round(longest, digits)),
+        "delay_ms": (rounded_shortest if is_close else shortest, round(longest, digits)),
         "delay_quantiles": tuple(float(f"{share:.5g}") for share in shares),
     }
 
 
-# uniform up to a limit that is uniform too
-_LATE_MS = [200 + 2_000 * one * other / 30**2 for one in range(30) for other in range(30)]
+# As in labrpc.go, the extra delay is uniform up to a limit that is itself drawn uniformly.
+_LATE_MS = [200 + 2_000 * limit * share / 30**2 for limit in range(30) for share in range(30)]
 
 MIT_NETWORK: Mapping[str, Any] = {
     "delay_ms": (0.0, 26.0),

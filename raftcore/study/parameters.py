@@ -18,9 +18,9 @@ Value: TypeAlias = bool | int | float | str | None
 """What one cell of a campaign's table can hold."""
 
 MISSING = {"NAType", "NaTType"}
-"""The types of pandas' values for missing ones, such as the maximum of an empty column.
+"""The type names of pandas' missing values, such as the maximum of an empty column.
 
-Worker processes do not import pandas.
+They are compared by name because worker processes do not import pandas.
 """
 
 Point: TypeAlias = Mapping[str, Any]
@@ -47,23 +47,28 @@ def grid(**values: Iterable[Any] | Mapping[str, Any]) -> list[Point]:
         >>> grid(size=[3, 5], loss=[0.0, 0.1])[:3]
         [{'size': 3, 'loss': 0.0}, {'size': 3, 'loss': 0.1}, {'size': 5, 'loss': 0.0}]
     """
-    choices = [_choices(name, some) for name, some in values.items()]
+    choices = [_choices(name, options) for name, options in values.items()]
     return [dict(zip(values, point, strict=True)) for point in product(*choices)]
 
 
-def _choices(name: str, some: object) -> list[Any]:
+def _choices(name: str, options: object) -> list[Any]:
     """The values of a list, or those of a mapping with their names.
 
     Raises ConfigError for a set too: its order may vary.
     """
-    values = None if isinstance(some, set | frozenset) else as_list(some)
+    values = None if isinstance(options, set | frozenset) else as_list(options)
     if values is None:
         raise ConfigError(
-            f"{name}={short_repr(some)} must be a list of values, or a mapping of names to values"
+            f"{name}={short_repr(options)} must be a list of values, "
+            "or a mapping of names to values"
         )
     if not values:
-        raise ConfigError(f"{name}={short_repr(some)} must have at least one value")
-    return [Named(str(key), some[key]) for key in values] if isinstance(some, Mapping) else values
+        raise ConfigError(f"{name}={short_repr(options)} must have at least one value")
+    return (
+        [Named(str(key), options[key]) for key in values]
+        if isinstance(options, Mapping)
+        else values
+    )
 
 
 @public_function
@@ -83,25 +88,28 @@ def draws(
         >>> draws(9, size=[3])
         [{'size': 3}]
     """
-    start = as_int(seed)
-    number = check_count("count", count)
-    if start is None:
+    checked_seed = as_int(seed)
+    draw_count = check_count("count", count)
+    if checked_seed is None:
         raise ConfigError(f"seed={short_repr(seed)} must be a whole number")
-    random = Random(start)
+    random = Random(checked_seed)
     choices = {
-        name: some if callable(some) else _choices(name, some) for name, some in values.items()
+        name: options if callable(options) else _choices(name, options)
+        for name, options in values.items()
     }
     points = [
         {
-            name: some(random) if callable(some) else random.choice(some)
-            for name, some in choices.items()
+            name: options(random) if callable(options) else random.choice(options)
+            for name, options in choices.items()
         }
-        for _ in range(number)
+        for _ in range(draw_count)
     ]
-    return [*{tuple(labels(point).values()): point for point in points}.values()]
+    distinct_points = {tuple(labels(point).values()): point for point in points}
+    return list(distinct_points.values())
 
 
 def arguments(point: Point) -> dict[str, Any]:
+    """A point's parameters as keyword arguments for `run`, with each `Named` unwrapped."""
     return {
         name: value.value if isinstance(value, Named) else value for name, value in point.items()
     }
@@ -123,9 +131,9 @@ def _label(name: str, value: Any) -> Value:
         return plugin_of(value).title
     if name == "node" and value is None:
         return "built-in"
-    if isinstance(value, tuple) and all(as_float(one) is not None for one in value):
-        return "–".join(f"{as_float(one):.15g}" for one in value)
-    # it equals nothing, so no row would be found again
+    if isinstance(value, tuple) and all(as_float(bound) is not None for bound in value):
+        return "–".join(f"{as_float(bound):.15g}" for bound in value)
+    # NaN is not equal to itself, so a resumed campaign would not recognise its rows.
     if isinstance(value, float) and isnan(value):
         return None
     return check_value(
@@ -133,13 +141,13 @@ def _label(name: str, value: Any) -> Value:
     )
 
 
-def check_value(what: str, value: object, advice: str) -> Value:
+def check_value(subject: str, value: object, advice: str) -> Value:
     """The value as one of Python's own scalars, and an enum as its name or its text.
 
     Raises ConfigError if no cell of a table can hold it.
 
-    Parquet has no whole numbers of more than 64 bits, and no text with half of a surrogate pair:
-    they become a float, and an escape.
+    For Parquet's sake, an integer of more than 64 bits becomes a float, and half of a surrogate
+    pair becomes an escape sequence.
     """
     if value is None or type(value).__name__ in MISSING:
         return None
@@ -154,6 +162,6 @@ def check_value(what: str, value: object, advice: str) -> Value:
         if scalar is not None and (isinstance(scalar, float) or abs(scalar) < 1 << 63):
             return scalar
     raise ConfigError(
-        f"{what} is {short_repr(value)}, but a table can only hold numbers, text, True, False and "
-        f"None; {advice}"
+        f"{subject} is {short_repr(value)}, but a table can only hold numbers, text, True, False "
+        f"and None; {advice}"
     )

@@ -29,12 +29,12 @@ def read_parquet(file: Path) -> pa.Table:
         ) from None
 
 
-def concatenated(parts: Sequence[pa.Table]) -> pa.Table:
+def concat_tables(parts: Sequence[pa.Table]) -> pa.Table:
     """Concatenate tables. A column of integers and floats becomes float, even if that rounds."""
-    common = pa.unify_schemas([part.schema for part in parts], promote_options="permissive")
-    typed = (
-        part.cast(pa.schema(map(common.field, part.column_names)), safe=False) for part in parts
+    common_schema = pa.unify_schemas([part.schema for part in parts], promote_options="permissive")
+    cast_parts = (
+        part.cast(pa.schema(map(common_schema.field, part.column_names)), safe=False)
+        for part in parts
     )
-    return pa.concat_tables(typed, promote_options="default").replace_schema_metadata(
-        common.metadata
-    )
+    table = pa.concat_tables(cast_parts, promote_options="default")
+    return table.replace_schema_metadata(common_schema.metadata)

@@ -82,8 +82,8 @@ def lose_links(
         }
     )
     simulation_of(cluster).run_until_won()
-    for one, other in what.links:
-        cluster.cut(one, other)
+    for one_end, other_end in what.links:
+        cluster.cut(one_end, other_end)
     for server in what.servers:
         cluster.crash(server)
     cluster.run_for(run_ms)

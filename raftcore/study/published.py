@@ -21,9 +21,7 @@ class Line(Struct, frozen=True):
     within_ms: Mapping[int, float]
 
     def distance(self, times_ms: "pd.Series[float]") -> float:
-        """The largest difference between the two distributions at the published percentiles
-        (Kolmogorov–Smirnov), from 0 to 1.
-        """
+        """The Kolmogorov–Smirnov distance to these times at the published percentiles, 0 to 1."""
         times = sorted(times_ms)
         return max(
             abs(bisect_right(times, at_ms) / len(times) - percent / 100)
@@ -32,7 +30,7 @@ class Line(Struct, frozen=True):
 
 
 Lines: TypeAlias = Mapping[Any, Line]
-"""Lines by the cells of a campaign's parameters."""
+"""The curves of a figure, keyed by the values of the campaign's parameters."""
 
 
 def lines_from(percents: tuple[int, ...], table: Mapping[Any, tuple[float, ...]]) -> Lines:
@@ -90,7 +88,16 @@ def compare(
         line = published[name]
         times = runs[measure]
         median = times.median()
-        theirs = line.within_ms[50]
-        rows.append((name, len(times), median, theirs, median / theirs, line.distance(times)))
+        published_median = line.within_ms[50]
+        rows.append(
+            (
+                name,
+                len(times),
+                median,
+                published_median,
+                median / published_median,
+                line.distance(times),
+            )
+        )
     columns = ["line", "runs", "median_ms", "published_ms", "ratio", "distance"]
     return pd.DataFrame(rows, columns=columns).set_index("line")

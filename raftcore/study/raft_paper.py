@@ -74,7 +74,7 @@ With 1 to 5 ms, the results are closest to those of Figure 16.
 """
 
 SHORTEST_TIMEOUT_MS = 2.0
-"""The heartbeat interval is half of it, and at least 1 ms."""
+"""The lowest election timeout allowed. The heartbeat interval is half of it, and needs 1 ms."""
 
 TWO_CANNOT_WIN: Mapping[ServerId, str] = {
     "S1": "1 1",
@@ -130,12 +130,14 @@ def crash_leader(
     cluster = Cluster(size, seed, config, rules, trace=False, logs=logs, node=node)
     random = Random(f"{seed} crash")
     cluster.act(Crash(random.uniform(0, shortest / 2), "S1"))
-    heard = {server: _draw_delay_ms(config, random) for server in cluster.server_ids[1:]}
-    cluster.run_to(max(heard.values()))
+    heartbeat_arrivals_ms = {
+        server: _draw_delay_ms(config, random) for server in cluster.server_ids[1:]
+    }
+    cluster.run_to(max(heartbeat_arrivals_ms.values()))
     cluster.set_timers(
         {
             server: at_ms + random.uniform(shortest, longest) - cluster.now_ms
-            for server, at_ms in heard.items()
+            for server, at_ms in heartbeat_arrivals_ms.items()
         }
     )
     cluster.run_until_elected(limit_ms)
@@ -144,9 +146,8 @@ def crash_leader(
 
 def _draw_delay_ms(config: Config, random: Random) -> float:
     shortest, longest = config.delay_ms
-    return shortest + (longest - shortest) * quantile_at(
-        config.delay_quantiles or (0.0, 1.0), random.random()
-    )
+    share = quantile_at(config.delay_quantiles or (0.0, 1.0), random.random())
+    return shortest + (longest - shortest) * share
 
 
 @public_function
@@ -174,13 +175,11 @@ def downtime(run: Run) -> dict[str, Value]:
 # ---- Figure 7
 
 CALM = replace(FIGURE_2, election_timeout_ms=(5_000.0, 10_000.0), heartbeat_ms=4_000.0)
-"""No other server becomes a candidate, and no heartbeats are counted."""
+"""Such long timeouts that no other server becomes a candidate, and no heartbeat is counted."""
 
 
 def step_back_one_entry(me: NodeState, reply: AppendEntriesReply) -> None:
-    """Decrement nextIndex by one after a refusal, as in Figure 2, whatever the follower says about
-    its log.
-    """
+    """Decrement nextIndex by one after a refusal, as in Figure 2, ignoring the follower's hint."""
     handle_append_entries_reply(
         me, replace(reply, conflict_term=0, conflict_index=reply.prev_log_index)
     )
@@ -214,8 +213,8 @@ def repair_logs(seed: int = 1, *, rules: Rules | None = None, node: AnyNode = No
 def messages_to_repair(run: Run) -> dict[str, Value]:
     """Count the AppendEntries sent to each of the followers "a" to "f" in `repair_logs`."""
     messages = recording_of(run).messages
-    sent = messages.loc[messages["kind"] == "AppendEntries", "target"].value_counts()
+    counts = messages.loc[messages["kind"] == "AppendEntries", "target"].value_counts()
     return {
-        letter: int(sent.get(follower, 0))
+        letter: int(counts.get(follower, 0))
         for letter, follower in zip("abcdef", run.server_ids[1:], strict=False)
     }

@@ -1,5 +1,4 @@
-"""The experiment of "Raft Refloated" (Howard et al., 2015), and the timers of candidates that it
-compares.
+"""The experiment of "Raft Refloated" (Howard et al., 2015), which compares timers for candidates.
 
 This module is provisional: it may change in a minor release.
 """
@@ -146,10 +145,10 @@ TIMERS = {
 
 
 def refuse_as_candidate(me: NodeState, request: RequestVote | PreVote) -> bool:
-    """Let a candidate that is asked for its vote in a later term refuse, and wait as long as a
-    follower. In Figure 2, it votes.
+    """Make a candidate refuse a vote request of a later term, and then wait as a follower.
 
-    It replaces `hears_leader`, the only rule that is called before a server enters the later term.
+    In Figure 2, it would vote. This replaces `hears_leader`, the only rule that is called before a
+    server enters the later term.
     """
     if (
         me.role is not CANDIDATE

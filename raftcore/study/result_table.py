@@ -1,5 +1,6 @@
-"""The rows of a campaign, as compact columns in memory and, where there is a path, as Parquet files
-that a later campaign continues.
+"""The rows of a campaign, as compact columns in memory.
+
+If the campaign has a path, they are also written to Parquet files, from which it can resume.
 """
 
 import json
@@ -18,7 +19,7 @@ from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.stopwatch import Stopwatch
 from raftcore._version import __version__
 from raftcore.study.parameters import Value
-from raftcore.study.part_files import concatenated, read_parquet, write_parquet
+from raftcore.study.part_files import concat_tables, read_parquet, write_parquet
 from raftcore.study.trial import FAILURE, OWN_COLUMNS, SCENARIO, SEED, Job, Row
 from raftcore.vocabulary.errors import ConfigError, FileError
 
@@ -27,10 +28,10 @@ PART_S = 5.0
 """Wall-clock time after which rows are written, so that a crash loses few."""
 
 SOURCES = b"raftlab campaign"
-"""The key in the files' metadata of what the rows were made with."""
+"""The metadata key under which a file has the hashes of the campaign's functions."""
 
 RELEASE = b"raftlab release"
-"""The key of the version that wrote a file. Files up to 0.5.0 don't have it."""
+"""The metadata key of the version that wrote a file. Files up to 0.5.0 don't have it."""
 
 _POINT = "(point)"
 """A column that is only in memory: the number of the row's point among the parameters."""
@@ -45,12 +46,16 @@ DTYPES = {
 
 
 class ResultTable:
-    """Collects rows.
+    """Collects the rows of a campaign.
 
-    labels: the cells of each point's parameters. sources: what `hash_sources` returned.
+    Args:
+        labels: The table cells of each point's parameters.
+        path: The folder for the Parquet files, or None to keep the rows only in memory.
+        sources: The hashes from `hash_sources`.
 
-    Raises ConfigError if a parameter has values of several kinds, and FileError if the path holds
-    something else.
+    Raises:
+        ConfigError: A parameter has values of several kinds.
+        FileError: The folder holds something other than this campaign.
     """
 
     def __init__(
@@ -76,21 +81,20 @@ class ResultTable:
     def _read(self, file: Path) -> pa.Table:
         part = read_parquet(file)
         sources = _sources_in(part)
-        if not sources or any(
-            text != self._sources.get(name, text) for name, text in sources.items()
-        ):
+        has_changed = any(text != self._sources.get(name, text) for name, text in sources.items())
+        if not sources or has_changed:
             raise FileError(
                 f"{file} contains runs with different functions or parameters; give this "
                 "campaign a new path, or delete the folder"
             )
         _check_release(file, part)
-        others = {*OWN_COLUMNS, *self._parameters}
+        other_columns = {*OWN_COLUMNS, *self._parameters}
         if self._measures is None:
-            self._measures = [name for name in part.column_names if name not in others]
-        if missing := {*others, *self._measures} - {*part.column_names}:
+            self._measures = [name for name in part.column_names if name not in other_columns]
+        if missing_columns := {*other_columns, *self._measures} - {*part.column_names}:
             raise FileError(
-                f"{file} is damaged: it has no column {min(missing)}; delete it, and its runs "
-                "will be repeated"
+                f"{file} is damaged: it has no column {min(missing_columns)}; delete it, and its "
+                "runs will be repeated"
             )
         for name in self._measures:
             for value in part.column(name).drop_null()[:1].to_pylist():
@@ -102,23 +106,22 @@ class ResultTable:
         if not self._parameters:
             return [0] * len(part)
         point_of = {tuple(cells.values()): number for number, cells in enumerate(self._labels)}
-        return [
-            point_of.get(cells, -1)
-            for cells in zip(
-                *(part.column(name).to_pylist() for name in self._parameters), strict=True
-            )
-        ]
+        columns = [part.column(name).to_pylist() for name in self._parameters]
+        return [point_of.get(cells, -1) for cells in zip(*columns, strict=True)]
 
-    def _check_kinds(self, what: str, cells: Mapping[str, Value]) -> None:
+    def _check_kinds(self, column_role: str, cells: Mapping[str, Value]) -> None:
         """Raise ConfigError if a value's type does not fit the earlier values in its column."""
         for name, value in cells.items():
             if value is not None:
                 kind = float if type(value) is int else type(value)
-                before = self._kinds.setdefault(name, kind)
-                if kind is not before:
-                    kinds = " and ".join(sorted(_KINDS[one] for one in (kind, before)))
+                earlier_kind = self._kinds.setdefault(name, kind)
+                if kind is not earlier_kind:
+                    kinds = " and ".join(
+                        sorted(_KINDS[value_type] for value_type in (kind, earlier_kind))
+                    )
                     raise ConfigError(
-                        f"the {what} {name} must have the same type in each run, but it has {kinds}"
+                        f"the {column_role} {name} must have the same type in each run, "
+                        f"but it has {kinds}"
                     )
 
     @property
@@ -128,15 +131,15 @@ class ResultTable:
     def missing_jobs(self, seeds: Collection[int]) -> tuple[Iterator[Job], int]:
         """The jobs that are not in the table yet, and their number.
 
-        All points of a seed come before the next seed. Runs that were lost are among them.
+        All points of a seed come before the next seed. Runs lost with their worker are repeated.
         """
         self._remove_lost(seeds)
-        here = {Job(*job) for part in self._parts for job in _jobs_of(part)}
+        finished_jobs = {Job(*job) for part in self._parts for job in _jobs_of(part)}
         points = range(len(self._labels))
-        count = len(points) * len(seeds) - sum(job.point >= 0 and job.seed in seeds for job in here)
-        return (
-            job for seed in seeds for point in points if (job := Job(point, seed)) not in here
-        ), count
+        finished_count = sum(job.point >= 0 and job.seed in seeds for job in finished_jobs)
+        all_jobs = (Job(point, seed) for seed in seeds for point in points)
+        missing_jobs = (job for job in all_jobs if job not in finished_jobs)
+        return missing_jobs, len(points) * len(seeds) - finished_count
 
     def _remove_lost(self, seeds: Collection[int]) -> None:
         """Remove the rows of runs that were lost with their worker, and will be tried again.
@@ -146,12 +149,12 @@ class ResultTable:
         for number, file in enumerate(self._earlier_files):
             part = self._parts[number]
             is_lost = pc.and_(pc.is_valid(part[FAILURE]), pc.is_null(part[SCENARIO])).to_pylist()
-            stays = [
-                not (lost and point >= 0 and seed in seeds)
-                for lost, (point, seed) in zip(is_lost, _jobs_of(part), strict=True)
+            is_kept = [
+                not (was_lost and point >= 0 and seed in seeds)
+                for was_lost, (point, seed) in zip(is_lost, _jobs_of(part), strict=True)
             ]
-            if not all(stays):
-                self._parts[number] = part.filter(stays)
+            if not all(is_kept):
+                self._parts[number] = part.filter(is_kept)
                 write_parquet(file, self._parts[number].drop_columns(_POINT))
 
     def __enter__(self) -> Self:
@@ -161,8 +164,9 @@ class ResultTable:
         self.finish()
 
     def finish(self) -> None:
-        """Write the latest rows, and give all files the same column types, including those of a
-        campaign that was killed.
+        """Write the latest rows, and give all files the same column types.
+
+        That includes the files of an earlier campaign that was killed.
         """
         with Uninterrupted():
             self.flush()  # even after an interrupt
@@ -179,36 +183,39 @@ class ResultTable:
         values.
         """
         if row.measures is not None:
-            self._measures = list(row.measures) if self._measures is None else self._measures
+            if self._measures is None:
+                self._measures = list(row.measures)
             if row.measures.keys() != set(self._measures):
-                theirs = ", ".join(row.measures) or "none"
-                others = ", ".join(self._measures) or "none"
+                new_names = ", ".join(row.measures) or "none"
+                earlier_names = ", ".join(self._measures) or "none"
                 raise ConfigError(
                     f"measure must return the same names for each run; seed {row.job.seed} has "
-                    f"{theirs}, but other seeds have {others}"
+                    f"{new_names}, but other seeds have {earlier_names}"
                 )
             self._check_kinds("measure", row.measures)
         self._rows.append(row)
-        is_due = len(self._rows) >= ROWS_PER_PART or (
-            self._path is not None and self._watch.seconds >= PART_S
-        )
-        if is_due and self._measures is not None:
+        is_full = len(self._rows) >= ROWS_PER_PART
+        is_time_to_save = self._path is not None and self._watch.seconds >= PART_S
+        if (is_full or is_time_to_save) and self._measures is not None:
             self.flush()
 
     def flush(self) -> None:
-        """Turn the latest rows into columns, and write them, unless no run could be measured yet: a
-        later campaign tries those again.
+        """Turn the latest rows into columns, and write them to a file.
+
+        Nothing is written while no run has been measured, so a later campaign tries those runs
+        again.
         """
         if not self._rows:
             return
         with Uninterrupted():  # otherwise rows that are already in a file would be written again
             part = self._to_columns(self._rows)
             if self._path is not None and self._measures is not None:
-                # another campaign may write there too
+                # The name has a random part, since another campaign may write to this folder too.
                 file = self._path / f"part-{len(self._parts):06}-{token_hex(4)}.parquet"
                 write_parquet(file, part.drop_columns(_POINT))
             self._parts.append(part)
-            self._rows, self._watch = [], Stopwatch()
+            self._rows = []
+            self._watch = Stopwatch()
             # others may read the folder before the campaign ends
             if part.drop_columns(_POINT).schema != self._types_in_files:
                 self._unify_files()
@@ -228,12 +235,11 @@ class ResultTable:
     def frame(self, seeds: Collection[int]) -> pd.DataFrame:
         """The rows of these seeds, ordered by parameters, then by seed."""
         self.flush()
-        table = concatenated(self._parts).replace_schema_metadata()
+        table = concat_tables(self._parts).replace_schema_metadata()
         rows: pd.DataFrame = table.to_pandas(types_mapper=DTYPES.get)
         if self._earlier_files:
-            rows = rows[rows[SEED].isin(seeds) & (rows[_POINT] >= 0)].drop_duplicates(
-                [_POINT, SEED], keep="last"
-            )
+            is_requested = rows[SEED].isin(seeds) & (rows[_POINT] >= 0)
+            rows = rows[is_requested].drop_duplicates([_POINT, SEED], keep="last")
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
 
 
@@ -265,14 +271,18 @@ def _unify_types(folder: Path) -> pa.Schema:
     """
     files = sorted(folder.glob("*.parquet"))
     schemas = [pq.read_schema(file) for file in files]
-    common = pa.unify_schemas(schemas, promote_options="permissive") if schemas else pa.schema([])
+    common_schema = (
+        pa.unify_schemas(schemas, promote_options="permissive") if schemas else pa.schema([])
+    )
     for file, schema in zip(files, schemas, strict=True):
-        if schema != common:
+        if schema != common_schema:
             rows = (
-                pq.read_table(file, partitioning=None).select(common.names).cast(common, safe=False)
+                pq.read_table(file, partitioning=None)
+                .select(common_schema.names)
+                .cast(common_schema, safe=False)
             )
             write_parquet(file, rows)
-    return common
+    return common_schema
 
 
 def _jobs_of(part: pa.Table) -> Iterator[tuple[int, int]]:

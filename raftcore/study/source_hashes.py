@@ -48,7 +48,8 @@ def _describe(value: object) -> str:
     if isinstance(value, Mapping) and any(map(is_node_type, value.values())):
         return ", ".join(f"{server}: {_describe(node)}" for server, node in value.items())
     if isinstance(value, type) and is_node_type(value):
-        # by its methods, since Python does not find the text of a class in a notebook
+        # Describe a class by its methods, since Python can't find the source of a class in a
+        # notebook.
         methods = (
             member for kind in value.__mro__ for member in vars(kind).values() if isfunction(member)
         )
@@ -62,10 +63,12 @@ def _describe(value: object) -> str:
 def _full_repr(value: object) -> str:
     """The `repr` with all fields of each struct, whose own `repr` may be only a summary."""
     if isinstance(value, Struct):
-        fields = (f"{name}={_full_repr(item)}" for name, item in asdict(value).items())
+        fields = (f"{name}={_full_repr(member)}" for name, member in asdict(value).items())
         return f"{type(value).__name__}({', '.join(fields)})"
     if type(value) is dict or isinstance(value, Map):
-        return "{" + ", ".join(f"{key!r}: {_full_repr(item)}" for key, item in value.items()) + "}"
+        return (
+            "{" + ", ".join(f"{key!r}: {_full_repr(member)}" for key, member in value.items()) + "}"
+        )
     if type(value) is list:
         return f"[{', '.join(map(_full_repr, value))}]"
     if type(value) is tuple or isinstance(value, BriefTuple):
@@ -82,15 +85,16 @@ def _source_text(code: CodeType) -> str:
         text = getsource(code)
     except OSError:
         return code.co_name
-    places = [
+    spans = [
         (line, column or 0, end_line, end)
         for line, end_line, column, end in code.co_positions()
         if line and end_line and end
     ]
-    if code.co_name != "<lambda>" or not places:
+    if code.co_name != "<lambda>" or not spans:
         return text
-    first, begin = min(place[:2] for place in places)
-    last, end = max(place[2:] for place in places)
-    lines = [getline(code.co_filename, line).encode() for line in range(first, last + 1)]
-    lines[-1] = lines[-1][:end]  # first, since it may be the same line
-    return b"".join([lines[0][begin:], *lines[1:]]).decode()
+    first_line, start_column = min(span[:2] for span in spans)
+    last_line, end = max(span[2:] for span in spans)
+    lines = [getline(code.co_filename, line).encode() for line in range(first_line, last_line + 1)]
+    # Cut the end before the start, since both may be on the same line.
+    lines[-1] = lines[-1][:end]
+    return b"".join([lines[0][start_column:], *lines[1:]]).decode()

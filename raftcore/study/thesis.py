@@ -57,20 +57,24 @@ def split_vote_rate(size: int, alive: int, latency: float) -> float:
         [0.001, 0.052, 0.181]
     """
     servers = check_count("size", size)
-    running = check_count("alive", alive)
-    one_way = as_float(latency)
-    if one_way is None or not 0 <= one_way <= 1:
+    alive_count = check_count("alive", alive)
+    latency_share = as_float(latency)
+    if latency_share is None or not 0 <= latency_share <= 1:
         raise ConfigError(
             f"latency={short_repr(latency)} must be a fraction of the range of timeouts, from 0 "
             "to 1"
         )
-    if not servers // 2 < running <= servers:
-        raise ConfigError(f"alive={running} must be a majority of the {servers} servers, or all")
-    # candidates besides the first, which then finds too few voters
-    too_many = running - servers // 2
+    if not servers // 2 < alive_count <= servers:
+        raise ConfigError(
+            f"alive={alive_count} must be a majority of the {servers} servers, or all"
+        )
+    # With this many other candidates, the first one finds too few voters for a majority.
+    min_rivals = alive_count - servers // 2
     return sum(
-        comb(running, others) * one_way**others * (1 - one_way) ** (running - others)
-        for others in range(too_many, running + 1)
+        comb(alive_count, rivals)
+        * latency_share**rivals
+        * (1 - latency_share) ** (alive_count - rivals)
+        for rivals in range(min_rivals, alive_count + 1)
     )
 
 

@@ -38,7 +38,10 @@ class Job(Struct, frozen=True):
 class Row(Struct, frozen=True):
     """The result of a job.
 
-    measures: None if an exception left none. failure: an exception or a violation.
+    Attributes:
+        measures: What `measure` returned, or None after an exception.
+        failure: The text of the exception or of the first violation, if there was one.
+        scenario: The JSON of a scenario that reproduces the failure.
     """
 
     job: Job
@@ -48,10 +51,7 @@ class Row(Struct, frozen=True):
 
 
 class Trial(Struct, frozen=True):
-    """What a campaign does for each job.
-
-    limit_s: processor time after which a run fails.
-    """
+    """The work that a campaign does for each job. A run fails after `limit_s` of processor time."""
 
     run: Run
     measure: Measure
@@ -65,14 +65,13 @@ class Trial(Struct, frozen=True):
         """
         point = arguments(self.points[job.point])
         cluster: Cluster | None = None
+        measures: object = None
+        violation = None
         try:
             cluster = limited(partial(self.run, **point), self.limit_s, "the run")(job.seed)
-            measured = (
-                limited(self.measure, self.limit_s, "the measure")(cluster)
-                if isinstance(cluster, Cluster)
-                else {}
-            )
-            violation = _first_violation(cluster) if isinstance(cluster, Cluster) else None
+            if isinstance(cluster, Cluster):  # otherwise, ConfigError is raised below
+                measures = limited(self.measure, self.limit_s, "the measure")(cluster)
+                violation = _first_violation(cluster)
         except Exception as error:  # noqa: BLE001  it becomes a row
             cluster = cluster or _cluster_in(error)
             return Row(job, failure=_describe(error), scenario=_scenario(cluster))
@@ -86,23 +85,27 @@ class Trial(Struct, frozen=True):
             )
         return Row(
             job,
-            _check_measures(measured, (*OWN_COLUMNS, *point)),
+            _check_measures(measures, (*OWN_COLUMNS, *point)),
             violation,
             _scenario(cluster) if violation else None,
         )
 
 
-def _check_measures(measured: object, others: Collection[str]) -> dict[str, Value]:
-    """The measures as cells. others: the names of all other columns. Raises ConfigError."""
-    if not isinstance(measured, Mapping) or not all(
-        isinstance(name, str) and name not in others for name in measured
+def _check_measures(measures: object, other_columns: Collection[str]) -> dict[str, Value]:
+    """Convert the measures to table cells. Raises ConfigError if a name or a value is invalid."""
+    if not isinstance(measures, Mapping) or not all(
+        isinstance(name, str) and name not in other_columns for name in measures
     ):
-        names = ", ".join(others)
-        right = f'a dictionary such as {{"downtime_ms": 170.5}}, with names other than {names}'
-        raise ConfigError(f"measure must return {right}, but it returned {short_repr(measured)}")
+        names = ", ".join(other_columns)
+        expected_form = (
+            f'a dictionary such as {{"downtime_ms": 170.5}}, with names other than {names}'
+        )
+        raise ConfigError(
+            f"measure must return {expected_form}, but it returned {short_repr(measures)}"
+        )
     return {
         name: check_value(f"the measure {name}", value, "return several columns instead")
-        for name, value in measured.items()
+        for name, value in measures.items()
     }
 
 
@@ -122,7 +125,8 @@ def _describe(error: Exception) -> str:
     frame = user_frame(error.__traceback__)
     file = frame.tb_frame.f_code.co_filename
     place = f" ({line_of(file, frame.tb_lineno)})" if is_user_code(file) else ""
-    return f"{type(error).__name__}{f': {text}' if text else ''}{place}"
+    message = f": {text}" if text else ""
+    return f"{type(error).__name__}{message}{place}"
 
 
 def _cluster_in(error: Exception) -> Cluster | None:
@@ -130,9 +134,11 @@ def _cluster_in(error: Exception) -> Cluster | None:
     values = (
         value for frame, _ in walk_tb(error.__traceback__) for value in frame.f_locals.values()
     )
-    # none that its arguments prevented
-    found = [value for value in values if isinstance(value, Cluster) and hasattr(value, "now_ms")]
-    return found[-1] if found else None
+    # A cluster whose constructor raised an error has no `now_ms`, and is of no use.
+    clusters = [
+        value for value in values if isinstance(value, Cluster) and hasattr(value, "now_ms")
+    ]
+    return clusters[-1] if clusters else None
 
 
 def _scenario(cluster: Cluster | None) -> str | None:
@@ -151,12 +157,12 @@ class BatchResult(Struct, frozen=True):
     seconds: float
 
 
-def run_batch(packed: bytes, jobs: tuple[Job, ...], _unique: str) -> BatchResult:
+def run_batch(packed_trial: bytes, jobs: tuple[Job, ...], _nonce: str) -> BatchResult:
     """Run these jobs with a packed Trial.
 
-    _unique: differs in each call. Dask answers a call that equals an earlier one with that one's
-    result, even if it was lost or cancelled.
+    `_nonce` must differ in each call. Dask answers a call that equals an earlier one with the
+    earlier result, even if that was lost or cancelled.
     """
-    trial = unpack(packed)
+    trial = unpack(packed_trial)
     watch = Stopwatch()
     return BatchResult([trial(job) for job in jobs], watch.seconds)

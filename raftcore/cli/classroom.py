@@ -41,11 +41,11 @@ from raftcore.vocabulary.errors import ConfigError
 
 
 def add_commands(commands: Subcommands) -> None:
-    """Describe the commands."""
+    """Add `handout`, `grade` and `assignment` to the parser."""
     _describe_handout(commands.add_parser("handout", help="write the handout for a course"))
     _describe_grade(commands.add_parser("grade", help="grade the submissions of a class"))
-    about = "convert an exercise or project notebook for nbgrader or Otter-Grader"
-    _describe_assignment(commands.add_parser("assignment", help=about))
+    assignment_help = "convert an exercise or project notebook for nbgrader or Otter-Grader"
+    _describe_assignment(commands.add_parser("assignment", help=assignment_help))
 
 
 def _describe_handout(command: argparse.ArgumentParser) -> None:
@@ -58,18 +58,22 @@ def _describe_handout(command: argparse.ArgumentParser) -> None:
         type=Path,
         default=Path("handout"),
         metavar="FOLDER",
-        help=("a new folder (handout)"),
+        help="a new folder (handout)",
     )
 
 
 def _describe_grade(command: argparse.ArgumentParser) -> None:
     command.set_defaults(run=grade)
     add = command.add_argument
-    what = command.add_mutually_exclusive_group(required=True)
+    work_options = command.add_mutually_exclusive_group(required=True)
     add("submissions", type=Path, help="a platform's download, or a folder of submissions")
-    what.add_argument("--course", type=Path, metavar="FILE", help="grade what this course assigns")
-    what.add_argument("--exercise", choices=EXERCISES, help="grade one exercise, without a course")
-    what.add_argument(
+    work_options.add_argument(
+        "--course", type=Path, metavar="FILE", help="grade what this course assigns"
+    )
+    work_options.add_argument(
+        "--exercise", choices=EXERCISES, help="grade one exercise, without a course"
+    )
+    work_options.add_argument(
         "--project",
         nargs="*",
         metavar="PART",
@@ -109,40 +113,40 @@ def _describe_assignment(command: argparse.ArgumentParser) -> None:
     add("--output", type=Path, required=True, metavar="NOTEBOOK", help="the notebook to write")
 
 
-def handout(wanted: argparse.Namespace) -> int:
+def handout(args: argparse.Namespace) -> int:
     """Write the handout. Raises ConfigError and OSError."""
-    write_handout(load_course(wanted.course), wanted.output, wanted.assignment)
-    sys.stdout.write(
-        f"The handout is in {wanted.output}. Its README.md tells students what to do.\n"
-    )
+    write_handout(load_course(args.course), args.output, args.assignment)
+    sys.stdout.write(f"The handout is in {args.output}. Its README.md tells students what to do.\n")
     return 0
 
 
-def write_assignment(wanted: argparse.Namespace) -> int:
+def write_assignment(args: argparse.Namespace) -> int:
     """Write the teacher's notebook. Returns 2 if the given one can't be graded."""
     try:
-        made = NOTEBOOKS[wanted.system](json.loads(wanted.notebook.read_text(encoding="utf-8")))
-        contents = notebook_bytes(made)
+        notebook = NOTEBOOKS[args.system](json.loads(args.notebook.read_text(encoding="utf-8")))
+        contents = notebook_bytes(notebook)
     except (OSError, ValueError, LookupError, ConfigError) as error:
-        sys.stderr.write(f"{wanted.notebook}: {error}\n")
+        sys.stderr.write(f"{args.notebook}: {error}\n")
         return 2
-    wanted.output.parent.mkdir(parents=True, exist_ok=True)
-    save_atomically(wanted.output, lambda file: file.write_bytes(contents))
+    args.output.parent.mkdir(parents=True, exist_ok=True)
+    save_atomically(args.output, lambda file: file.write_bytes(contents))
     return 0
 
 
-def grade(wanted: argparse.Namespace) -> int:
-    """Grade. Returns 0, 1 if something is not graded, or 130 after an interrupt.
+def grade(args: argparse.Namespace) -> int:
+    """Run `grade`. Returns 0, 1 if something is not graded, or 130 after an interrupt.
 
     Raises ConfigError, GraderError and OSError.
     """
     try:
         with TemporaryDirectory(prefix="raft-submissions-") as name:
             scratch = Path(name)
-            if not wanted.one and wanted.submissions.suffix.lower() == ".zip":
-                wanted.submissions = _unpack_download(wanted.submissions, scratch)
-            course = load_course(wanted.course) if wanted.course else _short_course(wanted)
-            return (_grade_one if wanted.one else _grade_class)(wanted, course, scratch)
+            if not args.one and args.submissions.suffix.lower() == ".zip":
+                args.submissions = _unpack_download(args.submissions, scratch)
+            course = load_course(args.course) if args.course else _course_from_options(args)
+            if args.one:
+                return _grade_one(args, course, scratch)
+            return _grade_class(args, course, scratch)
     except KeyboardInterrupt:
         sys.stderr.write("\ninterrupted; run the same command to grade the rest\n")
         return 130
@@ -155,76 +159,84 @@ def _unpack_download(archive: Path, scratch: Path) -> Path:
         raise ConfigError(f"{archive} can't be unpacked: {error}; download it again") from None
 
 
-def _short_course(wanted: argparse.Namespace) -> Course:
+def _course_from_options(args: argparse.Namespace) -> Course:
     """A course with one assignment, whose roster is the folder."""
     assignment = (
-        Assignment(wanted.exercise, exercises=(wanted.exercise,))
-        if wanted.exercise
-        else Assignment("project", project=tuple(wanted.project or PARTS))
+        Assignment(args.exercise, exercises=(args.exercise,))
+        if args.exercise
+        else Assignment("project", project=tuple(args.project or PARTS))
     )
     check_assignment(assignment)
-    is_class = wanted.submissions.is_dir() and not wanted.one
-    students = students_in(wanted.submissions) if is_class else ()
+    is_class = args.submissions.is_dir() and not args.one
+    students = students_in(args.submissions) if is_class else ()
     return Course(students=students, assignments=(assignment,))
 
 
-def _settings(wanted: argparse.Namespace, course: Course) -> Settings:
+def _settings(args: argparse.Namespace, course: Course) -> Settings:
     has_code = any(assignment.exercises or assignment.project for assignment in course.assignments)
-    sandbox = Sandbox.find(allow_unisolated=wanted.no_isolation) if has_code else Sandbox(None)
+    sandbox = Sandbox.find(allow_unisolated=args.no_isolation) if has_code else Sandbox(None)
     if has_code and not sandbox.bwrap:
         sys.stderr.write("Without isolation, submissions can reach your files and the points.\n")
-    seed = course.seed if wanted.seed is None else wanted.seed
-    replays = not (wanted.no_replays or wanted.one)
+    seed = course.seed if args.seed is None else args.seed
+    replays = not (args.no_replays or args.one)
     return Settings(seed, tuple(map(Path, course.modules)), sandbox, replays)
 
 
-def _grade_one(wanted: argparse.Namespace, course: Course, scratch: Path) -> int:
-    """Print nothing if the grader fails, since the platform would read any output as points."""
-    course = course.only(wanted.assignment)
-    if not wanted.submissions.exists():
-        raise ConfigError(f"{wanted.submissions} does not exist; name a student's folder or file")
+def _grade_one(args: argparse.Namespace, course: Course, scratch: Path) -> int:
+    """Grade one student's work, and print the result for a platform.
+
+    If the grader fails, nothing goes to standard output: the platform would read it as points.
+    """
+    course = course.only(args.assignment)
+    if not args.submissions.exists():
+        raise ConfigError(f"{args.submissions} does not exist; name a student's folder or file")
     if any(assignment.questions or assignment.challenges for assignment in course.assignments):
         raise ConfigError(
             "questions and challenges need a student's id, which --one does not have; "
             "choose an assignment with only exercises and parts of the project"
         )
-    work = read_uploads([upload_at(wanted.submissions)], scratch)
+    work = read_uploads([upload_at(args.submissions)], scratch)
     sys.stderr.writelines(f"{printable(note)}\n" for note in work.unread)
     jobs = [
         GradingJob(assignment.name, "", task, work.files)
         for assignment in course.assignments
         for task in assignment.tasks
     ]
-    marks = dict(Grader(_settings(wanted, course), scratch, wanted.cores).grade(jobs))
-    grades = [mark.grade for job in jobs if isinstance(mark := marks[job], Outcome)]
+    marks = dict(Grader(_settings(args, course), scratch, args.cores).grade(jobs))
+    marks_in_order = [marks[job] for job in jobs]
+    grades = [mark.grade for mark in marks_in_order if isinstance(mark, Outcome)]
     if len(grades) < len(jobs):
-        sys.stderr.writelines(f"{job.task.title}: {_said(marks[job])}\n" for job in jobs)
+        sys.stderr.writelines(f"{job.task.title}: {_describe_mark(marks[job])}\n" for job in jobs)
         return 1
-    sys.stdout.write(FORMATS[wanted.one](joined(grades)))
+    sys.stdout.write(FORMATS[args.one](joined(grades)))
     return 0
 
 
-def _grade_class(wanted: argparse.Namespace, whole: Course, scratch: Path) -> int:
-    book = Gradebook(whole.only(wanted.assignment))
-    jobs = _find_jobs(book, _places(wanted.submissions, whole), scratch)
-    if not wanted.course:
-        [assignment] = whole.assignments
+def _grade_class(args: argparse.Namespace, full_course: Course, scratch: Path) -> int:
+    book = Gradebook(full_course.only(args.assignment))
+    jobs = _find_jobs(book, _submission_places(args.submissions, full_course), scratch)
+    if not args.course:
+        [assignment] = full_course.assignments
         check_layout(book.collected[assignment.name], assignment)
-    settings = _settings(wanted, book.course)
-    name = wanted.assignment if wanted.course else whole.assignments[0].name
-    output = wanted.output or Path(f"grades-{name}" if name else "grades")
-    grader = Grader(settings, make_cache(output), wanted.cores)
+    settings = _settings(args, book.course)
+    name = args.assignment if args.course else full_course.assignments[0].name
+    output = args.output or Path(f"grades-{name}" if name else "grades")
+    grader = Grader(settings, make_cache(output), args.cores)
     progress = ProgressLine(sys.stderr)
     with closing(grader.grade(jobs)) as marks:
-        for done, (job, graded) in enumerate(marks, start=1):
-            mark = book.enter(job, graded)
+        for graded_count, (job, raw_mark) in enumerate(marks, start=1):
+            mark = book.enter(job, raw_mark)
             progress.clear()
-            sys.stdout.write(f"{printable(job.student)}, {job.task.title}: {_said(mark)}\n")
+            sys.stdout.write(
+                f"{printable(job.student)}, {job.task.title}: {_describe_mark(mark)}\n"
+            )
             sys.stdout.flush()
-            progress(f"{done} of {len(jobs)} graded")
+            progress(f"{graded_count} of {len(jobs)} graded")
     progress.clear()
-    if failed := [student.id for student in whole.students if book.total(student) is None]:
-        book.notes.append(f"These are {NOT_GRADED}, and have no total: {', '.join(failed)}.")
+    if ungraded_ids := [
+        student.id for student in full_course.students if book.total(student) is None
+    ]:
+        book.notes.append(f"These are {NOT_GRADED}, and have no total: {', '.join(ungraded_ids)}.")
     book.notes.sort()  # tasks finish in any order
     write_results(book, output)
     sys.stderr.writelines(f"{printable(note)}\n" for note in book.notes)
@@ -232,25 +244,34 @@ def _grade_class(wanted: argparse.Namespace, whole: Course, scratch: Path) -> in
         f"Tasks handed in: {len(jobs)}, of which {grader.reused} were already graded. Results: "
         f"{output / TEACHER_PAGE}\n"
     )
-    return 1 if failed else 0
+    return 1 if ungraded_ids else 0
 
 
-def _places(submissions: Path, course: Course) -> dict[str, list[Path]]:
-    """For each assignment, the download and the folder with its name, or one folder for all."""
+def _submission_places(submissions: Path, course: Course) -> dict[str, list[Path]]:
+    """The folders and archives in which to look for each assignment's submissions.
+
+    These are the ones named after the assignment. If none is, all assignments use `submissions`.
+    """
     if not submissions.is_dir() or not students_in(submissions):
         raise ConfigError(
             f"{submissions} is not a folder of submissions; it needs one folder or file per student"
         )
     if not course.students:
         raise ConfigError('the course has no students; add roster = "roster.csv"')
-    own = {work.name: places_of(work, submissions) for work in course.assignments}
+    places_by_assignment = {
+        assignment.name: places_of(assignment, submissions) for assignment in course.assignments
+    }
     ids = {student.id for student in course.students}
-    is_divided = any(places and name not in ids for name, places in own.items())
-    return own if is_divided else {name: [submissions] for name in own}
+    is_divided = any(places and name not in ids for name, places in places_by_assignment.items())
+    return (
+        places_by_assignment
+        if is_divided
+        else {name: [submissions] for name in places_by_assignment}
+    )
 
 
 def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) -> list[GradingJob]:
-    """What is to be graded. Authors without a submission get their marks at once."""
+    """List the grading jobs. Authors without a usable submission get their marks at once."""
     jobs = list[GradingJob]()
     students = book.course.students
     for assignment in book.course.assignments:
@@ -258,21 +279,22 @@ def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) ->
             place if place.is_dir() else _unpack_download(place, scratch)
             for place in places[assignment.name]
         ]
-        book.collected[assignment.name] = found = collect(folders, students, assignment, scratch)
-        book.notes.extend(f"{assignment.name}: {note}" for note in found.notes)
+        collection = collect(folders, students, assignment, scratch)
+        book.collected[assignment.name] = collection
+        book.notes.extend(f"{assignment.name}: {note}" for note in collection.notes)
         for author in dict.fromkeys(map(assignment.author, students)):
             for task in assignment.tasks:
                 key = assignment.name, author, task
-                if author in found.submissions:
-                    jobs.append(GradingJob(*key, found.submissions[author].files))
-                elif author in found.undecided:
+                if author in collection.submissions:
+                    jobs.append(GradingJob(*key, collection.submissions[author].files))
+                elif author in collection.undecided:
                     book.marks[key] = NotGraded("It is not clear which files should count.")
                 else:
                     book.marks[key] = Outcome(task.no_points("Nothing was handed in."))
     return jobs
 
 
-def _said(mark: Mark) -> str:
+def _describe_mark(mark: Mark) -> str:
     if isinstance(mark, NotGraded):
         return f"{NOT_GRADED} ({printable(mark.why)})"
     return f"{mark.grade.points} of {mark.grade.max_points}"

@@ -19,14 +19,14 @@ from raftcore.user_code.node_plugin import NodeType, is_node_type
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
 
 NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
-"""A sentence may quote whatever a program wrote."""
+"""The characters that XML forbids. A failure's message may quote whatever a program wrote."""
 
 MIT_MIN_SIZE = 3
-"""The course has no smaller clusters, and most solutions elect nobody in a cluster of one."""
+"""MIT's course has no smaller clusters, and most solutions elect nobody in a cluster of one."""
 
 
 def add_commands(commands: Subcommands) -> None:
-    """Describe the command."""
+    """Add `test` to the parser."""
     command = commands.add_parser(
         "test",
         help="test your own Raft, a Python class or a program",
@@ -44,8 +44,8 @@ def add_commands(commands: Subcommands) -> None:
     node.add_argument("--mit", metavar="PATH", help="your Raft of MIT's 6.5840 or 6.824")
     add("--pre-vote", action="store_true", help="the program supports PreVote")
     add("--opaque", action="store_true", help="the program has its own messages and disk format")
-    parts = f"parts or scenarios (all: {', '.join(PARTS)}); MIT's 3A to 3D work too"
-    add("--only", nargs="+", default=PARTS, metavar="NAME", help=parts)
+    only_help = f"parts or scenarios (all: {', '.join(PARTS)}); MIT's 3A to 3D work too"
+    add("--only", nargs="+", default=PARTS, metavar="NAME", help=only_help)
     add(
         "--seed",
         type=int,
@@ -53,21 +53,21 @@ def add_commands(commands: Subcommands) -> None:
         help="seed from which all runs follow (1)",
     )
     add("--runs", type=int, default=RUNS, metavar="N", help=f"number of random runs ({RUNS})")
-    ignore = "properties whose violations do not count"
-    add("--ignore", nargs="+", action="extend", default=[], metavar="PROPERTY", help=ignore)
-    fewest = f"the fewest servers of any run (1; with --mit, {MIT_MIN_SIZE})"
-    add("--min-size", type=int, metavar="N", help=fewest)
+    ignore_help = "properties whose violations do not count"
+    add("--ignore", nargs="+", action="extend", default=[], metavar="PROPERTY", help=ignore_help)
+    min_size_help = f"the fewest servers of any run (1; with --mit, {MIT_MIN_SIZE})"
+    add("--min-size", type=int, metavar="N", help=min_size_help)
     add("--cores", type=int, metavar="N", help="worker processes (all cores)")
-    pages = "folder for the pages that replay failures (raft-failures)"
-    add("--pages", type=Path, default="raft-failures", metavar="FOLDER", help=pages)
+    pages_help = "folder for the pages that replay failures (raft-failures)"
+    add("--pages", type=Path, default="raft-failures", metavar="FOLDER", help=pages_help)
     add("--junit", type=Path, metavar="FILE", help="write the results as JUnit XML")
 
 
-def run(wanted: argparse.Namespace) -> int:
+def run(args: argparse.Namespace) -> int:
     """Run the command. Returns 1 if anything failed, and 0 otherwise."""
-    node = _chosen_node(wanted)
+    node = _chosen_node(args)
     progress = ProgressLine(sys.stderr)
-    usual_min_size = 1 if wanted.mit is None else MIT_MIN_SIZE
+    usual_min_size = 1 if args.mit is None else MIT_MIN_SIZE
 
     def show_early(result: ScenarioResult) -> None:
         progress.clear()
@@ -75,50 +75,54 @@ def run(wanted: argparse.Namespace) -> int:
 
     results = check_node(
         node,
-        wanted.only,
-        seed=wanted.seed,
-        runs=wanted.runs,
-        ignore=wanted.ignore,
-        min_size=usual_min_size if wanted.min_size is None else wanted.min_size,
-        cores=wanted.cores,
+        args.only,
+        seed=args.seed,
+        runs=args.runs,
+        ignore=args.ignore,
+        min_size=usual_min_size if args.min_size is None else args.min_size,
+        cores=args.cores,
         on_progress=progress,
         on_first_failure=show_early,
     )
     progress.clear()
     for line in _table(results):
         _print_line(line)
-    if wanted.junit:
-        wanted.junit.parent.mkdir(parents=True, exist_ok=True)
-        save_atomically(wanted.junit, lambda file: file.write_bytes(junit_xml(results)))
+    if args.junit:
+        args.junit.parent.mkdir(parents=True, exist_ok=True)
+        save_atomically(args.junit, lambda file: file.write_bytes(junit_xml(results)))
     for result in results:
         if result.failed and not result.like:
             _print_line(f"\n{result.title}: {result.sentence}")
-            for line in _details(result, wanted):
+            for line in _details(result, args):
                 _print_line(f"  {line}")
     _print_line(f"\n{_score(results)}")
-    if left_out := str(results[0].left_out):
-        _print_line(left_out)
+    if exclusions := str(results[0].left_out):
+        _print_line(exclusions)
     if isinstance(node, MitRaft):
         _print_line(str(node.recognition))
     return 1 if any(result.failed for result in results) else 0
 
 
-def _chosen_node(wanted: argparse.Namespace) -> NodeType:
-    if wanted.program is not None:
-        return Program(wanted.program, has_pre_vote=wanted.pre_vote, is_opaque=wanted.opaque)
-    if wanted.pre_vote:
+def _chosen_node(args: argparse.Namespace) -> NodeType:
+    if args.program is not None:
+        return Program(args.program, has_pre_vote=args.pre_vote, is_opaque=args.opaque)
+    if args.pre_vote:
         raise ConfigError("--pre-vote is for a program; in a class, set has_pre_vote = True")
-    if wanted.opaque:
+    if args.opaque:
         raise ConfigError("--opaque is for a program; in a class, set is_opaque = True")
-    return load_node(wanted.node) if wanted.mit is None else MitRaft(wanted.mit)
+    return load_node(args.node) if args.mit is None else MitRaft(args.mit)
 
 
 def _score(results: Sequence[ScenarioResult]) -> str:
-    applicable = sum(result.is_applicable for result in results)
-    rest = f", {len(results) - applicable} not applicable" if applicable < len(results) else ""
-    if not_reached := sum(not (result.is_reached or result.failed) for result in results):
-        rest = f", {not_reached} not reached{rest}"
-    return f"{sum(result.passed for result in results)} of {applicable} passed{rest}"
+    applicable_count = sum(result.is_applicable for result in results)
+    remarks = (
+        f", {len(results) - applicable_count} not applicable"
+        if applicable_count < len(results)
+        else ""
+    )
+    if unreached_count := sum(not (result.is_reached or result.failed) for result in results):
+        remarks = f", {unreached_count} not reached{remarks}"
+    return f"{sum(result.passed for result in results)} of {applicable_count} passed{remarks}"
 
 
 def _print_line(line: str) -> None:
@@ -148,10 +152,10 @@ def load_node(name: str) -> NodeType:
     except RaftLabError:
         raise
     except (Exception, SystemExit) as error:  # noqa: BLE001  sys.exit(0) must not look like a pass
-        taken = getattr(sys.modules.get(module), "__file__", None)
-        where = f" (in {taken})" if taken else ""
+        module_file = getattr(sys.modules.get(module), "__file__", None)
+        location = f" (in {module_file})" if module_file else ""
         raise ConfigError(
-            f"--node {name} can't be imported: {type(error).__name__}: {error}{where}"
+            f"--node {name} can't be imported: {type(error).__name__}: {error}{location}"
         ) from None
     if not is_node_type(node):
         raise ConfigError(f"--node {name} must be a subclass of raftcore.nodes.Node, or a Program")
@@ -161,19 +165,24 @@ def load_node(name: str) -> NodeType:
 def _table(results: Sequence[ScenarioResult]) -> Iterator[str]:
     """A line for each part, and for each named scenario that was run or is not applicable."""
     for part in dict.fromkeys(result.part for result in results):
-        own = [result for result in results if result.part == part]
-        not_run = [result for result in own if result.is_applicable and not result.was_run]
-        rest = f"; {len(not_run)} {not_run[0].sentence}" if not_run else ""
-        yield f"{part}: {_score(own)}{rest}"
+        part_results = [result for result in results if result.part == part]
+        skipped_results = [
+            result for result in part_results if result.is_applicable and not result.was_run
+        ]
+        remark = (
+            f"; {len(skipped_results)} {skipped_results[0].sentence}" if skipped_results else ""
+        )
+        yield f"{part}: {_score(part_results)}{remark}"
         if part == RANDOM:
-            yield from _failed_seeds(own)
-        for result in own:
+            yield from _failed_seeds(part_results)
+        for result in part_results:
             if not (result.failed or (result.is_applicable and result.is_reached)):
                 yield f"  {'-':7}{result.name:25}{result.sentence}"
             elif result.was_run and part != RANDOM:
-                like = f" (like {result.like})" if result.like else ""
+                similarity = f" (like {result.like})" if result.like else ""
                 verdict = "ok" if result.passed else "FAILED"
-                yield f"  {verdict:7}{result.name:25}{SCENARIOS[result.name].description}{like}"
+                description = SCENARIOS[result.name].description
+                yield f"  {verdict:7}{result.name:25}{description}{similarity}"
 
 
 def _failed_seeds(results: Sequence[ScenarioResult]) -> Iterator[str]:
@@ -181,37 +190,40 @@ def _failed_seeds(results: Sequence[ScenarioResult]) -> Iterator[str]:
     seeds: dict[str, list[str]] = {}
     for result in results:
         if result.failed:
-            seeds.setdefault(result.like and f" (like {result.like})", []).append(str(result.seed))
-    for like, numbers in seeds.items():
-        yield f"  FAILED with seed{'s' if numbers[1:] else ''} {', '.join(numbers)}{like}"
+            similarity = f" (like {result.like})" if result.like else ""
+            seeds.setdefault(similarity, []).append(str(result.seed))
+    for similarity, numbers in seeds.items():
+        plural = "s" if len(numbers) > 1 else ""
+        yield f"  FAILED with seed{plural} {', '.join(numbers)}{similarity}"
 
 
-def _details(result: ScenarioResult, wanted: argparse.Namespace) -> Iterator[str]:
+def _details(result: ScenarioResult, args: argparse.Namespace) -> Iterator[str]:
     """Save the page of a failure, and say how to see it again."""
-    if found := result.found:
-        page = wanted.pages / f"{result.title}.html"
-        wanted.pages.mkdir(parents=True, exist_ok=True)
+    if finding := result.found:
+        page = args.pages / f"{result.title}.html"
+        args.pages.mkdir(parents=True, exist_ok=True)
         with result.cluster() as cluster:
             viewer("html")(cluster, page)
-        actions = len(found.scenario.actions)
-        shrunk = f", shrunk from {found.actions}" if actions < found.actions else ""
-        yield f"watch it: {page} (actions: {actions}{shrunk})"
-    runs = " --runs 1" if result.part == RANDOM else ""
-    size = "" if wanted.min_size is None else f" --min-size {wanted.min_size}"
-    ignored = "".join(f' --ignore "{name}"' for name in wanted.ignore)
-    yield f"repeat it: --only {result.name} --seed {result.seed}{runs}{size}{ignored}"
+        action_count = len(finding.scenario.actions)
+        shrink_note = f", shrunk from {finding.actions}" if action_count < finding.actions else ""
+        yield f"watch it: {page} (actions: {action_count}{shrink_note})"
+    runs_option = " --runs 1" if result.part == RANDOM else ""
+    size_option = "" if args.min_size is None else f" --min-size {args.min_size}"
+    ignore_options = "".join(f' --ignore "{name}"' for name in args.ignore)
+    options = f"{runs_option}{size_option}{ignore_options}"
+    yield f"repeat it: --only {result.name} --seed {result.seed}{options}"
 
 
 def junit_xml(results: Sequence[ScenarioResult]) -> bytes:
     """One test suite for each part. It has no times, so the same results give the same bytes."""
     root = ET.Element("testsuites")
     for part in dict.fromkeys(result.part for result in results):
-        own = [result for result in results if result.part == part]
-        suite = ET.SubElement(root, "testsuite", name=part, tests=str(len(own)))
-        if left_out := str(own[0].left_out):
+        part_results = [result for result in results if result.part == part]
+        suite = ET.SubElement(root, "testsuite", name=part, tests=str(len(part_results)))
+        if exclusions := str(part_results[0].left_out):
             properties = ET.SubElement(suite, "properties")
-            ET.SubElement(properties, "property", name="exclusions", value=left_out)
-        for result in own:
+            ET.SubElement(properties, "property", name="exclusions", value=exclusions)
+        for result in part_results:
             case = ET.SubElement(suite, "testcase", classname=part, name=result.title)
             if not result.passed:
                 kind = "failure" if result.failed else "skipped"

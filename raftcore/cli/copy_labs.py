@@ -17,11 +17,11 @@ from raftcore.cli.subcommands import Subcommands
 from raftcore.vocabulary.errors import FileError
 
 CHECKSUMS = ".originals.json"
-"""In a copy: the checksum that each file had when it was copied."""
+"""The file in a user's copy that records the checksum of each file when it was copied."""
 
 
 def add_commands(commands: Subcommands) -> None:
-    """Describe the command."""
+    """Add `labs` to the parser."""
     command = commands.add_parser(
         "labs", help="copy the notebooks into a folder, keeping your changes"
     )
@@ -29,12 +29,12 @@ def add_commands(commands: Subcommands) -> None:
     command.add_argument("folder", type=Path, metavar="FOLDER", help="created if it does not exist")
 
 
-def run(wanted: argparse.Namespace) -> int:
+def run(args: argparse.Namespace) -> int:
     """Run the command. Raises FileError and OSError."""
-    if has_originals(wanted.folder):
-        raise FileError(f"{wanted.folder} has the originals; name another folder, such as my-labs")
-    update_copy(wanted.folder)
-    sys.stdout.write(f"Open {wanted.folder / TOUR} in JupyterLab.\n")
+    if has_originals(args.folder):
+        raise FileError(f"{args.folder} has the originals; name another folder, such as my-labs")
+    update_copy(args.folder)
+    sys.stdout.write(f"Open {args.folder / TOUR} in JupyterLab.\n")
     return 0
 
 
@@ -52,34 +52,37 @@ def update_copy(folder: Path) -> None:
         OSError: A file can't be read or written.
     """
     originals = lab_files()
-    before = _read_checksums(folder)
+    old_checksums = _read_checksums(folder)
     checksums = {}
-    copied = 0
+    copy_count = 0
     for name, contents in originals.items():
         file = folder / name
-        latest = _checksum(contents)
-        found = _checksum_of(file)
-        checksums[name] = latest
-        if found == latest:
+        original_checksum = _checksum(contents)
+        user_checksum = _checksum_of(file)
+        checksums[name] = original_checksum
+        if user_checksum == original_checksum:
             continue
-        if found in (None, before.get(name)):
+        if user_checksum in (None, old_checksums.get(name)):
             _write(file, contents)
-            copied += 1
-        elif before.get(name) != latest:
-            checksums[name] = before.get(name, "")
+            copy_count += 1
+        elif old_checksums.get(name) != original_checksum:
+            checksums[name] = old_checksums.get(name, "")
             sys.stdout.write(f"Kept your {file}. To get the newer original, rename your file.\n")
-    for name in before.keys() - originals.keys():
+    for name in old_checksums.keys() - originals.keys():
         file = folder / name
-        if file.resolve().is_relative_to(folder.resolve()) and _checksum_of(file) == before[name]:
+        if (
+            file.resolve().is_relative_to(folder.resolve())
+            and _checksum_of(file) == old_checksums[name]
+        ):
             file.unlink()
-    if checksums != before:
+    if checksums != old_checksums:
         _write(folder / CHECKSUMS, msgspec.json.encode(checksums))
-    news = f" (files copied: {copied})" if copied else ""
-    sys.stdout.write(f"Your labs are in {folder}{news}.\n")
+    count_note = f" (files copied: {copy_count})" if copy_count else ""
+    sys.stdout.write(f"Your labs are in {folder}{count_note}.\n")
 
 
 def _read_checksums(folder: Path) -> dict[str, str]:
-    """Without them, each file that differs from its original counts as changed."""
+    """The recorded checksums. Without any, each file that differs from its original is kept."""
     try:
         return msgspec.json.decode((folder / CHECKSUMS).read_bytes(), type=dict[str, str])
     except (FileNotFoundError, msgspec.DecodeError):
@@ -95,7 +98,7 @@ class _Notebook(msgspec.Struct):
 
 
 def _checksum(contents: bytes) -> str:
-    """Only the cells of a notebook count: JupyterLab changes its metadata just by opening it."""
+    """Hash a file. Of a notebook only the cells count, since opening it changes its metadata."""
     with suppress(ValueError, msgspec.DecodeError):  # another kind of file
         notebook = msgspec.json.decode(contents, type=_Notebook)
         contents = msgspec.json.encode(notebook, order="sorted")

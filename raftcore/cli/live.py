@@ -43,24 +43,24 @@ from raftcore.vocabulary.values import decode_value, encode_value
 if TYPE_CHECKING:
     from raftcore.live.live_cluster import LiveCluster
 
-DONE, FAILED, NO_ANSWER = 0, 1, 3
-"""Exit codes, beside those of `raftcore.cli.main`.
+# Exit codes, besides those of `raftcore.cli.main`.
+DONE = 0
+FAILED = 1
+"""The command was executed, but had no effect or found no value."""
+NO_ANSWER = 3
+"""The command's outcome is unknown."""
 
-FAILED: the command was executed and had no effect or no value.
-
-NO_ANSWER: its outcome is unknown.
-"""
-
-SHORTEST_S, LONGEST_S = 0.001, 1e6
-"""Limits for times on the command line."""
+# Limits for times on the command line.
+SHORTEST_S = 0.001
+LONGEST_S = 1e6
 
 POLL_S = 0.2
 """The time between checks that all servers are running."""
 
 
 def add_commands(commands: Subcommands) -> None:
-    """Describe all commands."""
-    command = _add(commands, "serve", "start a cluster on this machine", _serve)
+    """Add the commands of `raft-lab live` to the parser."""
+    command = _add_command(commands, "serve", "start a cluster on this machine", _serve)
     command.add_argument(
         "--servers",
         type=int,
@@ -82,7 +82,7 @@ def add_commands(commands: Subcommands) -> None:
         help="record all events of a new cluster, for recordings",
     )
     _add_settings(command)
-    command = _add(
+    command = _add_command(
         commands, "create", "prepare a cluster on several machines, with certificates", _create
     )
     command.add_argument(
@@ -96,7 +96,7 @@ def add_commands(commands: Subcommands) -> None:
         help="how many of them are members initially (all)",
     )
     _add_settings(command)
-    command = _add(commands, "server", "start one server of a cluster", _server)
+    command = _add_command(commands, "server", "start one server of a cluster", _server)
     command.add_argument("--id", required=True, metavar="S1", help="its name")
     command.add_argument(
         "--until-eof",
@@ -106,18 +106,18 @@ def add_commands(commands: Subcommands) -> None:
     # the open file in which a LiveCluster passes its rules and nodes
     command.add_argument("--rules-from", type=int, help=argparse.SUPPRESS)
     for name, kind in VERBS.items():
-        command = _add_client(commands, name.lower(), kind.verb.summary, _execute)
+        command = _add_client_command(commands, name.lower(), kind.verb.summary, _execute)
         for field in kind.__struct_fields__:
             if field == "expected":
                 command.add_argument(field, help=f"{ABSENT} for a key without a value")
             elif field != "mode":
                 command.add_argument(field)
         command.set_defaults(kind=kind)
-    command = _add_client(
+    command = _add_client_command(
         commands, "watch", "print the value of a key, and again whenever it changes", _watch
     )
     command.add_argument("key")
-    command = _add_client(
+    command = _add_client_command(
         commands, "bench", "measure how many commands the cluster executes", _bench
     )
     command.add_argument(
@@ -128,7 +128,7 @@ def add_commands(commands: Subcommands) -> None:
         help="number of clients, each sending one command at a time (8)",
     )
     command.add_argument("--seconds", type=_seconds, default=5.0, metavar="S", help="duration (5)")
-    command = _add_client(
+    command = _add_client_command(
         commands, "members", "change which servers have a vote", _change_membership
     )
     command.add_argument(
@@ -149,31 +149,33 @@ def add_commands(commands: Subcommands) -> None:
             "majority can"
         ),
     )
-    _add_client(commands, "status", "print the state of each server", _status)
+    _add_client_command(commands, "status", "print the state of each server", _status)
 
 
-def _add(
+def _add_command(
     commands: Subcommands,
     name: str,
-    what: str,
-    act: Callable[[argparse.Namespace], int],
+    summary: str,
+    run: Callable[[argparse.Namespace], int],
 ) -> argparse.ArgumentParser:
-    command = commands.add_parser(name, help=what, description=f"{what[0].upper()}{what[1:]}.")
-    what_data = "the cluster's data directory, or the Unix socket of a server in it (raft-data)"
-    command.add_argument(
-        "--data", type=_data_directory, default=Path("raft-data"), metavar="DIR", help=what_data
+    command = commands.add_parser(
+        name, help=summary, description=f"{summary[0].upper()}{summary[1:]}."
     )
-    command.set_defaults(run=act)
+    data_help = "the cluster's data directory, or the Unix socket of a server in it (raft-data)"
+    command.add_argument(
+        "--data", type=_data_directory, default=Path("raft-data"), metavar="DIR", help=data_help
+    )
+    command.set_defaults(run=run)
     return command
 
 
-def _add_client(
+def _add_client_command(
     commands: Subcommands,
     name: str,
-    what: str,
-    act: Callable[[argparse.Namespace], int],
+    summary: str,
+    run: Callable[[argparse.Namespace], int],
 ) -> argparse.ArgumentParser:
-    command = _add(commands, name, what, act)
+    command = _add_command(commands, name, summary, run)
     command.add_argument("--json", action="store_true", help="print the result as JSON")
     command.add_argument(
         "--limit",
@@ -186,11 +188,11 @@ def _add_client(
 
 
 def _add_settings(command: argparse.ArgumentParser) -> None:
-    what = (
+    set_help = (
         "a setting for a new cluster, such as heartbeat_ms=20 or election_timeout_ms=150,300; "
         "help(raftcore.Config) explains them all"
     )
-    command.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help=what)
+    command.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help=set_help)
 
 
 def _data_directory(text: str) -> Path:
@@ -206,9 +208,7 @@ def _data_directory(text: str) -> Path:
 
 
 def _config(settings: Sequence[str]) -> Config | None:
-    """The Config of a new cluster with these settings, each NAME=VALUE; None if there are
-    none. Raises ConfigError.
-    """
+    """The Config for these NAME=VALUE settings, or None if there are none. Raises ConfigError."""
     kinds = get_type_hints(Config)
     values = dict[str, Any]()
     for setting in settings:
@@ -242,69 +242,68 @@ def _print_error(sentence: str) -> None:
 # ---- servers
 
 
-def _serve(wanted: argparse.Namespace) -> int:
-    # other commands need neither this nor the checks
+def _serve(args: argparse.Namespace) -> int:
+    # Imported here, since it loads the checks, which the other commands don't need.
     from raftcore.live.live_cluster import LiveCluster  # noqa: PLC0415
 
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    is_new = not (wanted.data / FILE_NAME).exists()
-    trace = bool(wanted.trace) if is_new else wanted.trace  # None: as it is
+    is_new = not (args.data / FILE_NAME).exists()
+    # For an existing cluster, None keeps its setting.
+    trace = bool(args.trace) if is_new else args.trace
     with catch_warnings(record=True) as warnings:
         cluster = LiveCluster(
-            wanted.servers,
-            data=wanted.data,
-            config=_config(wanted.set),
+            args.servers,
+            data=args.data,
+            config=_config(args.set),
             trace=trace,
-            voters=wanted.voters,
+            voters=args.voters,
         )
     with cluster:
         for warning in warnings:
             _print_error(str(warning.message))
         names = ", ".join(filter(cluster.is_running, cluster.server_ids))
         _print(f"Ready: {names}. Their data is in {cluster.data}. Press Ctrl-C to stop.")
-        _print(f"Try: raft-lab live set x 1 --data {shlex.quote(str(wanted.data))}")
+        _print(f"Try: raft-lab live set x 1 --data {shlex.quote(str(args.data))}")
         try:
-            _report_ends(cluster)
+            _report_exits(cluster)
         except KeyboardInterrupt:
             return DONE
     _print_error("all servers have exited")
     return FAILED
 
 
-def _report_ends(cluster: "LiveCluster") -> None:
+def _report_exits(cluster: "LiveCluster") -> None:
     """Report each server that exits, until none is running."""
-    running = [*filter(cluster.is_running, cluster.server_ids)]
-    while running:
+    running_servers = [*filter(cluster.is_running, cluster.server_ids)]
+    while running_servers:
         time.sleep(POLL_S)
-        for server in [server for server in running if not cluster.is_running(server)]:
-            running.remove(server)
+        for server in [server for server in running_servers if not cluster.is_running(server)]:
+            running_servers.remove(server)
             _print_error(f"{server} has exited; {cluster.data / server}.log may say why")
 
 
-def _create(wanted: argparse.Namespace) -> int:
-    if (wanted.data / FILE_NAME).exists():
-        raise ConfigError(f"{wanted.data} already holds a cluster; choose another directory")
+def _create(args: argparse.Namespace) -> int:
+    if (args.data / FILE_NAME).exists():
+        raise ConfigError(f"{args.data} already holds a cluster; choose another directory")
     create_cluster(
-        wanted.data,
-        len(wanted.addresses),
-        _config(wanted.set) or DEFAULTS,
-        addresses=wanted.addresses,
-        voters=wanted.voters,
+        args.data,
+        len(args.addresses),
+        _config(args.set) or DEFAULTS,
+        addresses=args.addresses,
+        voters=args.voters,
     )
-    _print(f"{wanted.data} is ready to be copied to each machine.")
+    _print(f"{args.data} is ready to be copied to each machine.")
     return DONE
 
 
-def _server(wanted: argparse.Namespace) -> int:
+def _server(args: argparse.Namespace) -> int:
     from raftcore.live.server_process import serve  # noqa: PLC0415  clients need no server
 
     output = logging.StreamHandler()
-    output.setFormatter(JsonLines(wanted.id))
+    output.setFormatter(JsonLines(args.id))
     logging.basicConfig(level=logging.INFO, handlers=[output])
     with unattended(), asyncio.Runner(loop_factory=_fastest_loop()) as runner:
-        return runner.run(
-            serve(open_cluster(wanted.data), wanted.id, wanted.until_eof, wanted.rules_from)
-        )
+        return runner.run(serve(open_cluster(args.data), args.id, args.until_eof, args.rules_from))
 
 
 def _fastest_loop() -> Callable[[], asyncio.AbstractEventLoop] | None:
@@ -325,21 +324,21 @@ def _field_text(field: str, word: str) -> str | None:
     return word if field == "key" else parse_shell_value(word)
 
 
-def _execute(wanted: argparse.Namespace) -> int:
-    names = [name for name in wanted.kind.__struct_fields__ if name != "mode"]
-    fields = [_field_text(name, getattr(wanted, name)) for name in names]
-    return asyncio.run(_ask(wanted, wanted.kind(*fields)))
+def _execute(args: argparse.Namespace) -> int:
+    names = [name for name in args.kind.__struct_fields__ if name != "mode"]
+    fields = [_field_text(name, getattr(args, name)) for name in names]
+    return asyncio.run(_ask(args, args.kind(*fields)))
 
 
-async def _ask(wanted: argparse.Namespace, command: Command) -> int:
-    async with LiveClient(wanted.data, limit_ms=wanted.limit * 1_000) as client:
+async def _ask(args: argparse.Namespace, command: Command) -> int:
+    async with LiveClient(args.data, limit_ms=args.limit * 1_000) as client:
         try:
             answer = await execute(client, command)
-        except OSError as error:  # of its recording
+        except OSError as error:  # the client could not write its recording
             _print_error(f"{error}{_unknown_effect(command)}")
             return NO_ANSWER
         servers = await client.status() if answer.ok is None else {}
-    if wanted.json:
+    if args.json:
         value = value_or_default(answer.value, None)
         _print(
             json.dumps({"ok": answer.ok, "value": value, "index": answer.index}, ensure_ascii=False)
@@ -347,7 +346,7 @@ async def _ask(wanted: argparse.Namespace, command: Command) -> int:
     if answer.ok is None:
         _print_error(_no_answer(command, servers))
         return NO_ANSWER
-    return _print_answer(answer, wanted.json)
+    return _print_answer(answer, args.json)
 
 
 def _print_answer(answer: Completed, as_json: bool) -> int:
@@ -384,13 +383,13 @@ def _unknown_effect(command: Command) -> str:
 
 
 def _why_no_answer(servers: Mapping[ServerId, Status | None]) -> str:
-    known = [status.configuration.all_voters for status in servers.values() if status]
-    voters = max(known, key=len, default=()) or tuple(servers)
-    running = [server for server in voters if servers.get(server)]
+    voter_lists = [status.configuration.all_voters for status in servers.values() if status]
+    voters = max(voter_lists, key=len, default=()) or tuple(servers)
+    reachable_voters = [server for server in voters if servers.get(server)]
     majority = len(voters) // 2 + 1
-    if len(running) < majority:
+    if len(reachable_voters) < majority:
         return (
-            f"only {len(running)} of {len(voters)} servers can be reached, "
+            f"only {len(reachable_voters)} of {len(voters)} servers can be reached, "
             f"and a leader needs {majority}"
         )
     return "no server answered in time" if _has_leader(servers) else "there is no leader now"
@@ -400,68 +399,66 @@ def _has_leader(servers: Mapping[ServerId, Status | None]) -> bool:
     return any(status and status.role is Role.LEADER for status in servers.values())
 
 
-def _watch(wanted: argparse.Namespace) -> int:
-    return asyncio.run(_print_values(wanted))
+def _watch(args: argparse.Namespace) -> int:
+    return asyncio.run(_print_values(args))
 
 
-async def _print_values(wanted: argparse.Namespace) -> int:
+async def _print_values(args: argparse.Namespace) -> int:
     absent = object()
-    async with LiveClient(wanted.data, limit_ms=wanted.limit * 1_000) as client:
+    async with LiveClient(args.data, limit_ms=args.limit * 1_000) as client:
         try:
-            async with asyncio.timeout(wanted.limit) as limit:
-                async for value in client.watch(wanted.key, _print_error, default=absent):
+            async with asyncio.timeout(args.limit) as limit:
+                async for value in client.watch(args.key, _print_error, default=absent):
                     limit.reschedule(None)
                     text = None if value is absent else encode_value(value)
-                    if wanted.json:
-                        change = {"key": wanted.key, "value": None if value is absent else value}
+                    if args.json:
+                        change = {"key": args.key, "value": None if value is absent else value}
                         _print(json.dumps(change, ensure_ascii=False))
                     else:
                         _print(text if text is not None else "(no value)")
         except TimeoutError:
-            _print_error(_no_answer(Get(wanted.key), await client.status()))
+            _print_error(_no_answer(Get(args.key), await client.status()))
             return NO_ANSWER
     return DONE
 
 
-def _bench(wanted: argparse.Namespace) -> int:
-    if wanted.clients < 1:
-        raise ConfigError(f"a measurement needs at least one client, not {wanted.clients}")
+def _bench(args: argparse.Namespace) -> int:
+    if args.clients < 1:
+        raise ConfigError(f"a measurement needs at least one client, not {args.clients}")
     from raftcore.live.benchmark import measure  # noqa: PLC0415  statistics take long to import
 
-    measured = asyncio.run(
-        measure(wanted.data, wanted.clients, wanted.seconds, wanted.limit * 1_000)
-    )
-    _print(msgspec.json.encode(measured).decode() if wanted.json else str(measured))
-    return FAILED if measured.unanswered else DONE
+    measurement = asyncio.run(measure(args.data, args.clients, args.seconds, args.limit * 1_000))
+    _print(msgspec.json.encode(measurement).decode() if args.json else str(measurement))
+    return FAILED if measurement.unanswered else DONE
 
 
-def _change_membership(wanted: argparse.Namespace) -> int:
+def _change_membership(args: argparse.Namespace) -> int:
     # "S1 S2 S2" for "S1 S2 S3" would remove S3
-    for names in (wanted.voters, wanted.learners):
-        if twice := [name for name in names if names.count(name) > 1]:
+    for names in (args.voters, args.learners):
+        if duplicates := [name for name in names if names.count(name) > 1]:
             raise ConfigError(
-                f"{twice[0]} is named twice, so another server may be missing; name each once"
+                f"{duplicates[0]} is named twice, so another server may be missing; name each once"
             )
     try:
-        why_not = asyncio.run(_members(wanted))
+        uncertainty = asyncio.run(_request_membership(args))
     except ControlError as refusal:
         _print_error(str(refusal))
         return FAILED
-    if why_not:
-        _print_error(why_not)
+    if uncertainty:
+        _print_error(uncertainty)
         return NO_ANSWER
-    _status(wanted)
+    _status(args)
     return DONE  # even if a leader that removed itself has no successor yet
 
 
-async def _members(wanted: argparse.Namespace) -> str:
+async def _request_membership(args: argparse.Namespace) -> str:
     """Change the membership. Returns why its outcome is unknown, or ""."""
     # the client's own limit is later, so that the exit code does not depend on which comes first
-    async with LiveClient(wanted.data, limit_ms=(wanted.limit + 1) * 1_000) as client:
+    async with LiveClient(args.data, limit_ms=(args.limit + 1) * 1_000) as client:
         try:
             await asyncio.wait_for(
-                client.change_membership(wanted.voters, wanted.learners, force=wanted.force),
-                wanted.limit,
+                client.change_membership(args.voters, args.learners, force=args.force),
+                args.limit,
             )
         except UnknownOutcomeError as error:
             return str(error)
@@ -474,17 +471,18 @@ async def _members(wanted: argparse.Namespace) -> str:
     return ""
 
 
-def _status(wanted: argparse.Namespace) -> int:
-    servers = asyncio.run(_ask_status(wanted.data))
-    if wanted.json:
-        described = {
+def _status(args: argparse.Namespace) -> int:
+    servers = asyncio.run(_ask_status(args.data))
+    if args.json:
+        status_fields = {
             name: status and asdict(status) | {"configuration": asdict(status.configuration)}
             for name, status in servers.items()
         }
-        _print(msgspec.json.encode(described).decode())
+        _print(msgspec.json.encode(status_fields).decode())
     else:
         _print(
-            f"{'server':8}{'role':11}{'member':9}{'term':>6}{'log':>11}{'committed':>11}{'applied':>11}{'process':>11}"
+            f"{'server':8}{'role':11}{'member':9}{'term':>6}"
+            f"{'log':>11}{'committed':>11}{'applied':>11}{'process':>11}"
         )
         for server, status in servers.items():
             _print(f"{server:8}{_status_line(status)}")
@@ -496,7 +494,7 @@ async def _ask_status(data: Path) -> dict[ServerId, Status | None]:
         return await client.status()
 
 
-def _member(status: Status) -> str:
+def _membership_text(status: Status) -> str:
     """What the server is in its own configuration."""
     if status.server in status.configuration.all_voters:
         return "voter"
@@ -507,6 +505,5 @@ def _status_line(status: Status | None) -> str:
     if status is None:
         return "does not answer"
     numbers = (status.last_index, status.commit_index, status.applied_index, status.process_id)
-    return f"{status.role.value:11}{_member(status):9}{status.term:>6}" + "".join(
-        f"{number:>11}" for number in numbers
-    )
+    number_cells = "".join(f"{number:>11}" for number in numbers)
+    return f"{status.role.value:11}{_membership_text(status):9}{status.term:>6}{number_cells}"

@@ -35,10 +35,12 @@ LIVE_COMMANDS = (
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a command and return its exit code: 2 after invalid input or a file that can't be read or
-    written, and 130 after an interrupt.
+    """Run a command and return its exit code.
+
+    The code is 2 after invalid input or a file that can't be read or written, and 130 after an
+    interrupt.
     """
-    # on Windows, a file or a pipe can't hold every student's name
+    # On Windows, the encoding of a file or a pipe may lack the letters of a student's name.
     if isinstance(sys.stdout, TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
     try:
@@ -62,14 +64,15 @@ def _run(words: Sequence[str]) -> int:
         words = words[1:] or ["--help"]
     else:
         parser = _lab_parser(words[0])
-    parsed, others = parser.parse_known_args(words)
-    if "other_arguments" in parsed:
-        parsed.other_arguments = others
-    elif others:
+    args, unknown_words = parser.parse_known_args(words)
+    if "other_arguments" in args:
+        args.other_arguments = unknown_words
+    elif unknown_words:
         parser.error(
-            f"unrecognized arguments: {' '.join(others)}; see {parser.prog} {words[0]} --help"
+            f"unrecognized arguments: {' '.join(unknown_words)}; "
+            f"see {parser.prog} {words[0]} --help"
         )
-    exit_code: int = parsed.run(parsed)
+    exit_code: int = args.run(args)
     return exit_code
 
 
@@ -83,9 +86,9 @@ def _lab_parser(command: str) -> argparse.ArgumentParser:
     )
     parser.add_argument("--version", action="version", version=f"raft-lab {__version__}")
     commands = parser.add_subparsers(title="commands", required=True, metavar="COMMAND")
-    installed = [module for module in COMMANDS if find_spec(module)]  # some are optional
-    with_command = [module for module in installed if command in COMMANDS[module]]
-    for module in with_command or installed:
+    installed_modules = [module for module in COMMANDS if find_spec(module)]  # some are optional
+    matching_modules = [module for module in installed_modules if command in COMMANDS[module]]
+    for module in matching_modules or installed_modules:
         import_module(module).add_commands(commands)
     commands.add_parser("live", help="run servers as real processes, and send them commands")
     return parser

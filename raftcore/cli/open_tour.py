@@ -17,13 +17,13 @@ from raftcore.cli.subcommands import Subcommands
 from raftcore.vocabulary.errors import ConfigError, FileError
 
 WORKSPACE = Path(__file__).with_name("jupyterlab_workspace.json")
-"""It has the file browser closed, which leaves more room for the lab."""
+"""JupyterLab's initial layout. The file browser is closed, which leaves more room for the lab."""
 
 NO_NEWS = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements": True}}
 
 
 def add_commands(commands: Subcommands) -> None:
-    """Describe the command."""
+    """Add `open` to the parser."""
     # FOLDER is not declared, since argparse would take the value of an unknown option for it.
     command = commands.add_parser(
         "open",
@@ -42,37 +42,36 @@ def add_commands(commands: Subcommands) -> None:
     command.add_argument("--no-browser", action="store_true", help="only print the address")
 
 
-def run(wanted: argparse.Namespace) -> int:
+def run(args: argparse.Namespace) -> int:
     """Run JupyterLab until it is stopped. Raises ConfigError and FileError."""
-    options = list(wanted.other_arguments)
-    names_folder = options and not options[0].startswith("-")
-    folder = (Path(options.pop(0)) if names_folder else _default_folder()).resolve()
+    options = list(args.other_arguments)
+    has_folder_argument = options and not options[0].startswith("-")
+    folder = (Path(options.pop(0)) if has_folder_argument else _default_folder()).resolve()
     _refuse_other_folders(options)
-    if wanted.port is not None:
-        if not 0 <= wanted.port < 2**16:
-            raise ConfigError(f"--port must be between 0 and 65535, not {wanted.port}")
-        options.append(f"--port={wanted.port}")
+    if args.port is not None:
+        if not 0 <= args.port < 2**16:
+            raise ConfigError(f"--port must be between 0 and 65535, not {args.port}")
+        options.append(f"--port={args.port}")
     if has_originals(folder):
         sys.stdout.write(f"You are editing the originals in {folder}.\n")
     else:
-        _fill(folder)
-    browser = _has_screen() and not wanted.no_browser
-    sys.stdout.write(
-        f"{'The tour opens in your browser. If it does not, open' if browser else 'Open'} "
-        "the address shown below. Press Ctrl-C twice to stop.\n"
-    )
+        _update_labs(folder)
+    opens_browser = _has_screen() and not args.no_browser
+    opening = "The tour opens in your browser. If it does not, open" if opens_browser else "Open"
+    sys.stdout.write(f"{opening} the address shown below. Press Ctrl-C twice to stop.\n")
     sys.stdout.flush()
     # Like `jupyter lab`, show the current folder, unless the labs are somewhere else.
     root = folder.parent if folder.parent == Path.cwd().resolve() else folder
-    options += [] if browser else ["--no-browser"]
+    if not opens_browser:
+        options.append("--no-browser")
     _run_jupyterlab(root, (folder / TOUR).relative_to(root), options)
     return 0
 
 
 def _refuse_other_folders(options: list[str]) -> None:
-    """JupyterLab would show such a folder, and would not find the tour there."""
-    for before, word in pairwise(["", *options]):
-        may_be_value = before.startswith("-") and "=" not in before
+    """Refuse a folder among the options: JupyterLab would open it, and not find the tour there."""
+    for previous_word, word in pairwise(["", *options]):
+        may_be_value = previous_word.startswith("-") and "=" not in previous_word
         if _setting(word) == "root_dir" or not (word.startswith("-") or may_be_value):
             raise ConfigError(
                 f"{word} can't be used here; name the folder first: raft-lab open FOLDER [options]"
@@ -84,7 +83,7 @@ def _default_folder() -> Path:
     return folder.with_name("my-labs") if has_originals(folder) else folder
 
 
-def _fill(folder: Path) -> None:
+def _update_labs(folder: Path) -> None:
     """Update the copy, unless the folder is used for something else."""
     advice = "name another folder: raft-lab open FOLDER"
     if any(folder.glob("[!.]*")) and not any((folder / name).exists() for name in lab_files()):
@@ -96,13 +95,13 @@ def _fill(folder: Path) -> None:
 
 
 def _has_screen() -> bool:
-    """Without one, a browser for the terminal might start and hide the address."""
+    """Whether a graphical browser can start. A terminal browser would hide the address."""
     variables = "DISPLAY", "WAYLAND_DISPLAY", "BROWSER"
     return any(map(os.environ.get, variables)) or sys.platform != "linux"
 
 
 def _run_jupyterlab(root: Path, notebook: Path, options: list[str]) -> None:
-    """Run it in this process, so that it handles Ctrl-C itself.
+    """Run JupyterLab in this process, so that it handles Ctrl-C itself.
 
     Its settings are in a temporary folder, so the user's own stay as they are.
     """
@@ -111,8 +110,8 @@ def _run_jupyterlab(root: Path, notebook: Path, options: list[str]) -> None:
     with TemporaryDirectory(prefix="raft-lab-", ignore_cleanup_errors=True) as settings:
         _write_settings(Path(settings))
         scripts = sysconfig.get_path("scripts")
-        first = {"JUPYTER_PATH": settings, "JUPYTER_CONFIG_PATH": settings, "PATH": scripts}
-        for variable, folder in first.items():
+        path_prefixes = {"JUPYTER_PATH": settings, "JUPYTER_CONFIG_PATH": settings, "PATH": scripts}
+        for variable, folder in path_prefixes.items():
             os.environ[variable] = os.pathsep.join(filter(None, [folder, os.environ.get(variable)]))
         defaults = [
             "--ip=127.0.0.1",
@@ -125,9 +124,9 @@ def _run_jupyterlab(root: Path, notebook: Path, options: list[str]) -> None:
         if os.name == "posix":
             terminals = {"shell_command": _shell_command(Path(settings), scripts)}
             defaults.append(f"--ServerApp.terminado_settings={terminals}")
-        given = set(map(_setting, options))  # Jupyter refuses two values for one setting
+        user_settings = set(map(_setting, options))  # Jupyter refuses two values for one setting
         server = LabApp.initialize_server(
-            [*(option for option in defaults if _setting(option) not in given), *options]
+            [*(option for option in defaults if _setting(option) not in user_settings), *options]
         )
         # At this log level, Jupyter prints its address only with a token that it has made.
         if not (server.identity_provider.token and server.identity_provider.token_generated):
@@ -155,16 +154,19 @@ def _write_settings(settings: Path) -> None:
 def _shell_command(settings: Path, scripts: str) -> list[str]:
     """The user's shell, with `scripts` first on its PATH.
 
-    Their startup file runs before that, since conda and pyenv put their own Python first there.
+    The user's startup file runs before we set PATH, since conda and pyenv use that file to put
+    their own Python first.
     """
     shell = os.environ.get("SHELL") or "sh"
-    lab_first = f'export PATH={shlex.quote(scripts)}:"$PATH"\n'
+    export_path = f'export PATH={shlex.quote(scripts)}:"$PATH"\n'
     if Path(shell).name == "bash":
-        (settings / "bashrc").write_text(f"[ -f ~/.bashrc ] && . ~/.bashrc\n{lab_first}", "utf-8")
+        (settings / "bashrc").write_text(f"[ -f ~/.bashrc ] && . ~/.bashrc\n{export_path}", "utf-8")
         return [shell, "--rcfile", str(settings / "bashrc")]
     if Path(shell).name == "zsh":
-        own = shlex.quote(os.environ.get("ZDOTDIR", str(Path.home())))
+        user_zdotdir = shlex.quote(os.environ.get("ZDOTDIR", str(Path.home())))
         startup = "for f in .zshenv .zshrc; do [ -f $ZDOTDIR/$f ] && . $ZDOTDIR/$f; done"
-        (settings / ".zshrc").write_text(f"ZDOTDIR={own}\n{startup}\n{lab_first}", "utf-8")
+        (settings / ".zshrc").write_text(
+            f"ZDOTDIR={user_zdotdir}\n{startup}\n{export_path}", "utf-8"
+        )
         return ["env", f"ZDOTDIR={settings}", shell]
     return [shell]

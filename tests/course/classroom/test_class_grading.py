@@ -69,7 +69,7 @@ def test_an_interrupt_loses_no_points(capsys: pytest.CaptureFixture[str]) -> Non
         raise KeyboardInterrupt
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(classroom, "_said", interrupt)
+        patch.setattr(classroom, "_describe_mark", interrupt)
         assert main(GRADE) == 130
     assert (main(GRADE), totals()) == (0, ["1", "1", "1"])
     assert "of which 0 were" not in capsys.readouterr().out

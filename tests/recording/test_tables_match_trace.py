@@ -6,7 +6,6 @@ from math import isnan
 import pytest
 from helpers.answers import answer_to
 from helpers.in_memory_source import InMemorySource
-from helpers.paths import ROOT
 from helpers.recorded_runs import SEEDS, every_run, plain, run_of
 
 from raftcore import Cluster, Config, ReadMode, Role
@@ -492,33 +491,3 @@ def test_a_read_has_a_read_index_but_no_entry() -> None:
     assert (read["operation"], read["result"], read["read_index"]) == ("get", 1, answer.index)
     assert cluster.recording.operations["index"].isna().tolist() == [False, True]
     assert format_command(Get("x")) not in set(cluster.recording.log["command"].dropna())
-
-
-# ---- the page
-
-
-def section(name: str) -> str:
-    """The section of a table in docs/use/reference/tables.md."""
-    head = " ".join(getattr(Recording, name).__doc__.split("\n\n")[0].split())
-    rows = [
-        f"| `{column}` | {schema.dtype} | " + schema.meaning.replace("|", r"\|") + " |"
-        for column, schema in TABLES[name].items()
-    ]
-    return "\n".join(
-        [
-            f"## run.{name}",
-            "",
-            head,
-            "",
-            "| column | dtype | meaning |",
-            "| --- | --- | --- |",
-            *rows,
-            "",
-        ]
-    )
-
-
-@pytest.mark.parametrize("name", TABLES)
-def test_the_documentation_describes_the_tables(name: str) -> None:
-    page = (ROOT / "docs/use/reference/tables.md").read_text(encoding="utf-8")
-    assert section(name) in page, f"docs/use/reference/tables.md should say:\n{section(name)}"

@@ -1,15 +1,15 @@
 """Checks of runs, by the kind of property.
 
 - Safety: `invariants` over the events of a trace, and `state_invariants` over the servers' internal
-  states. `Monitor` checks the first during a run, and `check_trace` a recorded run (monitor.py).
+  states. `Monitor` checks the `invariants` during a run, and `check_trace` does so afterwards.
 - Liveness: `liveness`, whether a leader, agreement and answers come in time.
 - Client histories: `linearizability`.
 - Test quality: `coverage`, the situations that a run has reached, and `vacuity`, the properties
   that it has exercised.
 - `needs` says which checks and situations are possible if a Raft reports only some facts.
 
-It also exports the functions that say why an entry is not committed, whether it can still be lost,
-why there is no leader, and who can win an election.
+This package also exports the functions that say why an entry is not committed, whether it can still
+be lost, why there is no leader, and who can win an election.
 
 Only some of these names are stable; the others are provisional, and may change in a minor
 release. docs/use/reference/stability.md lists the stable ones.

@@ -1,4 +1,4 @@
-"""The kinds of failures in which a run makes no progress or sends too much, and their causes.
+"""Names of the failures in which a run makes no progress or sends too much, and their causes.
 
 Only a `NodeDiagnosis` (user_code/node_plugin.py) finds causes. Reports and views show them.
 """
@@ -17,10 +17,11 @@ TOO_MANY_MESSAGES = "Too many messages"
 TOO_MANY_BYTES = "Too many bytes"
 
 STUCK = NO_LEADER, NO_ANSWER, NOT_APPLIED, CONVERGENCE, ANSWERED
+"""The failures in which a run has stopped making progress."""
 
 
 class Cause(Struct, frozen=True):
-    """What probably led to a failure, or else what was observed before it.
+    """The probable cause of a failure or, if none is known, an observation made before it.
 
     Attributes:
         at_ms: The time of the step that caused it. Without such a step, the time of a stuck run's
@@ -47,7 +48,11 @@ class Cause(Struct, frozen=True):
 
 
 class Diagnosis(Struct, frozen=True):
-    """Why a run has failed. cause: None if the violation says all that is known."""
+    """A violation together with its cause.
+
+    Attributes:
+        cause: None if nothing is known beyond what the violation says.
+    """
 
     violation: Violation
     cause: Cause | None

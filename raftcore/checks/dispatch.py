@@ -15,7 +15,7 @@ Method = TypeVar("Method", bound=Callable[..., Violation | None])
 
 
 _EVENT_TYPES: dict[Callable[..., object], tuple[type, ...]] = {}
-"""The arguments of `on`, by the method that it has marked."""
+"""Maps each method that is decorated with `on` to the event types that it handles."""
 
 
 def on(*event_types: type) -> Callable[[Method], Method]:
@@ -34,7 +34,7 @@ def on(*event_types: type) -> Callable[[Method], Method]:
 
 
 def handlers_of(subject: object) -> Iterator[tuple[type, Handler]]:
-    """The event types that an object handles, with their methods, in the order of definition."""
+    """Yield each event type that an object handles with its handler, in definition order."""
     for name, method in vars(type(subject)).items():
         if callable(method):
             for event_type in _EVENT_TYPES.get(method, ()):

@@ -14,15 +14,16 @@ NO_POSITION = -1
 """Used in place of a position in the trace if there is none or it is unknown."""
 
 
-def is_same_entry(one: Entry, other: Entry) -> bool:
+def is_same_entry(first: Entry, second: Entry) -> bool:
     """Whether two entries are equal in the paper's sense: same term and same command (§5.3).
 
-    Their sessions and times matter only through what the state machine does with them.
+    Session fields and timestamps are ignored; they matter only if they change an entry's effect.
     """
-    return one.term == other.term and one.command == other.command
+    return first.term == second.term and first.command == second.command
 
 
-# with gc=False, releasing a long log would exhaust the stack: each entry releases the one before it
+# Don't set gc=False here. Each node frees its parent, so freeing a long log would then overflow the
+# stack.
 class EntryNode(Struct, frozen=True, eq=False):
     """An entry at its place in a log.
 
@@ -30,7 +31,7 @@ class EntryNode(Struct, frozen=True, eq=False):
         parent: The entry before it; None for the root, or if that entry is unknown.
         at: The trace position at which it was first appended.
         server: The server that first appended it.
-        latest_configuration: The latest configuration up to this entry, after its index.
+        latest_configuration: The index and value of the last configuration up to this entry.
     """
 
     index: Index
@@ -46,10 +47,10 @@ class EntryNode(Struct, frozen=True, eq=False):
 
     def may_contain(self, other: "EntryNode") -> bool:
         """Whether the log that ends here contains the other entry; True if that is unknown."""
-        here: EntryNode | None = self
-        while here is not None and here.index > other.index:
-            here = here.parent
-        return here is None or here is other
+        ancestor: EntryNode | None = self
+        while ancestor is not None and ancestor.index > other.index:
+            ancestor = ancestor.parent
+        return ancestor is None or ancestor is other
 
 
 class EntryTree:
@@ -57,7 +58,8 @@ class EntryTree:
 
     Attributes:
         root: The parent of every first entry, with index 0 and term 0.
-        variants: A node's entry by server, once one has appended it with another session or time.
+        variants: For each node whose copies differ in their session fields or timestamps, the
+            copy that each server has appended since the first difference.
     """
 
     __slots__ = ("_latest", "_older", "root", "variants")
@@ -76,22 +78,20 @@ class EntryTree:
 
     def find(self, parent: EntryNode, entry: Entry) -> EntryNode | None:
         """The node of this entry after `parent`, if there is one."""
-        found = self._latest.get(parent.index + 1)
-        while found is not None:
-            if found.parent is parent and (
-                found.entry is entry or is_same_entry(found.entry, entry)
-            ):
-                return found
-            found = self._older.get(found)
+        node = self._latest.get(parent.index + 1)
+        while node is not None:
+            if node.parent is parent and (node.entry is entry or is_same_entry(node.entry, entry)):
+                return node
+            node = self._older.get(node)
         return None
 
     def insert(self, parent: EntryNode, entry: Entry, at: int, server: ServerId) -> EntryNode:
         """The node of this entry after `parent`; a new one if there is none."""
-        found = self.find(parent, entry)
-        if found is not None:
-            if found in self.variants or found.entry != entry:
-                self.variants.setdefault(found, {})[server] = entry
-            return found
+        existing_node = self.find(parent, entry)
+        if existing_node is not None:
+            if existing_node in self.variants or existing_node.entry != entry:
+                self.variants.setdefault(existing_node, {})[server] = entry
+            return existing_node
         index = parent.index + 1
         command = entry.command
         latest_configuration = parent.latest_configuration
@@ -111,18 +111,18 @@ class EntryTree:
         return other
 
     def remove(self, node: EntryNode) -> None:
-        """Remove an entry that no server has any more and no other server knew."""
-        newer = None
-        here = self._latest.get(node.index)
-        while here is not None and here is not node:
-            newer = here
-            here = self._older.get(here)
-        if here is None:
+        """Remove the node of an entry that is no longer in any server's log."""
+        newer_node = None
+        cursor = self._latest.get(node.index)
+        while cursor is not None and cursor is not node:
+            newer_node = cursor
+            cursor = self._older.get(cursor)
+        if cursor is None:
             return
-        older = self._older.pop(node, None)
-        if newer is not None:
-            self._older[newer] = older
-        elif older is not None:
-            self._latest[node.index] = older
+        older_node = self._older.pop(node, None)
+        if newer_node is not None:
+            self._older[newer_node] = older_node
+        elif older_node is not None:
+            self._latest[node.index] = older_node
         else:
             del self._latest[node.index]

@@ -1,7 +1,7 @@
-"""How sentences name entries, keys, values and times.
+"""Formats entries, keys, values and times for the sentences that describe violations.
 
-A sentence that compares two things gets both from a `contrast` function, so that they never look
-the same.
+Shortening can make two different values look the same. The `contrast` functions shorten a pair so
+that the difference stays visible.
 """
 
 from raftcore.statemachine.display_text import excerpts, key_text, value_text, whole_command_text
@@ -19,7 +19,7 @@ def shorten(text: str, limit: int = MAX_LENGTH) -> str:
 
 
 def describe_value(value: str | None, limit: int | None = MAX_LENGTH) -> str:
-    """A value in a sentence; "nothing" for None."""
+    """Format a value for use in a sentence. None becomes "nothing"."""
     return "nothing" if value is None else value_text(value, limit)
 
 
@@ -33,36 +33,36 @@ def describe_entry(entry: Entry) -> str:
     return shorten(whole_command_text(command), MAX_LENGTH + len(key))
 
 
-def contrast(one: str | None, other: str | None) -> tuple[str, str]:
-    """Two values in short, with their first difference.
+def contrast(left: str | None, right: str | None) -> tuple[str, str]:
+    """Format two values briefly, keeping their first difference visible.
 
     >>> contrast("nothing", None), contrast("a", "a ")
     (('"nothing"', 'nothing'), ('a', '"a "'))
     """
-    return _contrast_texts(describe_value(one, None), describe_value(other, None))
+    return _contrast_texts(describe_value(left, None), describe_value(right, None))
 
 
-def contrast_keys(one: str, other: str) -> tuple[str, str]:
-    """Two keys in short, with their first difference."""
-    return _contrast_texts(key_text(one, None), key_text(other, None))
+def contrast_keys(left: str, right: str) -> tuple[str, str]:
+    """Format two keys briefly, keeping their first difference visible."""
+    return _contrast_texts(key_text(left, None), key_text(right, None))
 
 
-def _contrast_texts(one: str, other: str) -> tuple[str, str]:
-    first, second = excerpts((one, other), MAX_LENGTH - 1)
-    return shorten(first), shorten(second)
+def _contrast_texts(left: str, right: str) -> tuple[str, str]:
+    left_text, right_text = excerpts((left, right), MAX_LENGTH - 1)
+    return shorten(left_text), shorten(right_text)
 
 
-def contrast_entries(one: Entry, other: Entry) -> tuple[str, str]:
-    """Two entries by their commands, and by their terms where the commands are the same."""
-    first = describe_entry(one)
-    second = describe_entry(other)
-    if isinstance(one.command, Command) and isinstance(other.command, Command):
-        first, second = _contrast_texts(
-            whole_command_text(one.command), whole_command_text(other.command)
+def contrast_entries(left: Entry, right: Entry) -> tuple[str, str]:
+    """Describe two entries by their commands, adding the terms if the commands look the same."""
+    left_text = describe_entry(left)
+    right_text = describe_entry(right)
+    if isinstance(left.command, Command) and isinstance(right.command, Command):
+        left_text, right_text = _contrast_texts(
+            whole_command_text(left.command), whole_command_text(right.command)
         )
-    if first == second and one.term != other.term:
-        return f"{first} of term {one.term}", f"{second} of term {other.term}"
-    return first, second
+    if left_text == right_text and left.term != right.term:
+        return f"{left_text} of term {left.term}", f"{right_text} of term {right.term}"
+    return left_text, right_text
 
 
 def contrast_times(*times_ms: float) -> list[str]:

@@ -2,7 +2,7 @@
 
 A lease relies on clocks that drift by at most `Config.max_clock_drift`, and on servers that wait
 for an election timeout after they heard from a leader. A fault injector or a user can violate both.
-All checks ask this class, so they agree on every run.
+All checks use LeasePolicy, so they agree on which reads are exempt.
 """
 
 from collections.abc import Iterable
@@ -27,7 +27,7 @@ class LeasePolicy:
     guaranteed again once every lease that was granted until then has expired by the slowest clock.
 
     Attributes:
-        violated_because: Why leases were last not guaranteed; "" if they always were.
+        violated_because: The latest reason why leases were not guaranteed, or "".
         timer_set_ms: When each server last set its timer.
     """
 
@@ -68,7 +68,7 @@ class LeasePolicy:
                 self._force_timeout(server, event.at_ms, remaining_ms)
 
     def held_since(self, since_ms: float) -> bool:
-        """Whether leases have been guaranteed from then until the latest event."""
+        """Whether leases have been guaranteed from `since_ms` until the latest event."""
         return self._violated_until_ms <= since_ms
 
     def is_exempt(self, command: Command, sent_ms: float) -> bool:
@@ -77,6 +77,7 @@ class LeasePolicy:
 
     @property
     def _lease_ms(self) -> float:
+        """The longest that a lease can last in simulated time, which is on the slowest clock."""
         return self._min_timeout_ms / (1 + self._drift) / self._slowest_rate
 
     def _change_timeouts(self, min_timeout_ms: float, now_ms: float) -> None:
@@ -85,31 +86,31 @@ class LeasePolicy:
         self._min_timeout_ms = min_timeout_ms
 
     def _rescale(self, now_ms: float, factor: float) -> None:
-        """The leases that were granted so far now last `factor` times as long."""
+        """Multiply the remaining time in which leases are not guaranteed by `factor`."""
         if now_ms < self._violated_until_ms:
             self._violated_until_ms = now_ms + (self._violated_until_ms - now_ms) * factor
 
     def _change_rate(self, server: ServerId, rate: float, now_ms: float) -> None:
-        before = self._slowest_rate
+        old_slowest_rate = self._slowest_rate
         self._rates[server] = rate
-        slow = min(self._rates, key=self._rates.__getitem__)
-        fast = max(self._rates, key=self._rates.__getitem__)
-        self._slowest_rate = self._rates[slow]
-        fastest_rate = self._rates[fast]
+        slowest_server = min(self._rates, key=self._rates.__getitem__)
+        fastest_server = max(self._rates, key=self._rates.__getitem__)
+        self._slowest_rate = self._rates[slowest_server]
+        fastest_rate = self._rates[fastest_server]
         if fastest_rate > (1 + self._drift) * self._slowest_rate:
             self.violated_because = (
-                f"the clock of {slow} ran at rate {self._slowest_rate:g} and the clock of {fast} "
-                f"at rate {fastest_rate:g}, which differ by more than "
-                f"max_clock_drift={self._drift:g}"
+                f"the clock of {slowest_server} ran at rate {self._slowest_rate:g} "
+                f"and the clock of {fastest_server} at rate {fastest_rate:g}, "
+                f"which differ by more than max_clock_drift={self._drift:g}"
             )
             self._violated_until_ms = inf
         elif self._violated_until_ms == inf:
             self._violated_until_ms = now_ms + self._lease_ms
         else:
-            self._rescale(now_ms, before / self._slowest_rate)
+            self._rescale(now_ms, old_slowest_rate / self._slowest_rate)
 
     def _force_timeout(self, server: ServerId, now_ms: float, remaining_ms: float = 0.0) -> None:
-        """Make an election timer run out after `remaining_ms`.
+        """Record that a server's election timer is forced to run out after `remaining_ms`.
 
         Leases that are granted from now on start a new timeout, so they are safe.
         """

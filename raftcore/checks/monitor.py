@@ -22,7 +22,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event, MessageSent
 
 MAX_VIOLATIONS_PER_PROPERTY = 5
-"""A faulty server often violates the same property again and again."""
+"""Limits the violations that are kept, since a faulty server often repeats its mistake."""
 
 DEFAULTS = Config()
 
@@ -31,8 +31,8 @@ class Monitor:
     """Checks a run event by event, from its start with the servers `server_ids`.
 
     Attributes:
-        violations: The first few of each property, in order of detection. Of those that one event
-            shows, the most direct comes first. The list only grows.
+        violations: The first few violations of each property, in order of detection. If one event
+            causes several, the most direct comes first. The list only grows.
         coverage: The situations that have occurred.
         state: What the events so far have shown, such as the committed entries.
     """
@@ -60,7 +60,7 @@ class Monitor:
         self._dispatch: dict[type, Handler] = {}
         """For each event type, its only handler, or `_check_all` if it has several."""
         self._invariants: dict[type[Invariant], Invariant] = {}
-        """Each keeps its notes when the handlers are selected again."""
+        """The instance of each invariant, which keeps its state when handlers are reselected."""
         self._select_handlers()
 
     def _select_handlers(self) -> None:
@@ -75,12 +75,12 @@ class Monitor:
             ev.UnsafeStep: [_violation_of_step],
             ev.InvariantChecked: [partial(violation_of_invariant, state)],
         }
-        unjudged = unjudged_events(state.known)
-        for kind in monitored_invariants(state.known):
-            if kind not in self._invariants:
-                self._invariants[kind] = kind(state)
-            for event_type, handler in handlers_of(self._invariants[kind]):
-                if event_type not in unjudged:
+        unjudged_types = unjudged_events(state.known)
+        for invariant_type in monitored_invariants(state.known):
+            if invariant_type not in self._invariants:
+                self._invariants[invariant_type] = invariant_type(state)
+            for event_type, handler in handlers_of(self._invariants[invariant_type]):
+                if event_type not in unjudged_types:
                     self._handlers.setdefault(event_type, []).append(handler)
         for event_type, handler in handlers_of(state):
             self._handlers.setdefault(event_type, []).append(handler)
@@ -91,13 +91,13 @@ class Monitor:
         }
 
     def saved(self) -> Self:
-        """A copy to resume from. It has no handlers, whose cycles would delay freeing it."""
+        """A copy to resume from. It omits the handlers, whose cycles would delay freeing it."""
         return copy_state(self, [(self._handlers, {}), (self._dispatch, {})])
 
     def resumed(self) -> Self:
         """A monitor that continues from this saved one."""
         monitor = copy_state(self)
-        monitor._select_handlers()  # noqa: SLF001  of the same class
+        monitor._select_handlers()  # noqa: SLF001  `monitor` is also a Monitor
         return monitor
 
     def _node_started(self, position: int, event: ev.NodeStarted) -> None:

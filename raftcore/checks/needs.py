@@ -1,8 +1,9 @@
-"""Which checks and situations each level of facts allows.
+"""Says which invariants and situations can be checked at each level of `Facts`.
 
-An invariant or a situation needs `Facts.FIGURE_2`, unless it is listed here as needing only
-outcomes. So a new one is reported as not checked for a Raft that may hide what it reads. State
-invariants need `Facts.ALL`.
+An implementation may report only outcomes, such as who leads and which entries are applied. An
+invariant or a situation needs `Facts.FIGURE_2` unless it is listed here as needing only outcomes.
+So, by default, a new one is shown as not checked for such an implementation. State invariants need
+`Facts.ALL`.
 """
 
 from collections.abc import Mapping
@@ -67,15 +68,15 @@ _SITUATIONS_OF_OUTCOMES = frozenset(
 _MAY_BE_UNREPORTED = frozenset(
     situation.name
     for situation in (
-        # a node gives no reasons
+        # A node does not say why it refuses a request.
         elections.second_vote_refused,
         elections.vote_refused_for_a_log_behind,
         elections.leader_stickiness,
         log.log_mismatch,
-        # it does not say when it has heard a majority, and takes reads like other commands
+        # A node does not report hearing from a majority, and treats reads like other commands.
         clients.quorum_heard,
         clients.read_by_log,
-        # it need not report matchIndex, or use the timers that the lab knows
+        # A node need not report matchIndex, or use the timers that the lab knows.
         log.follower_matched,
         log.figure_8,
         log.figure_8_overwritten,
@@ -101,10 +102,10 @@ def unjudged_events(known: Facts) -> tuple[type, ...]:
 
 def applicable_properties(known: Facts) -> list[type[Invariant | StateInvariant]]:
     """The invariants and state invariants for which these facts are enough, in display order."""
-    monitored = monitored_invariants(known)
-    of_trace = [one for one in INVARIANTS if one in monitored]
-    of_state = STATE_INVARIANTS if known >= Facts.ALL else ()
-    return [*of_trace, *of_state]
+    monitored_types = monitored_invariants(known)
+    trace_invariants = [invariant for invariant in INVARIANTS if invariant in monitored_types]
+    state_invariants = STATE_INVARIANTS if known >= Facts.ALL else ()
+    return [*trace_invariants, *state_invariants]
 
 
 def recognisable_situations(known: Facts) -> frozenset[Situation]:
@@ -114,16 +115,20 @@ def recognisable_situations(known: Facts) -> frozenset[Situation]:
 
 def possibly_hidden(known: Facts) -> frozenset[str]:
     """The names of the situations that can occur unseen if only these facts are known."""
-    recognisable = recognisable_situations(known)
-    hidden = frozenset(one.name for one in SITUATIONS if one not in recognisable)
-    return hidden if known >= Facts.ALL else hidden | _MAY_BE_UNREPORTED
+    visible_situations = recognisable_situations(known)
+    hidden_names = frozenset(
+        situation.name for situation in SITUATIONS if situation not in visible_situations
+    )
+    return hidden_names if known >= Facts.ALL else hidden_names | _MAY_BE_UNREPORTED
 
 
 @cache
 def unchecked_invariants(known: Facts) -> Mapping[str, str]:
-    """The names of the trace's invariants that are not checked on every server, with reasons."""
-    monitored = monitored_invariants(known)
-    reasons = {one.name: NOT_REPORTED for one in INVARIANTS if one not in monitored}
+    """Map the name of each trace invariant that is not checked on every server to the reason."""
+    monitored_types = monitored_invariants(known)
+    reasons = {
+        invariant.name: NOT_REPORTED for invariant in INVARIANTS if invariant not in monitored_types
+    }
     if known < Facts.ALL:
         reasons.setdefault(MonotonicMatch.name, "In another Raft, a lower one is harmless.")
     return reasons

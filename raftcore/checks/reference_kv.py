@@ -85,13 +85,14 @@ def observed_value(answer: Completed) -> KeyState | UnsetType:
             assert_never(answer.command)
 
 
-def is_same_outcome(one: Called | None, other: Called | None) -> bool:
+def is_same_outcome(first: Called | None, second: Called | None) -> bool:
     """Whether two servers did the same with a custom command. None means that it did not run."""
-    if one is None or other is None:
-        return one is other
-    if one.raised and other.raised:  # equivalent versions raise at different lines
+    if first is None or second is None:
+        return first is second
+    # Equivalent versions of a command raise at different lines, so the error texts may differ.
+    if first.raised and second.raised:
         return True
-    return one.ok == other.ok and one.value == other.value and one.changes == other.changes
+    return first.ok == second.ok and first.value == second.value and first.changes == second.changes
 
 
 class _KeyHistory(Struct):
@@ -109,7 +110,8 @@ class ReferenceKv:
     Attributes:
         applied: The first Applied event of each index. Index 0 has a placeholder.
         applied_at: The position of each of those events in the trace.
-        calls: The Called event before each of them that has one, by index. It has no model.
+        calls: The first Called event of each index with a custom command. The model can't
+            predict the results of those commands.
     """
 
     __slots__ = ("_histories", "applied", "applied_at", "calls")

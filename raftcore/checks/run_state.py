@@ -57,6 +57,7 @@ class Request(Struct, frozen=True, gc=False, eq=False):
 
 _TERM = attrgetter("term")
 _NO_REQUESTS: dict[int, Request] = {}
+"""A shared empty default, so that a lookup need not create a dict."""
 
 
 class RunState:
@@ -66,7 +67,7 @@ class RunState:
         known: The facts that the trace shows about every server.
         event_nodes: The log entries of the latest event that had any.
         event_parent: The entry that they follow in the server's log.
-        new_nodes: Those of `event_nodes` that no log had before.
+        new_nodes: The nodes in `event_nodes` that no log had before.
         committed: The entry that was first committed at each index, up to `committed_index`.
         commitments: Who first committed each index, and when. Their terms never decrease.
         latest_leader_term: The highest term of any leader.
@@ -137,7 +138,10 @@ class RunState:
         return bisect_left(self.commitments, term, key=_TERM) - 1
 
     def committed_entry(self, index: Index) -> Entry:
-        """The first committed version of an entry, or the appended one if that lost its client."""
+        """The entry at a committed index, as the first server to commit it has it.
+
+        If that server's copy has lost its client id, return the entry as it was first appended.
+        """
         node = self.committed[index]
         entry = self.entry_tree.entry_on(node, self.commitments[index].server)
         return entry if entry.client_id else node.entry
@@ -151,10 +155,10 @@ class RunState:
         if request is None or not request.index:
             return []
         indexes = [request.index]
-        for index, first in reversed(self.duplicates.items()):
+        for index, first_index in reversed(self.duplicates.items()):
             if index < request.index:
                 break
-            if first == request.index:
+            if first_index == request.index:
                 indexes.append(index)
         return sorted(indexes)
 
@@ -172,7 +176,7 @@ class RunState:
     def first_missing(self, server: TracedServer, missing_index: Index) -> EntryNode:
         """The first committed entry that a server's log lacks.
 
-        missing_index: the index of one that it lacks.
+        `missing_index` is the index of any committed entry that the log is known to lack.
         """
         # binary search: the log contains the entry at `low`, and lacks the one at `high`
         low = 0
@@ -189,7 +193,7 @@ class RunState:
 
     def insert_appended(self, position: int, event: ev.EntriesAppended) -> None:
         index = event.first_index - 1
-        parent = self.servers[event.server].node_at(index) or self._unknown(index)
+        parent = self.servers[event.server].node_at(index) or self._placeholder(index)
         self._insert(position, event, parent)
 
     def insert_initial(self, position: int, event: ev.Started) -> None:
@@ -199,10 +203,10 @@ class RunState:
     def insert_restored(self, position: int, event: ev.Restarted) -> None:
         """Insert the entries that a restarting server found on its disk."""
         if event.kept_index > event.snapshot_index:
-            kept = self.servers[event.server].node_at(event.kept_index)
+            last_kept_node = self.servers[event.server].node_at(event.kept_index)
         else:
-            kept = None
-        self._insert(position, event, kept or self._snapshot(event.snapshot_index))
+            last_kept_node = None
+        self._insert(position, event, last_kept_node or self._snapshot_base(event.snapshot_index))
 
     def _insert(
         self,
@@ -219,13 +223,13 @@ class RunState:
             if parent.at == position:
                 self.new_nodes.append(parent)
 
-    def _snapshot(self, index: Index, term: Term = 0) -> EntryNode:
+    def _snapshot_base(self, index: Index, term: Term = 0) -> EntryNode:
         """The last entry that a snapshot up to this index covers."""
         if index <= self.committed_index:
             return self.committed[index]
-        return self._unknown(index, term)
+        return self._placeholder(index, term)
 
-    def _unknown(self, index: Index, term: Term = 0) -> EntryNode:
+    def _placeholder(self, index: Index, term: Term = 0) -> EntryNode:
         """A placeholder for an entry that the trace has not shown."""
         return EntryNode(index, Entry(term), None)
 
@@ -313,22 +317,27 @@ class RunState:
     @on(ev.ConfigurationChanged)
     def configuration_changed(self, position: int, event: ev.ConfigurationChanged) -> None:
         server = self.servers[event.server]
-        # usually equal; with one object for both, `is` can compare them
-        in_log = server.log_configuration
-        server.configuration = in_log if in_log == event.configuration else event.configuration
+        # The two are usually equal. Sharing one object lets later comparisons succeed by identity.
+        log_configuration = server.log_configuration
+        if log_configuration == event.configuration:
+            server.configuration = log_configuration
+        else:
+            server.configuration = event.configuration
         server.configured_at = position
 
     @on(ev.SnapshotTaken)
     def snapshot_taken(self, position: int, event: ev.SnapshotTaken) -> None:
         server = self.servers[event.server]
         index = event.last_included_index
-        server.compact(server.node_at(index) or self._snapshot(index, event.last_included_term))
+        server.compact(
+            server.node_at(index) or self._snapshot_base(index, event.last_included_term)
+        )
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> None:
         server = self.servers[event.server]
         index = event.last_included_index
-        base = self._snapshot(index, event.last_included_term)
+        base = self._snapshot_base(index, event.last_included_term)
         if event.kept:
             server.compact(base)
         else:
@@ -358,12 +367,12 @@ class RunState:
         Entries that were lost and that no other server has are forgotten, as if never appended.
         """
         server = self.servers[event.server]
-        kept = max(server.synced_index, event.kept_index) - server.base.index
-        maybe_lost = server.entries[max(kept, 0) :]
+        kept_count = max(server.synced_index, event.kept_index) - server.base.index
+        unsynced_nodes = server.entries[max(kept_count, 0) :]
         synced_index = server.synced_index
         server.append(self.event_parent, self.event_nodes)
         if event.snapshot_index > server.base.index:
-            server.compact(self._snapshot(event.snapshot_index))
+            server.compact(self._snapshot_base(event.snapshot_index))
         server.term = event.current_term
         server.synced_at = position
         # Entries on disk beyond the last sync count as synced after the next one.
@@ -374,7 +383,7 @@ class RunState:
             server.synced_term = event.current_term
             server.synced_vote = event.voted_for
         server.commit_index = server.last_applied = event.snapshot_index
-        for node in maybe_lost:
+        for node in unsynced_nodes:
             if not any(self.contains(other, node) for other in self.servers.values()):
                 self.entry_tree.remove(node)
 

@@ -12,9 +12,9 @@ class TracedServer:
     """What the events so far show about one server.
 
     Attributes:
-        is_built_in: False if it runs another Raft.
+        is_built_in: False if it runs an implementation other than the lab's own.
         initial_configuration: The membership that applies until its log contains one.
-        configuration: The membership that it has reported to use.
+        configuration: The membership that it last reported using.
         base: The last entry that its snapshot covers, or the root of the entry tree.
         entries: The entries of its log after `base`.
         last: The last of `entries`, or `base` if there are none.

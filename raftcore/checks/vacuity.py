@@ -11,7 +11,7 @@ from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.state_invariants.base import StateInvariant
 
 LINEARIZABILITY_PREMISE = clients.read_completed
-"""Linearizability is checked on whole histories (checks/linearizability).
+"""The premise of linearizability, which has no Invariant class (see checks/linearizability).
 
 Only reads and compare-and-sets reveal the store's contents.
 """
@@ -22,6 +22,6 @@ def exercised(
 ) -> list[str]:
     """The names of the properties whose premise has occurred.
 
-    situations: names, as in CoverageTracker.first_seen.
+    `situations` holds the names of the situations that occurred, as in CoverageTracker.first_seen.
     """
     return [invariant.name for invariant in properties if invariant.premise.name in situations]

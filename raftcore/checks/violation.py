@@ -51,7 +51,7 @@ class Violation(Struct, frozen=True):
 
 
 class ComparedValue(NamedTuple):
-    """Something that a custom rule and its reference did differently, as a row of a table."""
+    """A table row with a value on which a custom rule and its reference disagree."""
 
     name: str
     actual: str
@@ -80,9 +80,12 @@ class RuleDifference(Violation, frozen=True, kw_only=True):
 class RuleFailure(Violation, frozen=True):
     """A custom rule that raised, did not return, or is not deterministic.
 
-    property: its short name, as in RuleError.finding.
-    line: where a node raised or panicked, or "". Failures at different lines are not the same.
-    problem, timed_out: as in RuleError.
+    Attributes:
+        property: The failure's short name, taken from RuleError.finding.
+        line: The source line where a node raised or panicked, or "". Failures at different lines
+            count as different failures.
+        problem: Copied from RuleError.problem.
+        timed_out: Copied from RuleError.timed_out.
     """
 
     line: str = ""

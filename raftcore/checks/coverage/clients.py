@@ -53,7 +53,8 @@ def read_by_read_index(run: CoverageState, event: ev.ReadServed) -> bool:
 @situation(ev.ReadStarted, ev.ReadServed)
 def read_by_lease(run: CoverageState, event: ev.ReadStarted | ev.ReadServed) -> bool:
     """A leader with a lease answers a read without asking a majority (thesis 6.4.1)."""
-    # only a read that waits for a majority has a ReadStarted, so remember it to exclude it later
+    # Only a read that waits for a majority has a ReadStarted. Remember such a read, so that it does
+    # not count as a lease read when it is served.
     if isinstance(event, ev.ReadStarted):
         run.awaiting_quorum[event.client] = event.sequence_num
         return False

@@ -15,7 +15,7 @@ def timer_set(run: CoverageState, event: ev.TimerSet) -> bool:
 @situation(ev.RoleChanged)
 def election_started(run: CoverageState, event: ev.RoleChanged) -> bool:
     """A server becomes a candidate in a new term (§5.2)."""
-    # a Raft that does not report its candidates shows an election only by winning it
+    # Some implementations don't report candidates, so a new leader also counts as an election.
     return event.role in (CANDIDATE, LEADER)
 
 
@@ -42,9 +42,11 @@ def leader_with_uncommitted_entries(run: CoverageState, event: ev.RoleChanged) -
     """A server becomes leader with uncommitted entries from earlier terms at the end of its log
     (§5.4.2).
     """
-    last = run.servers[event.server].last
+    last_entry = run.servers[event.server].last
     return (
-        event.role is LEADER and last.index > run.state.committed_index and last.term < event.term
+        event.role is LEADER
+        and last_entry.index > run.state.committed_index
+        and last_entry.term < event.term
     )
 
 

@@ -36,6 +36,7 @@ def unsynced_data_survived(run: CoverageState, event: ev.Restarted) -> bool:
 
 
 def _last_index(event: ev.Restarted) -> int:
+    """The last index of the log with which a server restarts."""
     return max(event.kept_index, event.snapshot_index) + len(event.entries)
 
 
@@ -82,9 +83,9 @@ def message_duplicated(run: CoverageState, event: ev.MessageSent) -> bool:
 def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
     """A message arrives after a later one on the same link."""
     link = (event.source, event.target)
-    latest = run.latest_delivered.get(link, 0)
-    run.latest_delivered[link] = max(latest, event.id)
-    return event.id < latest
+    latest_id = run.latest_delivered.get(link, 0)
+    run.latest_delivered[link] = max(latest_id, event.id)
+    return event.id < latest_id
 
 
 @situation(ev.ClockRateChanged)

@@ -47,8 +47,8 @@ def entry_of_an_earlier_term_committed(run: CoverageState, event: ev.Committed) 
     if server.role is not LEADER:
         return False
     index = max(server.commit_index, run.state.committed_index) + 1
-    first = server.node_at(index) if index < event.index else None
-    return first is not None and first.term < server.term
+    first_entry = server.node_at(index) if index < event.index else None
+    return first_entry is not None and first_entry.term < server.term
 
 
 @situation(ev.Applied)

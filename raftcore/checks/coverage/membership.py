@@ -30,17 +30,20 @@ def joint_decision(run: CoverageState, event: ev.RoleChanged | ev.Committed) -> 
 @situation(ev.Crashed, ev.Halted, requires=joint_configuration)
 def crash_in_a_joint_configuration(run: CoverageState, event: ev.Crashed | ev.Halted) -> bool:
     """A voter of a joint configuration crashes (§6)."""
-    joint = (
+    joint_configurations = (
         server.configuration for server in run.servers.values() if server.configuration.is_joint
     )
-    return any(event.server in configuration.all_voters for configuration in joint)
+    return any(event.server in configuration.all_voters for configuration in joint_configurations)
 
 
 @situation(ev.LogTruncated)
 def membership_change_truncated(run: CoverageState, event: ev.LogTruncated) -> bool:
     """A server deletes a configuration from its log and uses the previous one (§6)."""
-    configured = run.servers[event.server].last.latest_configuration
-    return configured is not None and configured[0] > event.last_index
+    latest_configuration = run.servers[event.server].last.latest_configuration
+    if latest_configuration is None:
+        return False
+    index, _ = latest_configuration
+    return index > event.last_index
 
 
 @situation(ev.MembershipChangeEnded)

@@ -1,4 +1,4 @@
-"""A situation, and the state of a run by which it is recognized."""
+"""Defines `Situation`, its decorator, and the state that is used to detect situations."""
 
 from collections.abc import Callable
 from typing import Any, TypeAlias
@@ -54,7 +54,7 @@ class CoverageState:
 
 
 Occurs: TypeAlias = Callable[[CoverageState, Any], bool]
-"""Whether an event of one of the situation's types brings it about."""
+"""A function that returns whether its situation occurs at the given event."""
 
 
 class Situation(Struct, frozen=True, eq=False):
@@ -62,8 +62,8 @@ class Situation(Struct, frozen=True, eq=False):
 
     Attributes:
         about: Its definition, in one sentence that users see.
-        event_types: The events that can bring it about, given as for `dispatch.on`.
-        occurs: Called with each such event. It may take notes in the CoverageState.
+        event_types: The types of the events at which it can occur, as for `dispatch.on`.
+        occurs: Tests each such event. It may update the CoverageState.
         requires: Another situation that must have occurred before.
     """
 
@@ -80,9 +80,9 @@ def situation(
     """Make a situation from a function. Its docstring becomes the definition."""
 
     def make(occurs: Occurs) -> Situation:
-        about = " ".join((occurs.__doc__ or "").split())
+        definition = " ".join((occurs.__doc__ or "").split())
         return Situation(
-            name or occurs.__name__.replace("_", " "), about, event_types, occurs, requires
+            name or occurs.__name__.replace("_", " "), definition, event_types, occurs, requires
         )
 
     return make

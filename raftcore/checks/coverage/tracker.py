@@ -1,6 +1,6 @@
 """Tracks the situations that a run has reached.
 
-A situation costs nothing once it has occurred.
+Once a situation has occurred, it is no longer evaluated.
 """
 
 from collections.abc import Container, Iterable
@@ -13,7 +13,7 @@ from raftcore.checks.run_state import RunState
 class CoverageTracker:
     """Tracks the situations of a run.
 
-    The monitor asks those in `pending` about each event, before the run state handles it.
+    The monitor evaluates the `pending` situations on each event, before it updates the run state.
 
     Attributes:
         first_seen: The trace position at which each situation first occurred, by name.
@@ -30,6 +30,7 @@ class CoverageTracker:
         self._add_pending(situation for situation in SITUATIONS if situation.requires is None)
 
     def mark_seen(self, situation: Situation, position: int) -> None:
+        """Record that a situation has occurred, and start looking for those that require it."""
         self.first_seen[situation.name] = position
         for event_type in situation.event_types:
             self.pending[event_type] = tuple(
@@ -39,10 +40,12 @@ class CoverageTracker:
                 del self.pending[event_type]
         self._add_pending(other for other in SITUATIONS if other.requires is situation)
 
-    def restrict_to(self, wanted: Container[Situation]) -> None:
+    def restrict_to(self, allowed_situations: Container[Situation]) -> None:
         """Stop looking for all situations except these."""
         for event_type, situations in self.pending.items():
-            self.pending[event_type] = tuple(one for one in situations if one in wanted)
+            self.pending[event_type] = tuple(
+                situation for situation in situations if situation in allowed_situations
+            )
 
     def _add_pending(self, situations: Iterable[Situation]) -> None:
         for situation in situations:

@@ -51,7 +51,7 @@ INVARIANTS: tuple[type[Invariant], ...] = (
 """In display order."""
 
 MOST_DIRECT_FIRST: tuple[type[Invariant], ...] = (
-    # what a server did to its own state
+    # A server changed its own state wrongly.
     MonotonicTerm,
     LegalTransitions,
     LeaderAppendOnly,
@@ -59,13 +59,13 @@ MOST_DIRECT_FIRST: tuple[type[Invariant], ...] = (
     MonotonicMatch,
     ConfigurationFollowsLog,
     VoteOnce,
-    # what it decided without a quorum
+    # A server decided something without a quorum.
     ElectedByMajority,
     JointQuorum,
     CommittedIsDurable,
-    # Figure 8 is about an entry that a quorum does have
+    # A leader committed an entry that a quorum has, but from an earlier term (Figure 8).
     CommitOnlyOwnTerm,
-    # the guarantees that such mistakes break
+    # The guarantees that break as a result of the mistakes above.
     ElectionSafety,
     LogMatching,
     TermsOrdered,

@@ -41,23 +41,27 @@ class Invariant:
         event: Event,
         sentence: str,
         servers: tuple[ServerId, ...],
-        *earlier: int,
+        *earlier_positions: int,
         entries: Iterable[tuple[ServerId, EntryNode | None]] = (),
     ) -> Violation:
-        """The violation by the event at this position.
+        """Build a violation of this invariant, detected at the event at `position`.
 
-        earlier: positions of other events that show it, or NO_POSITION.
-        entries: those that the sentence names, each with a server that has it.
+        `earlier_positions` are the trace positions of earlier events that are evidence; NO_POSITION
+        is ignored. `entries` are the entries that the sentence mentions, each with a server that
+        has it.
         """
-        evidence = (*sorted({other for other in earlier if 0 <= other < position}), position)
-        named = named_entries(entries)
-        index = named[0].log_index if named else None
+        evidence = (
+            *sorted({other for other in earlier_positions if 0 <= other < position}),
+            position,
+        )
+        cited_entries = named_entries(entries)
+        index = cited_entries[0].log_index if cited_entries else None
         return Violation(
-            self.name, event.at_ms, sentence, servers, evidence, self.section, index, named
+            self.name, event.at_ms, sentence, servers, evidence, self.section, index, cited_entries
         )
 
 
 def named_entries(entries: Iterable[tuple[ServerId, EntryNode | None]]) -> tuple[NamedEntry, ...]:
-    """These entries for a Violation, without repeats and without those that a server lacks."""
-    named = (NamedEntry(server, node.index, node.term) for server, node in entries if node)
-    return tuple(dict.fromkeys(named))
+    """Convert (server, node) pairs for a Violation, dropping duplicates and missing nodes."""
+    references = (NamedEntry(server, node.index, node.term) for server, node in entries if node)
+    return tuple(dict.fromkeys(references))

@@ -48,18 +48,20 @@ class ClientIntegrity(Invariant):
     def appended(self, position: int, event: ev.EntriesAppended | ev.Restarted) -> Violation | None:
         for node in self.state.new_nodes:
             if not is_requested(self.state, node.entry):
-                how = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
+                verb = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
                 if self.state.known < Facts.FIGURE_2:
-                    how = "applied"
-                entry = describe_entry(node.entry)
-                instead = ""
+                    verb = "applied"
+                entry_text = describe_entry(node.entry)
+                request_clause = ""
                 request = self.state.request(node.entry.client_id, node.entry.sequence_num)
                 if request:
-                    entry, sent = contrast_entries(node.entry, Entry(node.term, request.command))
-                    instead = f"; {node.entry.client_id} sent {sent}"
+                    entry_text, request_text = contrast_entries(
+                        node.entry, Entry(node.term, request.command)
+                    )
+                    request_clause = f"; {node.entry.client_id} sent {request_text}"
                 sentence = (
-                    f"{event.server} {how} {entry} at index {node.index}, "
-                    f"which no client has sent{instead}"
+                    f"{event.server} {verb} {entry_text} at index {node.index}, "
+                    f"which no client has sent{request_clause}"
                 )
                 return self.violation(
                     position, event, sentence, (event.server,), entries=[(event.server, node)]
@@ -73,11 +75,11 @@ class ClientIntegrity(Invariant):
         if event.changed_key is None and not (state.call and state.call.changes):
             return None
         if index in state.duplicates:
-            first = state.duplicates[index]
+            first_index = state.duplicates[index]
             entry = state.committed_entry(index)
             sentence = (
                 f"{event.server} applied {describe_entry(entry)} of {entry.client_id} twice, "
-                f"at index {first} and at index {index}"
+                f"at index {first_index} and at index {index}"
             )
             if not self.has_sessions:
                 sentence += (
@@ -88,13 +90,14 @@ class ClientIntegrity(Invariant):
                 event,
                 sentence,
                 (event.server,),
-                state.commitments[first].at,
+                state.commitments[first_index].at,
                 state.commitments[index].at,
-                entries=[(event.server, state.committed[copy]) for copy in (first, index)],
+                entries=[(event.server, state.committed[copy]) for copy in (first_index, index)],
             )
         node = self.servers[event.server].node_at(index)
         reference = state.reference_kv
-        # State Machine Safety compares the other servers with the first
+        # Only the first server to apply an index is checked here. State Machine Safety compares the
+        # other servers with that one.
         is_first_to_apply = index == len(reference.applied)
         if node is None or not is_first_to_apply:
             return None
@@ -111,6 +114,7 @@ class ClientIntegrity(Invariant):
         )
 
     def _wrong_effect(self, entry: Entry, event: ev.Applied) -> str:
+        """Describe how applying an entry went wrong, as a phrase such as "set x to 1"."""
         command = entry.command
         if not isinstance(command, KeyCommand) or value_argument(command) is None:
             return describe_effect(event)
@@ -118,11 +122,11 @@ class ClientIntegrity(Invariant):
             return f"changed nothing instead of {key_text(command.key)}"
         if command.key != event.changed_key:
             return f"changed {' instead of '.join(contrast_keys(event.changed_key, command.key))}"
-        before = self.state.reference_kv.value(command.key, event.index - 1)
-        right = expected_effect(command, before).after
-        if right == event.new_value:  # a compare-and-set that had to fail
+        old_value = self.state.reference_kv.value(command.key, event.index - 1)
+        expected_value = expected_effect(command, old_value).after
+        if expected_value == event.new_value:  # a compare-and-set that had to fail
             return describe_effect(event)
-        values = contrast(event.new_value, right)
+        values = contrast(event.new_value, expected_value)
         return f"set {key_text(command.key)} to {' instead of '.join(values)}"
 
     # ---- answers
@@ -148,14 +152,14 @@ class ClientIntegrity(Invariant):
         entry = state.committed_entry(index)
         if entry.sequence_num == event.sequence_num and entry.client_id == event.client:
             return self._check_write(position, event, request)
-        committed = describe_entry(entry)
+        entry_text = describe_entry(entry)
         if entry.client_id:  # the commands themselves may be equal
-            committed = f"command {entry.sequence_num} of {entry.client_id}, {committed},"
+            entry_text = f"command {entry.sequence_num} of {entry.client_id}, {entry_text},"
         return self._wrong_answer(
             position,
             event,
             request.at,
-            f"got the result of index {index}, where {committed} is committed",
+            f"got the result of index {index}, where {entry_text} is committed",
             index=index,
         )
 
@@ -169,24 +173,27 @@ class ClientIntegrity(Invariant):
         if index >= len(reference.applied) or self.state.commands_diverged:
             return None
         has_raised = index in reference.calls and reference.calls[index].raised
-        if has_raised and not event.ok:  # the line in the answer depends on the server's version
+        # The error text has a line number, which depends on the server's version of the command.
+        if has_raised and not event.ok:
             return None
-        expected = reference.expected_answer(request.command, index)
-        is_expected = event.ok == expected.ok and event.value == expected.value
+        expected_answer = reference.expected_answer(request.command, index)
+        is_expected = event.ok == expected_answer.ok and event.value == expected_answer.value
         if is_expected and not reference.is_change_missing(request.command, index):
             return None
-        given, right = contrast(event.value, expected.value)
-        answer = _describe_answer(event.ok, event.value, given)
+        actual_text, expected_text = contrast(event.value, expected_answer.value)
+        actual_outcome = _describe_answer(event.ok, event.value, actual_text)
         if is_expected:
             problem = f"the command wrongly changed nothing at index {index}"
         else:
-            result = _describe_answer(expected.ok, expected.value, right)
-            problem = f"the result at index {index} was {result}"
+            expected_outcome = _describe_answer(
+                expected_answer.ok, expected_answer.value, expected_text
+            )
+            problem = f"the result at index {index} was {expected_outcome}"
         return self._wrong_answer(
             position,
             event,
             request.at,
-            f"returned {answer}, but {problem}",
+            f"returned {actual_outcome}, but {problem}",
             reference.applied_at[index],
             index=index,
         )
@@ -196,15 +203,15 @@ class ClientIntegrity(Invariant):
     ) -> Violation | None:
         state = self.state
         index = event.index
-        # a session repeats the first answer to a read that is a log entry
+        # If the read went through the log, its session repeats the first answer on every retry.
         if request.index and state.committed[request.index].entry.session_id:
             index = request.index
-        held = state.reference_kv.value(read.key, index)
-        if event.value != held and not state.commands_diverged:
-            given, right = contrast(event.value, held)
+        expected_value = state.reference_kv.value(read.key, index)
+        if event.value != expected_value and not state.commands_diverged:
+            actual_text, expected_text = contrast(event.value, expected_value)
             problem = (
-                f"read {given} at index {index}, "
-                f"where the value of {key_text(read.key)} was {right}"
+                f"read {actual_text} at index {index}, "
+                f"where the value of {key_text(read.key)} was {expected_text}"
             )
             return self._wrong_answer(position, event, request.at, problem)
         if index >= request.answered_index:
@@ -224,22 +231,28 @@ class ClientIntegrity(Invariant):
         event: ev.Completed,
         sent_at: int,
         problem: str,
-        *earlier: int,
+        *earlier_positions: int,
         index: Index = 0,
     ) -> Violation:
-        """A wrong answer. index: that of the committed entry which `problem` names, if any."""
+        """Build the violation for a wrong answer.
+
+        `index` is the index of the committed entry that `problem` mentions, or 0.
+        """
         sentence = f"{event.client}'s command {event.sequence_num} {problem}"
         state = self.state
         entries = [(state.commitments[index].server, state.committed[index])] if index else []
-        return self.violation(position, event, sentence, (), sent_at, *earlier, entries=entries)
+        return self.violation(
+            position, event, sentence, (), sent_at, *earlier_positions, entries=entries
+        )
 
 
-def _describe_answer(ok: bool | None, value: str | None, shown: str) -> str:
-    return ("success" if ok else "failure") + ("" if value is None else f" with {shown}")
+def _describe_answer(ok: bool | None, value: str | None, value_text: str) -> str:
+    outcome = "success" if ok else "failure"
+    return outcome if value is None else f"{outcome} with {value_text}"
 
 
 def is_requested(state: RunState, entry: Entry) -> bool:
-    """Whether a client has sent the command of an entry, or the entry is a server's own."""
+    """Whether a client sent the entry's command, or it is one that needs no client request."""
     if not entry.client_id:
         return entry.command is None or isinstance(entry.command, Configuration)
     if isinstance(entry.command, OpenSession):

@@ -1,4 +1,4 @@
-"""The checks of a user's application. What they find is not a mistake of Raft."""
+"""Checks of a user's commands, invariants and client programs. A failure is not Raft's fault."""
 
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
@@ -30,25 +30,26 @@ class DeterministicCommands(Invariant):
     def called(self, position: int, event: ev.Called) -> Violation | None:
         state = self.state
         index = event.index
-        first = state.reference_kv.calls.get(index)
-        if first is None or is_same_outcome(first, event):
+        first_call = state.reference_kv.calls.get(index)
+        if first_call is None or is_same_outcome(first_call, event):
             return None
-        if state.commands_diverged or not self._had_same_input(first, event):
+        if state.commands_diverged or not self._had_same_input(first_call, event):
             return None
         state.commands_diverged = True
-        one, other = contrast_calls(first, event)
-        again = " after its restart" if first.server == event.server else ""
+        first_outcome, second_outcome = contrast_calls(first_call, event)
+        restart_clause = " after its restart" if first_call.server == event.server else ""
         sentence = (
-            f"{describe_entry(state.committed_entry(index))} at index {index} {one} on "
-            f"{first.server}, but {other} on {event.server}{again}. Their entries are the same, "
+            f"{describe_entry(state.committed_entry(index))} at index {index} {first_outcome} on "
+            f"{first_call.server}, but {second_outcome} on {event.server}{restart_clause}. "
+            "Their entries are the same, "
             "so look for a clock, randomness, a global variable or two versions of the command"
         )
-        servers = tuple(dict.fromkeys((first.server, event.server)))
+        servers = tuple(dict.fromkeys((first_call.server, event.server)))
         first_at = state.reference_kv.applied_at[index] - 1
         entries = [(server, state.committed[index]) for server in servers]
         return self.violation(position, event, sentence, servers, first_at, entries=entries)
 
-    def _had_same_input(self, first: ev.Called, event: ev.Called) -> bool:
+    def _had_same_input(self, first_call: ev.Called, event: ev.Called) -> bool:
         """Whether both servers applied the same entry to the same store."""
         state = self.state
         if state.raft_diverged or event.index > state.committed_index:
@@ -56,7 +57,9 @@ class DeterministicCommands(Invariant):
         node = state.committed[event.index]
         has_entry = state.contains(self.servers[event.server], node)
         tree = state.entry_tree
-        return has_entry and tree.entry_on(node, first.server) == tree.entry_on(node, event.server)
+        return has_entry and tree.entry_on(node, first_call.server) == tree.entry_on(
+            node, event.server
+        )
 
 
 def violation_of_invariant(

@@ -36,7 +36,7 @@ class CommitOnlyOwnTerm(Invariant):
     @on(ev.Committed)
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         server = self.servers[event.server]
-        if event.index < server.commit_index:  # it commits nothing; see Monotonic Commit
+        if event.index < server.commit_index:  # Monotonic Commit reports a lower commitIndex
             return None
         node = server.node_at(event.index)
         entries = [(event.server, node)]
@@ -104,7 +104,7 @@ class CommittedIsDurable(Invariant):
         return None
 
     def _durable_on(self, node: EntryNode, names: tuple[ServerId, ...]) -> list[ServerId]:
-        """Those of these servers that have the entry on disk."""
+        """The servers among `names` that have the entry on disk."""
         holders = []
         for name in names:
             voter = self.servers[name]
@@ -123,7 +123,7 @@ class CommittedIsDurable(Invariant):
             or reply.term != server.term
         ):
             return None
-        return self._not_durable(
+        return self._durability_violation(
             position, event, event.source, f"acknowledged its log up to index {reply.match_index}"
         )
 
@@ -135,7 +135,7 @@ class CommittedIsDurable(Invariant):
             or reply.last_included_index <= self.servers[event.source].synced_index
         ):
             return None
-        return self._not_durable(
+        return self._durability_violation(
             position,
             event,
             event.source,
@@ -147,11 +147,11 @@ class CommittedIsDurable(Invariant):
         if event.index <= self.servers[event.server].synced_index:
             return None
         node = self.servers[event.server].node_at(event.index)
-        return self._not_durable(
+        return self._durability_violation(
             position, event, event.server, f"applied index {event.index}", node
         )
 
-    def _not_durable(
+    def _durability_violation(
         self,
         position: int,
         event: ev.Event,
@@ -180,15 +180,15 @@ class CommittedIsDurable(Invariant):
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
         state = self.state
         server = self.servers[event.server]
-        kept = state.event_parent.index
-        restored = state.event_nodes
+        kept_index = state.event_parent.index
+        restored_nodes = state.event_nodes
         synced_index = server.synced_index
-        if synced_index <= kept:
+        if synced_index <= kept_index:
             return None
-        if synced_index <= kept + len(restored):
-            last_synced = restored[synced_index - kept - 1]
-            # not node_at: a snapshot that was never synced may have replaced the entry
-            if server.last.may_contain(last_synced):
+        if synced_index <= kept_index + len(restored_nodes):
+            last_synced_node = restored_nodes[synced_index - kept_index - 1]
+            # Don't use node_at here: a snapshot that was never synced may have replaced the entry.
+            if server.last.may_contain(last_synced_node):
                 return None
         sentence = (
             f"{event.server} had synced its log up to index {synced_index} and lost part of it in "
@@ -211,7 +211,7 @@ class LeaderCompleteness(Invariant):
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
         self.leaders: dict[tuple[Term, ServerId], tuple[int, EntryNode]] = {}
-        """By term and leader, the trace position of its election and its last entry then."""
+        """Maps (term, leader) to the trace position of the election and the last entry then."""
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -220,18 +220,18 @@ class LeaderCompleteness(Invariant):
         state = self.state
         server = self.servers[event.server]
         self.leaders.setdefault((event.term, event.server), (position, server.last))
-        last_committed = state.committed_before(event.term)
-        if state.contains(server, state.committed[last_committed]):
+        last_committed_index = state.committed_before(event.term)
+        if state.contains(server, state.committed[last_committed_index]):
             return None
-        missing = state.first_missing(server, last_committed)
-        commitment = state.commitments[missing.index]
-        return self._lacks(
-            position, event, event.server, event.term, missing, commitment.term, commitment.at
+        missing_node = state.first_missing(server, last_committed_index)
+        commitment = state.commitments[missing_node.index]
+        return self._missing_entry_violation(
+            position, event, event.server, event.term, missing_node, commitment.term, commitment.at
         )
 
     @on(ev.Crashed, ev.Halted)
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
-        """Forget the leaderships that had no effect."""
+        """Forget terms that the server won alone and never synced, since they had no effect."""
         for term in self.servers[event.server].unsynced_leaderships:
             self.leaders.pop((term, event.server), None)
 
@@ -245,38 +245,43 @@ class LeaderCompleteness(Invariant):
         )
         if not is_late or node is None:
             return None
-        for (term, leader), (elected_at, last) in self.leaders.items():
-            if term > server.term and not last.may_contain(node):
-                return self._lacks(position, event, leader, term, node, server.term, elected_at)
+        for (term, leader), (elected_at, last_node) in self.leaders.items():
+            if term > server.term and not last_node.may_contain(node):
+                return self._missing_entry_violation(
+                    position, event, leader, term, node, server.term, elected_at
+                )
         return None
 
-    def _lacks(
+    def _missing_entry_violation(
         self,
         position: int,
         event: ev.ServerEvent,
         leader: ServerId,
         term: Term,
-        missing: EntryNode,
-        committed_in: Term,
-        seen_at: int,
+        missing_node: EntryNode,
+        commit_term: Term,
+        evidence_position: int,
     ) -> Violation:
-        lacked = describe_entry(missing.entry)
-        instead = ""
-        entries = [(missing.server, missing)]
+        missing_text = describe_entry(missing_node.entry)
+        conflict_clause = ""
+        entries = [(missing_node.server, missing_node)]
         server = self.servers[leader]
-        own = server.node_at(missing.index) if server.term == term else None
-        if own and not is_same_entry(own.entry, missing.entry):
-            lacked, held = contrast_entries(missing.entry, own.entry)
-            instead = f"; it has {held} there"
-            entries.append((leader, own))
-        entry = f"{lacked} at index {missing.index}, committed in term {committed_in}{instead}"
+        leader_node = server.node_at(missing_node.index) if server.term == term else None
+        if leader_node and not is_same_entry(leader_node.entry, missing_node.entry):
+            missing_text, leader_text = contrast_entries(missing_node.entry, leader_node.entry)
+            conflict_clause = f"; it has {leader_text} there"
+            entries.append((leader, leader_node))
+        description = (
+            f"{missing_text} at index {missing_node.index}, "
+            f"committed in term {commit_term}{conflict_clause}"
+        )
         return self.violation(
             position,
             event,
-            f"{leader}, the leader of term {term}, lacks {entry}",
+            f"{leader}, the leader of term {term}, lacks {description}",
             (leader,),
-            missing.at,
-            seen_at,
+            missing_node.at,
+            evidence_position,
             entries=entries,
         )
 
@@ -313,12 +318,12 @@ class JointQuorum(Invariant):
             for name in server.configuration.all_voters
             if state.contains(self.servers[name], node)
         ]
-        missing = missing_majority(server.configuration, holders)
-        if not missing:
+        shortfall = missing_majority(server.configuration, holders)
+        if not shortfall:
             return None
         sentence = (
             f"{event.server} committed index {event.index} with replicas on "
-            f"{join_with_and(holders)}, {missing}"
+            f"{join_with_and(holders)}, {shortfall}"
         )
         return self.violation(
             position,

@@ -37,15 +37,15 @@ class ElectionSafety(Invariant):
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
         if event.role is not LEADER:
             return None
-        first, elected_at = self.leader_of.setdefault(event.term, (event.server, position))
-        if first == event.server:
+        first_leader, elected_at = self.leader_of.setdefault(event.term, (event.server, position))
+        if first_leader == event.server:
             return None
-        sentence = f"{first} and {event.server} both became leader in term {event.term}"
-        return self.violation(position, event, sentence, (first, event.server), elected_at)
+        sentence = f"{first_leader} and {event.server} both became leader in term {event.term}"
+        return self.violation(position, event, sentence, (first_leader, event.server), elected_at)
 
     @on(ev.Crashed, ev.Halted)
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
-        """Forget the leaderships that had no effect."""
+        """Forget terms that the server won alone and never synced, since they had no effect."""
         for term in self.servers[event.server].unsynced_leaderships:
             leader, _ = self.leader_of.get(term, ("", NO_POSITION))
             if leader == event.server:
@@ -85,32 +85,40 @@ class VoteOnce(Invariant):
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
         self.vote_of: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
-        """By voter and term, the first candidate voted for, and the vote's trace position."""
+        """Maps (voter, term) to the first candidate voted for and that vote's trace position."""
         self.extra_votes: set[tuple[ServerId, Term, ServerId]] = set()
-        """The voter, term and candidate of each vote after the first. The voter is to blame."""
+        """The (voter, term, candidate) of each second vote in a term.
+
+        The voter has been reported, so a candidate that counts such a vote is not reported too.
+        """
 
     @on(RequestVote)
     def requested(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: RequestVote = event.message  # type: ignore[assignment]  # by @on
-        return self._granted(position, event, message.term, event.source)
+        return self._check_vote(position, event, message.term, event.source)
 
     @on(RequestVoteReply)
     def replied(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: RequestVoteReply = event.message  # type: ignore[assignment]  # by @on
         if message.vote_granted:
-            return self._granted(position, event, message.term, event.target)
+            return self._check_vote(position, event, message.term, event.target)
         return None
 
-    def _granted(
+    def _check_vote(
         self, position: int, event: ev.MessageSent, term: Term, candidate: ServerId
     ) -> Violation | None:
         voter = self.servers[event.source]
-        first, granted_at = self.vote_of.setdefault((event.source, term), (candidate, position))
-        if first != candidate:
+        first_candidate, granted_at = self.vote_of.setdefault(
+            (event.source, term), (candidate, position)
+        )
+        if first_candidate != candidate:
             self.extra_votes.add((event.source, term, candidate))
-            sentence = f"{event.source} voted for {first} and then for {candidate} in term {term}"
+            sentence = (
+                f"{event.source} voted for {first_candidate} and "
+                f"then for {candidate} in term {term}"
+            )
             return self.violation(
-                position, event, sentence, (event.source, first, candidate), granted_at
+                position, event, sentence, (event.source, first_candidate, candidate), granted_at
             )
         disk_has_other_vote = voter.synced_term == term and voter.synced_vote != candidate
         if voter.synced_term < term or disk_has_other_vote:
@@ -192,7 +200,9 @@ class MonotonicTerm(Invariant):
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
         server = self.servers[event.server]
         if event.term < server.term:
-            return self._decreased(position, event, server.term, event.term, server.role_at)
+            return self._decrease_violation(
+                position, event, server.term, event.term, server.role_at
+            )
         return None
 
     @on(ev.Synced)
@@ -212,18 +222,25 @@ class MonotonicTerm(Invariant):
         server = self.servers[event.server]
         term = event.current_term
         if term < server.synced_term:
-            return self._decreased(position, event, server.synced_term, term, server.synced_at)
+            return self._decrease_violation(
+                position, event, server.synced_term, term, server.synced_at
+            )
         return None
 
-    def _decreased(
-        self, position: int, event: ev.ServerEvent, before: Term, now: Term, since: int
+    def _decrease_violation(
+        self,
+        position: int,
+        event: ev.ServerEvent,
+        old_term: Term,
+        new_term: Term,
+        evidence_position: int,
     ) -> Violation:
         return self.violation(
             position,
             event,
-            f"{event.server} went back from term {before} to term {now}",
+            f"{event.server} went back from term {old_term} to term {new_term}",
             (event.server,),
-            since,
+            evidence_position,
         )
 
 
@@ -247,12 +264,12 @@ class LegalTransitions(Invariant):
         wins = event.role is LEADER and server.role is CANDIDATE and event.term == server.term
         if event.role is FOLLOWER or campaigns or wins:
             return None
-        before = f"{server.role.value} in term {server.term}"
-        now = f"{event.role.value} in term {event.term}"
+        old_role = f"{server.role.value} in term {server.term}"
+        new_role = f"{event.role.value} in term {event.term}"
         return self.violation(
             position,
             event,
-            f"{event.server} was {before} and became {now}",
+            f"{event.server} was {old_role} and became {new_role}",
             (event.server,),
             server.role_at,
         )
@@ -261,30 +278,30 @@ class LegalTransitions(Invariant):
 def elected_without_majority(
     invariant: Invariant, position: int, event: ev.RoleChanged
 ) -> Violation | None:
-    """The violation of this invariant by a leader without a majority in each group of voters."""
+    """Report a violation of `invariant` if a new leader lacks a majority in a group of voters."""
     server = invariant.servers[event.server]
     if event.role is not LEADER:
         return None
-    missing = missing_majority(server.configuration, server.votes)
-    if not missing:
+    shortfall = missing_majority(server.configuration, server.votes)
+    if not shortfall:
         return None
     if server.votes:
-        how = f"with the votes of {join_with_and(server.votes)}, {missing}"
+        votes_clause = f"with the votes of {join_with_and(server.votes)}, {shortfall}"
     else:
-        how = "without having collected a vote as a candidate"
-    sentence = f"{event.server} became leader of term {event.term} {how}"
+        votes_clause = "without having collected a vote as a candidate"
+    sentence = f"{event.server} became leader of term {event.term} {votes_clause}"
     return invariant.violation(
         position, event, sentence, (event.server,), server.configured_at, *server.votes.values()
     )
 
 
-def missing_majority(configuration: Configuration, agreeing: Collection[ServerId]) -> str:
-    """A clause that names a group of voters in which no majority agrees; "" for a quorum.
+def missing_majority(configuration: Configuration, supporters: Collection[ServerId]) -> str:
+    """A clause that names a group of voters without a majority; "" if there is a quorum.
 
     >>> missing_majority(Configuration(("S1", "S2", "S3"), ("S3", "S4", "S5")), {"S1", "S3"})
     'which is not a majority of S3, S4 and S5'
     """
     if not configuration.voter_groups:
         return "but its configuration has no voters"
-    missing = groups_without_majority(configuration, agreeing)
-    return f"which is not a majority of {join_with_and(missing[0])}" if missing else ""
+    short_groups = groups_without_majority(configuration, supporters)
+    return f"which is not a majority of {join_with_and(short_groups[0])}" if short_groups else ""

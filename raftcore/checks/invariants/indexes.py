@@ -12,7 +12,8 @@ from raftcore.checks.violation import Violation
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
 
-_UNKNOWN: tuple[Index, int] = (0, NO_POSITION)
+_NO_MATCH: tuple[Index, int] = (0, NO_POSITION)
+"""The matchIndex and trace position of a follower for which nothing has been reported."""
 
 
 class MonotonicCommit(Invariant):
@@ -50,8 +51,8 @@ class MonotonicCommit(Invariant):
         index = event.index
         if index == server.last_applied + 1 and index <= server.commit_index:
             return None
-        uncommitted = index > server.commit_index
-        if uncommitted:
+        is_uncommitted = index > server.commit_index
+        if is_uncommitted:
             problem = f"but has committed only up to {server.commit_index}"
         else:
             problem = f"after index {server.last_applied}"
@@ -66,30 +67,31 @@ class MonotonicCommit(Invariant):
 
     @on(ev.LogTruncated)
     def truncated(self, position: int, event: ev.LogTruncated) -> Violation | None:
-        return self._truncated(position, event, event.last_index)
+        return self._check_truncation(position, event, event.last_index)
 
     @on(ev.EntriesAppended)
     def appended(self, position: int, event: ev.EntriesAppended) -> Violation | None:
-        return self._truncated(position, event, event.first_index - 1)
+        return self._check_truncation(position, event, event.first_index - 1)
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
         server = self.servers[event.server]
         index = event.last_included_index
-        # Figure 13 lets a node save an old snapshot and keep the rest, which is applied again
+        # Figure 13 lets another Raft install an old snapshot and keep the later entries, which it
+        # then applies again.
         is_harmless = index >= server.commit_index or (event.kept and not server.is_built_in)
-        return None if is_harmless else self._deleted(position, event, server, index)
+        return None if is_harmless else self._deletion_violation(position, event, server, index)
 
-    def _truncated(
+    def _check_truncation(
         self, position: int, event: ev.ServerEvent, last_index: Index
     ) -> Violation | None:
         server = self.servers[event.server]
         is_shorter = last_index < server.last.index
         if is_shorter and last_index < server.commit_index:
-            return self._deleted(position, event, server, last_index)
+            return self._deletion_violation(position, event, server, last_index)
         return None
 
-    def _deleted(
+    def _deletion_violation(
         self, position: int, event: ev.ServerEvent, server: TracedServer, last_index: Index
     ) -> Violation:
         sentence = (
@@ -131,43 +133,49 @@ class MonotonicMatch(Invariant):
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> None:
         last_index = event.kept_index + len(event.entries)
-        for leader, known in self.match_index.items():
-            match_index, _ = known.get(event.server, _UNKNOWN)
+        for leader, matches in self.match_index.items():
+            match_index, _ = matches.get(event.server, _NO_MATCH)
             if match_index > last_index:
                 self.lost_entries.add((leader, event.server))
 
     @on(ev.ConfigurationChanged)
     def configuration_changed(self, position: int, event: ev.ConfigurationChanged) -> None:
         """Forget servers that leave: if they come back, their matchIndex starts at 0."""
-        before = self.servers[event.server].configuration.members
-        known = self.match_index[event.server]
+        old_members = self.servers[event.server].configuration.members
+        matches = self.match_index[event.server]
         self.match_index[event.server] = {
-            name: known[name]
+            name: matches[name]
             for name in event.configuration.members
-            if name in before and name in known
+            if name in old_members and name in matches
         }
 
     @on(ev.ProgressChanged)
     def progress_changed(self, position: int, event: ev.ProgressChanged) -> Violation | None:
-        known = self.match_index[event.server]
-        before, since = known.get(event.follower, _UNKNOWN)
-        known[event.follower] = event.match_index, position
-        if before <= event.match_index < event.next_index:
+        matches = self.match_index[event.server]
+        old_match_index, reported_at = matches.get(event.follower, _NO_MATCH)
+        matches[event.follower] = event.match_index, position
+        if old_match_index <= event.match_index < event.next_index:
             return None
-        # lower values only make a leader send entries again, so another Raft may have them
+        # Lower values only make a leader resend entries, so they are allowed in other
+        # implementations.
         if not self.servers[event.server].is_built_in:
             return None
-        if event.match_index < before and (event.server, event.follower) in self.lost_entries:
+        if (
+            event.match_index < old_match_index
+            and (event.server, event.follower) in self.lost_entries
+        ):
             self.lost_entries.discard((event.server, event.follower))
             return None
-        if event.match_index < before:
+        if event.match_index < old_match_index:
             sentence = (
-                f"{event.server} had matchIndex {before} for {event.follower} and lowered it to "
-                f"{event.match_index}"
+                f"{event.server} had matchIndex {old_match_index} "
+                f"for {event.follower} and lowered it to {event.match_index}"
             )
         else:
             values = f"matchIndex {event.match_index} and nextIndex {event.next_index}"
             sentence = (
                 f"{event.server} has {values} for {event.follower}, but nextIndex must be higher"
             )
-        return self.violation(position, event, sentence, (event.server, event.follower), since)
+        return self.violation(
+            position, event, sentence, (event.server, event.follower), reported_at
+        )

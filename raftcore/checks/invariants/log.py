@@ -38,17 +38,19 @@ class LeaderAppendOnly(Invariant):
 
     @on(ev.LogTruncated)
     def truncated(self, position: int, event: ev.LogTruncated) -> Violation | None:
-        return self._truncated(position, event, event.last_index)
+        return self._check_truncation(position, event, event.last_index)
 
     @on(ev.EntriesAppended)
     def appended(self, position: int, event: ev.EntriesAppended) -> Violation | None:
-        return self._truncated(position, event, event.first_index - 1)
+        return self._check_truncation(position, event, event.first_index - 1)
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
-        return None if event.kept else self._truncated(position, event, event.last_included_index)
+        if event.kept:
+            return None
+        return self._check_truncation(position, event, event.last_included_index)
 
-    def _truncated(
+    def _check_truncation(
         self, position: int, event: ev.ServerEvent, last_index: Index
     ) -> Violation | None:
         server = self.servers[event.server]
@@ -58,8 +60,8 @@ class LeaderAppendOnly(Invariant):
             f"{event.server}, the leader of term {server.term}, deleted "
             f"{entries_text(last_index + 1, server.last.index)} from its log"
         )
-        deleted = range(last_index + 1, server.last.index + 1)
-        entries = [(event.server, server.node_at(index)) for index in deleted]
+        deleted_indexes = range(last_index + 1, server.last.index + 1)
+        entries = [(event.server, server.node_at(index)) for index in deleted_indexes]
         return self.violation(
             position, event, sentence, (event.server,), server.role_at, entries=entries
         )
@@ -82,9 +84,9 @@ class LogMatching(Invariant):
     ) -> Violation | None:
         state = self.state
         for node in state.new_nodes:
-            conflicting = state.entry_tree.conflicting(node)
-            if conflicting:
-                return self._differ(position, event, conflicting, node)
+            conflicting_node = state.entry_tree.conflicting(node)
+            if conflicting_node:
+                return self._mismatch_violation(position, event, conflicting_node, node)
         server = self.servers[event.server]
         if state.event_parent.index > server.last.index and isinstance(event, ev.EntriesAppended):
             sentence = (
@@ -96,16 +98,21 @@ class LogMatching(Invariant):
 
     @on(ev.SnapshotTaken)
     def snapshot_taken(self, position: int, event: ev.SnapshotTaken) -> Violation | None:
-        held = self.servers[event.server].node_at(event.last_included_index)
-        if held is None or held.term == event.last_included_term:
+        log_node = self.servers[event.server].node_at(event.last_included_index)
+        if log_node is None or log_node.term == event.last_included_term:
             return None
         sentence = (
             f"{event.server} took a snapshot that ends with an entry of term "
-            f"{event.last_included_term} at index {held.index}, but its log "
-            f"has an entry of term {held.term} there"
+            f"{event.last_included_term} at index {log_node.index}, but its log "
+            f"has an entry of term {log_node.term} there"
         )
         return self.violation(
-            position, event, sentence, (event.server,), held.at, entries=[(event.server, held)]
+            position,
+            event,
+            sentence,
+            (event.server,),
+            log_node.at,
+            entries=[(event.server, log_node)],
         )
 
     @on(ev.SnapshotInstalled)
@@ -114,9 +121,9 @@ class LogMatching(Invariant):
         index = event.last_included_index
         if not event.kept or index > self.state.committed_index:
             return None
-        held = server.node_at(index)
-        committed = self.state.committed[index]
-        if held is committed:
+        log_node = server.node_at(index)
+        committed_node = self.state.committed[index]
+        if log_node is committed_node:
             return None
         sentence = (
             f"{event.server} installed a snapshot up to index {index} and kept later entries that "
@@ -127,56 +134,58 @@ class LogMatching(Invariant):
             event,
             sentence,
             (event.server,),
-            held.at if held else NO_POSITION,
-            committed.at,
+            log_node.at if log_node else NO_POSITION,
+            committed_node.at,
         )
 
-    def _differ(
+    def _mismatch_violation(
         self, position: int, event: ev.ServerEvent, first: EntryNode, second: EntryNode
     ) -> Violation:
-        where = f"at index {second.index} in term {second.term}"
+        location = f"at index {second.index} in term {second.term}"
         entries: list[tuple[ServerId, EntryNode | None]] = [
             (first.server, first),
             (second.server, second),
         ]
-        previous = _previous_entries(first, second)
+        parents_clause = _contrast_parents(first, second)
         if not is_same_entry(first.entry, second.entry):
-            previous = ""
-            sentence = f"there are two entries {where}: {_both_entries(first, second)}"
+            parents_clause = ""
+            sentence = f"there are two entries {location}: {_both_entries(first, second)}"
         elif first.server == second.server:
             sentence = (
-                f"{first.server} had the same entry {where} earlier, but with different entries "
-                f"before it{previous}"
+                f"{first.server} had the same entry {location} earlier, but with different entries "
+                f"before it{parents_clause}"
             )
         else:
             sentence = (
-                f"{first.server} and {second.server} have the same entry {where}, "
-                f"but different entries before it{previous}"
+                f"{first.server} and {second.server} have the same entry {location}, "
+                f"but different entries before it{parents_clause}"
             )
-        if previous:
+        if parents_clause:
             entries += [(first.server, first.parent), (second.server, second.parent)]
         servers = tuple(dict.fromkeys((first.server, second.server)))
         return self.violation(position, event, sentence, servers, first.at, entries=entries)
 
 
 def _both_entries(first: EntryNode, second: EntryNode) -> str:
-    one, other = contrast_entries(first.entry, second.entry)
-    return f"{one} on {first.server}, and {other} on {second.server}"
+    first_text, second_text = contrast_entries(first.entry, second.entry)
+    return f"{first_text} on {first.server}, and {second_text} on {second.server}"
 
 
-def _previous_entries(first: EntryNode, second: EntryNode) -> str:
-    """A clause on how the entries just before these two differ.
+def _contrast_parents(first: EntryNode, second: EntryNode) -> str:
+    """A clause that says how the entries just before these two differ.
 
-    It is "" if one of them is unknown, or if they are the same and so were a violation themselves.
+    Returns "" if either is unknown, or if they are equal. Equal entries with different nodes have
+    already been reported as a violation.
     """
-    one = first.parent
-    other = second.parent
-    if one is None or other is None:
+    first_parent = first.parent
+    second_parent = second.parent
+    if first_parent is None or second_parent is None:
         return ""
-    is_placeholder = one.parent is None or other.parent is None
-    if is_placeholder or is_same_entry(one.entry, other.entry):
+    is_placeholder = first_parent.parent is None or second_parent.parent is None
+    if is_placeholder or is_same_entry(first_parent.entry, second_parent.entry):
         return ""
-    return f": at index {one.index}, {' and '.join(contrast_entries(one.entry, other.entry))}"
+    first_text, second_text = contrast_entries(first_parent.entry, second_parent.entry)
+    return f": at index {first_parent.index}, {first_text} and {second_text}"
 
 
 class TermsOrdered(Invariant):
@@ -197,10 +206,10 @@ class TermsOrdered(Invariant):
         state = self.state
         server = self.servers[event.server]
         for node in state.new_nodes:
-            before = node.parent
-            if before and node.term < before.term:
+            parent = node.parent
+            if parent and node.term < parent.term:
                 sentence = (
-                    f"the log of {event.server} goes from term {before.term} back to term "
+                    f"the log of {event.server} goes from term {parent.term} back to term "
                     f"{node.term} at index {node.index}"
                 )
                 return self.violation(
@@ -208,27 +217,29 @@ class TermsOrdered(Invariant):
                     event,
                     sentence,
                     (event.server,),
-                    before.at,
+                    parent.at,
                     entries=[(event.server, node)],
                 )
-        last = state.event_nodes[-1] if state.event_nodes else state.event_parent
+        last_node = state.event_nodes[-1] if state.event_nodes else state.event_parent
         term = server.term if isinstance(event, ev.EntriesAppended) else event.current_term
-        if last.entry.term <= term:
+        if last_node.entry.term <= term:
             return None
-        started = "restarted" if isinstance(event, ev.Restarted) else "started"
+        verb = "restarted" if isinstance(event, ev.Restarted) else "started"
         if isinstance(event, ev.EntriesAppended):
-            how = f"is in term {term} and appended"
+            action = f"is in term {term} and appended"
         else:
-            how = f"{started} in term {term} with"
-        sentence = f"{event.server} {how} an entry of term {last.term} at index {last.index}"
+            action = f"{verb} in term {term} with"
+        sentence = (
+            f"{event.server} {action} an entry of term {last_node.term} at index {last_node.index}"
+        )
         return self.violation(
             position,
             event,
             sentence,
             (event.server,),
-            last.at,
+            last_node.at,
             server.role_at,
-            entries=[(event.server, last)],
+            entries=[(event.server, last_node)],
         )
 
     @on(
@@ -244,16 +255,20 @@ class TermsOrdered(Invariant):
     def sent(self, position: int, event: ev.MessageSent) -> Violation | None:
         term: Term = event.message.term  # type: ignore[union-attr]  # by @on
         server = self.servers[event.source]
-        return self._ahead(position, event, server, term) if term > server.term else None
+        if term <= server.term:
+            return None
+        return self._future_term_violation(position, event, server, term)
 
     @on(PreVote)
     def pre_vote_sent(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: PreVote = event.message  # type: ignore[assignment]  # by @on
         server = self.servers[event.source]
         term = message.next_term - 1
-        return self._ahead(position, event, server, term) if term > server.term else None
+        if term <= server.term:
+            return None
+        return self._future_term_violation(position, event, server, term)
 
-    def _ahead(
+    def _future_term_violation(
         self, position: int, event: ev.MessageSent, server: TracedServer, term: Term
     ) -> Violation:
         sentence = (
@@ -285,28 +300,37 @@ class ConfigurationFollowsLog(Invariant):
         is_appended_next = event.index > server.last.index
         if is_appended_next or server.log_configuration == event.configuration:
             return None
-        return self._differs(position, event, server, event.configuration)
+        return self._configuration_violation(position, event, server, event.configuration)
 
     @on(ev.Synced)
     def synced(self, position: int, event: ev.Synced) -> Violation | None:
         server = self.servers[event.server]
         if server.log_configuration == server.configuration:
             return None
-        return self._differs(position, event, server, server.configuration)
+        return self._configuration_violation(position, event, server, server.configuration)
 
-    def _differs(
-        self, position: int, event: ev.ServerEvent, server: TracedServer, used: Configuration
+    def _configuration_violation(
+        self,
+        position: int,
+        event: ev.ServerEvent,
+        server: TracedServer,
+        used_configuration: Configuration,
     ) -> Violation:
-        latest = server.last.latest_configuration
-        where = f"at index {latest[0]}" if latest else "its initial one"
-        in_log = (
+        latest_configuration = server.last.latest_configuration
+        location = "its initial one"
+        entries = []
+        if latest_configuration:
+            index, _ = latest_configuration
+            location = f"at index {index}"
+            entries.append((server.id, server.node_at(index)))
+        log_clause = (
             f"the latest in its log is ({describe_configuration(server.log_configuration)}), "
-            f"{where}"
+            f"{location}"
         )
         sentence = (
-            f"{server.id} uses the configuration ({describe_configuration(used)}), but {in_log}"
+            f"{server.id} uses the configuration ({describe_configuration(used_configuration)}), "
+            f"but {log_clause}"
         )
-        entries = [(server.id, server.node_at(latest[0]))] if latest else []
         return self.violation(
             position, event, sentence, (server.id,), server.configured_at, entries=entries
         )

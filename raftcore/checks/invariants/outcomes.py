@@ -25,7 +25,9 @@ class OpaqueVoteOnce(Invariant):
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
         self.vote_of: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
+        """Maps (voter, term) to the first candidate voted for and that vote's trace position."""
         self.restarted_at: dict[ServerId, int] = {}
+        """The trace position of each server's latest restart."""
 
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> None:
@@ -41,15 +43,21 @@ class OpaqueVoteOnce(Invariant):
             return None
         if message.term > reply.term:  # the candidate learns that its term is over
             return None
-        first, granted_at = self.vote_of.setdefault((voter, reply.term), (candidate, position))
-        if first == candidate:
+        first_candidate, granted_at = self.vote_of.setdefault(
+            (voter, reply.term), (candidate, position)
+        )
+        if first_candidate == candidate:
             return None
-        sentence = f"{voter} voted for {first} and then for {candidate} in term {reply.term}"
+        sentence = (
+            f"{voter} voted for {first_candidate} and then for {candidate} in term {reply.term}"
+        )
         if self.restarted_at.get(voter, 0) > granted_at:
             sentence += ", and restarted in between. Its term and votedFor must survive a crash"
         else:
             sentence += ", without a restart in between"
-        return self.violation(position, event, sentence, (voter, first, candidate), granted_at)
+        return self.violation(
+            position, event, sentence, (voter, first_candidate, candidate), granted_at
+        )
 
 
 class SameEntriesApplied(Invariant):
@@ -70,20 +78,28 @@ class SameEntriesApplied(Invariant):
         index = event.first_index
         if index > state.committed_index:
             return None
-        own = event.entries[0]
-        other = state.committed[index].entry
-        first = state.commitments[index]
-        if own == other:
+        applied_entry = event.entries[0]
+        committed_entry = state.committed[index].entry
+        commitment = state.commitments[index]
+        if applied_entry == committed_entry:
             return None
-        mine = _describe_with_origin(own)
-        theirs = _describe_with_origin(other)
+        applied_text = _describe_with_origin(applied_entry)
+        committed_text = _describe_with_origin(committed_entry)
         sentence = (
-            f"{event.server} applied {mine} at index {index}, where {first.server} had applied "
-            f"{theirs}"
+            f"{event.server} applied {applied_text} at index {index}, "
+            f"where {commitment.server} had applied {committed_text}"
         )
-        entries = [(first.server, state.committed[index]), (event.server, state.event_nodes[0])]
+        entries = [
+            (commitment.server, state.committed[index]),
+            (event.server, state.event_nodes[0]),
+        ]
         return self.violation(
-            position, event, sentence, (first.server, event.server), first.at, entries=entries
+            position,
+            event,
+            sentence,
+            (commitment.server, event.server),
+            commitment.at,
+            entries=entries,
         )
 
 

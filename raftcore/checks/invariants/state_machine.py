@@ -36,30 +36,32 @@ class StateMachineSafety(Invariant):
     def committed(self, position: int, event: ev.Committed) -> Violation | None:
         state = self.state
         server = self.servers[event.server]
-        known = min(event.index, state.committed_index, server.last.index)
-        if state.contains(server, state.committed[known]):
+        common_index = min(event.index, state.committed_index, server.last.index)
+        if state.contains(server, state.committed[common_index]):
             return None
-        other = state.first_missing(server, known)
-        own = server.node_at(other.index)
-        first = state.commitments[other.index]
-        assert own  # a snapshot would contain the committed entry
-        mine, theirs = contrast_entries(own.entry, other.entry)
-        if is_same_entry(own.entry, other.entry):
+        committed_node = state.first_missing(server, common_index)
+        server_node = server.node_at(committed_node.index)
+        commitment = state.commitments[committed_node.index]
+        assert server_node  # a snapshot would contain the committed entry
+        server_text, committed_text = contrast_entries(server_node.entry, committed_node.entry)
+        if is_same_entry(server_node.entry, committed_node.entry):
             conflict = (
-                f"but its log does not extend the log in which {first.server} had committed it"
+                f"but its log does not extend the log in which {commitment.server} had committed it"
             )
         else:
-            conflict = f"where {first.server} had committed {theirs}"
-        sentence = f"{event.server} committed {mine} at index {other.index}, {conflict}"
+            conflict = f"where {commitment.server} had committed {committed_text}"
+        sentence = (
+            f"{event.server} committed {server_text} at index {committed_node.index}, {conflict}"
+        )
         return self.violation(
             position,
             event,
             sentence,
-            (first.server, event.server),
-            first.at,
-            other.at,
-            own.at,
-            entries=[(first.server, other), (event.server, own)],
+            (commitment.server, event.server),
+            commitment.at,
+            committed_node.at,
+            server_node.at,
+            entries=[(commitment.server, committed_node), (event.server, server_node)],
         )
 
     @on(ev.Applied)
@@ -68,38 +70,42 @@ class StateMachineSafety(Invariant):
         reference = state.reference_kv
         if event.index >= len(reference.applied) or state.commands_diverged:
             return None
-        first = reference.applied[event.index]
-        if event.changed_key != first.changed_key or event.new_value != first.new_value:
-            one, other = _contrast_effects(first, event)
+        first_event = reference.applied[event.index]
+        if event.changed_key != first_event.changed_key or event.new_value != first_event.new_value:
+            first_effect, second_effect = _contrast_effects(first_event, event)
             if state.call:
-                other = _describe_call(state.call)
+                second_effect = _describe_call(state.call)
             if event.index in reference.calls:
-                one = _describe_call(reference.calls[event.index])
+                first_effect = _describe_call(reference.calls[event.index])
         elif state.call or event.index in reference.calls:
             first_call = reference.calls.get(event.index)
             if is_same_outcome(first_call, state.call):
                 return None
-            one, other = contrast_calls(first_call, state.call)
+            first_effect, second_effect = contrast_calls(first_call, state.call)
         else:
             return None
         state.raft_diverged = True
-        sentence = f"index {event.index} {one} on {first.server}, but {other} on {event.server}"
-        servers = first.server, event.server
+        sentence = (
+            f"index {event.index} {first_effect} on {first_event.server}, "
+            f"but {second_effect} on {event.server}"
+        )
+        servers = first_event.server, event.server
         # the first server's log may have changed since it applied the entry
-        committed = state.committed[event.index] if event.index <= state.committed_index else None
+        is_committed = event.index <= state.committed_index
+        committed_node = state.committed[event.index] if is_committed else None
         entries = [
-            (first.server, committed),
+            (first_event.server, committed_node),
             (event.server, self.servers[event.server].node_at(event.index)),
         ]
         variant = self._latest_variant(event.index, *servers)
         if variant:
-            mine, theirs = _contrast_sessions(
-                state.entry_tree.entry_on(variant, first.server),
+            first_fields, second_fields = _contrast_sessions(
+                state.entry_tree.entry_on(variant, first_event.server),
                 state.entry_tree.entry_on(variant, event.server),
             )
             sentence += (
-                f"; entry {variant.index} has {mine} on {first.server}, "
-                f"but {theirs} on {event.server}"
+                f"; entry {variant.index} has {first_fields} on {first_event.server}, "
+                f"but {second_fields} on {event.server}"
             )
             entries += [(server, variant) for server in servers]
         return self.violation(
@@ -113,10 +119,10 @@ class StateMachineSafety(Invariant):
         """
         state = self.state
         for node in reversed(state.entry_tree.variants):
-            one = state.entry_tree.entry_on(node, first)
-            other = state.entry_tree.entry_on(node, second)
+            first_entry = state.entry_tree.entry_on(node, first)
+            second_entry = state.entry_tree.entry_on(node, second)
             is_applied = node.index <= min(index, state.committed_index)
-            if is_applied and state.committed[node.index] is node and one != other:
+            if is_applied and state.committed[node.index] is node and first_entry != second_entry:
                 return node
         return None
 
@@ -136,10 +142,10 @@ class StateMachineSafety(Invariant):
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
         state = self.state
         index = event.last_included_index
-        installed = f"{event.server} installed a snapshot up to index {index}"
+        action = f"{event.server} installed a snapshot up to index {index}"
         if index > state.committed_index:
             return self.violation(
-                position, event, f"{installed}, which no server has committed", (event.server,)
+                position, event, f"{action}, which no server has committed", (event.server,)
             )
         node = state.committed[index]
         commitment = state.commitments[index]
@@ -149,43 +155,45 @@ class StateMachineSafety(Invariant):
                 f"of term {node.term} there"
             )
         else:
-            right = state.reference_kv.contents(index)
-            held = decode_kv_store(event.data)
-            if held == right or state.commands_diverged:
+            expected_store = state.reference_kv.contents(index)
+            actual_store = decode_kv_store(event.data)
+            if actual_store == expected_store or state.commands_diverged:
                 return None
             state.raft_diverged = True
-            difference = _first_wrong_key(held, right)
+            difference = _first_wrong_key(actual_store, expected_store)
             problem = f"whose contents differ from the effects of its entries: {difference}"
         return self.violation(
             position,
             event,
-            f"{installed} {problem}",
+            f"{action} {problem}",
             (event.server, commitment.server),
             commitment.at,
         )
 
 
-def _contrast_effects(one: ev.Applied, other: ev.Applied) -> tuple[str, str]:
-    if one.changed_key is None or other.changed_key is None:
-        return describe_effect(one), describe_effect(other)
-    keys = contrast_keys(one.changed_key, other.changed_key)
-    values = contrast(one.new_value, other.new_value)
+def _contrast_effects(first: ev.Applied, second: ev.Applied) -> tuple[str, str]:
+    if first.changed_key is None or second.changed_key is None:
+        return describe_effect(first), describe_effect(second)
+    keys = contrast_keys(first.changed_key, second.changed_key)
+    values = contrast(first.new_value, second.new_value)
     return f"set {keys[0]} to {values[0]}", f"set {keys[1]} to {values[1]}"
 
 
-def contrast_calls(one: ev.Called | None, other: ev.Called | None) -> tuple[str, str]:
-    """The first difference between two outcomes of a custom command, as two predicates."""
-    if one is None or other is None or one.ok != other.ok:
-        return _describe_call(one), _describe_call(other)
-    if one.changes == other.changes:
-        verb = "answered" if one.ok else "failed with"
-        answers = contrast(one.value, other.value)
+def contrast_calls(first: ev.Called | None, second: ev.Called | None) -> tuple[str, str]:
+    """Describe how two outcomes of a custom command differ, as phrases such as "answered 1"."""
+    if first is None or second is None or first.ok != second.ok:
+        return _describe_call(first), _describe_call(second)
+    if first.changes == second.changes:
+        verb = "answered" if first.ok else "failed with"
+        answers = contrast(first.value, second.value)
         return f"{verb} {answers[0]}", f"{verb} {answers[1]}"
-    key = min(key for key, _ in set(one.changes) ^ set(other.changes))
-    mine = dict(one.changes)
-    theirs = dict(other.changes)
-    values = contrast(mine.get(key), theirs.get(key))
-    return _describe_change(mine, key, values[0]), _describe_change(theirs, key, values[1])
+    key = min(key for key, _ in set(first.changes) ^ set(second.changes))
+    first_changes = dict(first.changes)
+    second_changes = dict(second.changes)
+    values = contrast(first_changes.get(key), second_changes.get(key))
+    return _describe_change(first_changes, key, values[0]), _describe_change(
+        second_changes, key, values[1]
+    )
 
 
 def _describe_call(call: ev.Called | None) -> str:
@@ -199,32 +207,32 @@ def _describe_call(call: ev.Called | None) -> str:
     return _describe_change({key: value}, key, describe_value(value))
 
 
-def _describe_change(changes: dict[str, str | None], key: str, shown: str) -> str:
+def _describe_change(changes: dict[str, str | None], key: str, value_text: str) -> str:
     if key not in changes:
         return f"left {key_text(key)} unchanged"
     if changes[key] is None:
         return f"removed {key_text(key)}"
-    return f"set {key_text(key)} to {shown}"
+    return f"set {key_text(key)} to {value_text}"
 
 
-def _contrast_sessions(one: Entry, other: Entry) -> tuple[str, str]:
+def _contrast_sessions(first: Entry, second: Entry) -> tuple[str, str]:
     """The fields other than term and command in which two entries differ."""
     fields = "client_id", "sequence_num", "session_id", "at_ms"
-    differing = [name for name in fields if getattr(one, name) != getattr(other, name)]
-    first = join_with_and(f"{name}={getattr(one, name)!r}" for name in differing)
-    second = join_with_and(f"{name}={getattr(other, name)!r}" for name in differing)
-    return first, second
+    differing_fields = [name for name in fields if getattr(first, name) != getattr(second, name)]
+    first_text = join_with_and(f"{name}={getattr(first, name)!r}" for name in differing_fields)
+    second_text = join_with_and(f"{name}={getattr(second, name)!r}" for name in differing_fields)
+    return first_text, second_text
 
 
-def _first_wrong_key(held: dict[str, str] | None, right: dict[str, str]) -> str:
-    if held is None:
+def _first_wrong_key(actual: dict[str, str] | None, expected: dict[str, str]) -> str:
+    if actual is None:
         return "they can't be read"
-    key = min(key for key in held | right if held.get(key) != right.get(key))
-    return f"{key_text(key)} is {' instead of '.join(contrast(held.get(key), right.get(key)))}"
+    key = min(key for key in actual | expected if actual.get(key) != expected.get(key))
+    return f"{key_text(key)} is {' instead of '.join(contrast(actual.get(key), expected.get(key)))}"
 
 
 def describe_effect(event: ev.Applied) -> str:
-    """The effect of an entry on the store, as a predicate."""
+    """Describe an entry's effect on the store, as a phrase such as "set x to 1"."""
     if event.changed_key is None:
         return "changed nothing"
     return f"set {key_text(event.changed_key)} to {describe_value(event.new_value)}"

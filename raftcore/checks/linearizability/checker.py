@@ -142,28 +142,30 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
             f"a {type(history).__name__} is not a history; give the operations: "
             "check(history(cluster))"
         ) from None
-    checked = _checked(operations)
-    if any(isinstance(operation.command, Call) for operation in checked):
-        return _check_log_order(checked)
-    return _search([Search(of_key) for of_key in _by_key(checked).values()], steps)
+    valid_operations = _validate_history(operations)
+    if any(isinstance(operation.command, Call) for operation in valid_operations):
+        return _check_log_order(valid_operations)
+    return _search(
+        [Search(key_operations) for key_operations in _by_key(valid_operations).values()], steps
+    )
 
 
 def _check_log_order(operations: list[Operation]) -> LinearizabilityResult:
     prefix = legal_prefix(operations)
-    answered = sum(operation.ok is not None for operation in operations)
-    explained = sum(operation.ok is not None for operation in prefix)
-    verdict = Verdict.LINEARIZABLE if explained == answered else Verdict.UNKNOWN
+    answered_count = sum(operation.ok is not None for operation in operations)
+    explained_count = sum(operation.ok is not None for operation in prefix)
+    verdict = Verdict.LINEARIZABLE if explained_count == answered_count else Verdict.UNKNOWN
     return LinearizabilityResult(verdict, BriefTuple(prefix), None, len(prefix), by_log_order=True)
 
 
 def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
     """Advance the searches in turn until one fails, all succeed, or steps or memory run out."""
-    undecided = deque(searches)
+    open_searches = deque(searches)
     steps_left = budget
     held_bytes = 0
     out_of_memory = False
-    while undecided and steps_left:
-        search = undecided.popleft()
+    while open_searches and steps_left:
+        search = open_searches.popleft()
         before_bytes = search.held_bytes
         steps_left -= search.advance(min(STEPS_PER_TURN, steps_left), MEMORY_BYTES - held_bytes)
         if search.refuted:
@@ -176,15 +178,15 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
         if search.found:
             search.release()
         else:
-            undecided.append(search)
+            open_searches.append(search)
         held_bytes += search.held_bytes - before_bytes
-        if undecided and held_bytes > MEMORY_BYTES:
-            largest = max(undecided, key=lambda running: running.held_bytes)
-            undecided.remove(largest)
-            held_bytes -= largest.held_bytes
-            largest.release()
+        if open_searches and held_bytes > MEMORY_BYTES:
+            largest_search = max(open_searches, key=lambda open_search: open_search.held_bytes)
+            open_searches.remove(largest_search)
+            held_bytes -= largest_search.held_bytes
+            largest_search.release()
             out_of_memory = True
-    verdict = Verdict.UNKNOWN if undecided or out_of_memory else Verdict.LINEARIZABLE
+    verdict = Verdict.UNKNOWN if open_searches or out_of_memory else Verdict.LINEARIZABLE
     return LinearizabilityResult(
         verdict,
         BriefTuple(_merge([search.prefix() for search in searches])),
@@ -194,9 +196,9 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
     )
 
 
-def _checked(history: Iterable[Operation]) -> list[Operation]:
+def _validate_history(history: Iterable[Operation]) -> list[Operation]:
     """The operations without stale reads. Raises ConfigError if one is not valid."""
-    checked = []
+    operations = []
     for number, operation in enumerate(history, 1):
         if not isinstance(operation, Operation):
             raise ConfigError(
@@ -214,8 +216,8 @@ def _checked(history: Iterable[Operation]) -> list[Operation]:
                 f"before it began at {operation.began:g}"
             )
         if not operation.stale:
-            checked.append(operation)
-    return checked
+            operations.append(operation)
+    return operations
 
 
 def _key(operation: Operation) -> str:
@@ -234,13 +236,14 @@ def _by_key(history: Iterable[Operation]) -> dict[str, list[Operation]]:
 
 
 def _earliest_moments(order: Iterable[Operation]) -> list[float]:
+    """The earliest position at which each operation can take effect, given this order."""
     return list(accumulate((operation.began for operation in order), max))
 
 
 def _merge(orders: list[tuple[Operation, ...]]) -> tuple[Operation, ...]:
-    """One legal order of all keys' operations, by their earliest possible moments."""
-    timed: list[tuple[float, Operation]] = []
+    """Merge the legal orders of all keys into one, sorted by the earliest possible moments."""
+    timed_operations: list[tuple[float, Operation]] = []
     for order in orders:
-        timed.extend(zip(_earliest_moments(order), order, strict=True))
-    timed.sort(key=lambda pair: pair[0])  # stable, so each key keeps its order
-    return tuple(operation for _, operation in timed)
+        timed_operations.extend(zip(_earliest_moments(order), order, strict=True))
+    timed_operations.sort(key=lambda pair: pair[0])  # stable, so each key keeps its order
+    return tuple(operation for _, operation in timed_operations)

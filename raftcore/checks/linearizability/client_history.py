@@ -59,9 +59,9 @@ class Operation(Struct, frozen=True):
     execution: Execution | None = None
 
     def __post_init__(self) -> None:
-        given: object = self.command
-        if isinstance(given, str):
-            force_setattr(self, "command", parse_command(given))
+        command: object = self.command
+        if isinstance(command, str):
+            force_setattr(self, "command", parse_command(command))
 
     def __repr__(self) -> str:
         return f"<Operation {shortened(self)}>"
@@ -94,11 +94,11 @@ def history(run: Run) -> tuple[Operation, ...]:
         ConfigError: `run` is neither.
     """
     require_run(run)
-    operations = ClientHistory(
+    client_history = ClientHistory(
         run.trace.server_ids, run.scenario.config, bool(run.scenario.commands)
     )
-    operations.absorb(run.trace)
-    return BriefTuple(operations.first(len(operations)))
+    client_history.absorb(run.trace)
+    return BriefTuple(client_history.first(len(client_history)))
 
 
 class ExemptRead(Struct, frozen=True):
@@ -116,7 +116,10 @@ class ExemptRead(Struct, frozen=True):
 
 
 class HistorySavepoint(Struct, frozen=True):
-    """The state of a history after `position` events that its operations don't show."""
+    """The state of a ClientHistory after `position` events, apart from its operations.
+
+    `assigned` is the number of executions that had been assigned to operations by then.
+    """
 
     position: int
     leases: LeasePolicy
@@ -128,11 +131,14 @@ class HistorySavepoint(Struct, frozen=True):
 class ClientHistory:
     """Collects the operations of a run event by event, from the first one on.
 
-    server_ids: the initial servers. has_calls: whether the run has custom commands, so that each
-    operation needs its `execution`.
+    Commands in the initial logs become unanswered operations of EARLIER_CLIENTS.
 
-    exempt_reads: the lease reads that are not checked, in the order of their answers. Commands in
-    the logs with which a run starts are operations of EARLIER_CLIENTS without an answer.
+    Args:
+        server_ids: The initial servers.
+        has_calls: Whether the run has custom commands, so that operations need their `execution`.
+
+    Attributes:
+        exempt_reads: The lease reads that are not checked, in the order of their answers.
     """
 
     EVENT_TYPES = (Started, Invoked, Completed, *LEASE_EVENTS)
@@ -154,9 +160,9 @@ class ClientHistory:
         self._numbers: dict[CommandId, int] = {}
         """The place of each command in `_operations`, if executions are collected."""
         self._initial_entries: dict[tuple[Index, Term], int] = {}
-        """The same for the entries of the initial logs. Several logs may share one."""
+        """The place in `_operations` of each entry in the initial logs, by index and term."""
         self._open: dict[tuple[ClientId, int], tuple[int, float]] = {}
-        """By client and sequence number, each unanswered call's place in `_operations` and time."""
+        """The place in `_operations` and the send time of each unanswered command."""
 
     def __len__(self) -> int:
         return len(self._operations)
@@ -182,7 +188,7 @@ class ClientHistory:
         )
 
     def inherit(self, parent: Self, savepoint: HistorySavepoint, trace: Trace) -> None:
-        """Make this new history what `parent` was at a savepoint, sharing the answered operations.
+        """Restore the state that `parent` had at a savepoint, sharing its answered operations.
 
         `trace` must have the parent's events up to there.
         """
@@ -190,19 +196,24 @@ class ClientHistory:
         self._position = position
         self._leases = copy_state(savepoint.leases)
         self.exempt_reads = parent.exempt_reads[: parent.count_exempt_reads(position)]
-        begun = parent.count_begun(position)
+        begun_count = parent.count_begun(position)
         self._initial_entries = {
-            entry: number for entry, number in parent._initial_entries.items() if number < begun
+            entry: number
+            for entry, number in parent._initial_entries.items()
+            if number < begun_count
         }
         self._executions.inherit(parent._executions, savepoint.executions)
         self._collects_executions = savepoint.collects_executions
         self._assigned = parent._assigned[: savepoint.assigned]
-        self._numbers = {key: number for key, number in parent._numbers.items() if number < begun}
+        self._numbers = {
+            key: number for key, number in parent._numbers.items() if number < begun_count
+        }
         executions = dict(self._assigned)
-        for number, operation in enumerate(parent._operations[:begun]):
+        for number, operation in enumerate(parent._operations[:begun_count]):
             began = int(operation.began)
             was_open = operation.ended >= position
-            if was_open and type(call := trace[began]) is Invoked:
+            call = trace[began] if was_open else None
+            if type(call) is Invoked:
                 self._begin(began, call)
             else:
                 self._operations.append(operation)
@@ -213,11 +224,13 @@ class ClientHistory:
     def absorb(self, events: Iterable[Event]) -> None:
         """Read the next events of the trace."""
         position = self._position - 1
-        relevant = frozenset(self.EVENT_TYPES)
+        relevant_types = frozenset(self.EVENT_TYPES)
         for position, event in enumerate(events, self._position):
-            if self._collects_executions and (executed := self._executions.absorb(event)):
-                self._add_execution(*executed)
-            if type(event) not in relevant:
+            if self._collects_executions:
+                entry_and_execution = self._executions.absorb(event)
+                if entry_and_execution:
+                    self._add_execution(*entry_and_execution)
+            if type(event) not in relevant_types:
                 continue
             if type(event) is Invoked:
                 self._begin(position, event)
@@ -239,8 +252,8 @@ class ClientHistory:
     def _add_execution(self, entry: Entry, execution: Execution) -> None:
         if isinstance(entry.command, Get) and not entry.session_id and not execution.changes:
             return  # each retry reads again, so only the answer says which entry counts
-        initial = self._initial_entries.get((execution.index, entry.term))
-        number = self._numbers.get((entry.client_id, entry.sequence_num), initial)
+        initial_number = self._initial_entries.get((execution.index, entry.term))
+        number = self._numbers.get((entry.client_id, entry.sequence_num), initial_number)
         if number is not None and self._operations[number].ok is None:
             self._operations[number] = replace(self._operations[number], execution=execution)
             self._assigned.append((number, execution))

@@ -29,7 +29,7 @@ class Execution(Struct, frozen=True):
 
 
 class ExecutionsSavepoint(Struct, frozen=True):
-    """The state of `Executions`, with the lengths of the collections that only grow."""
+    """The state of `Executions`. `log_events` and `applied` are lengths of growing collections."""
 
     log_events: int
     applied: int
@@ -48,11 +48,11 @@ class Executions:
         self._entries: dict[ServerId, dict[Index, Entry]] = {}
         self._log_events: list[Event] = []
         """The events from which `_entries` was built."""
-        self._called: dict[ServerId, Called] = {}
-        """The result of each server's function, until its Applied event."""
+        self._pending_calls: dict[ServerId, Called] = {}
+        """Each server's latest Called event, kept until the Applied event that follows it."""
         self._first_applied: dict[Index, tuple[CommandId, Execution]] = {}
         """What the first server to apply each index did. All others must do the same."""
-        self._executed: dict[CommandId, Execution] = {}
+        self._execution_of: dict[CommandId, Execution] = {}
         self._is_consistent = True
         """False once servers disagree, an entry is unknown, or a command takes effect twice."""
 
@@ -60,18 +60,18 @@ class Executions:
         return ExecutionsSavepoint(
             len(self._log_events),
             len(self._first_applied),
-            tuple(self._called.values()),
+            tuple(self._pending_calls.values()),
             self._is_consistent,
         )
 
     def inherit(self, parent: Self, savepoint: ExecutionsSavepoint) -> None:
-        """Make this new collection what `parent` was at a savepoint."""
+        """Restore the state that `parent` had at a savepoint."""
         for event in (*parent._log_events[: savepoint.log_events], *savepoint.called):
             self.absorb(event)
         self._first_applied = dict(islice(parent._first_applied.items(), savepoint.applied))
         for command_id, execution in self._first_applied.values():
-            if execution.changes or command_id not in self._executed:
-                self._executed[command_id] = execution
+            if execution.changes or command_id not in self._execution_of:
+                self._execution_of[command_id] = execution
         self._is_consistent = savepoint.is_consistent
 
     def absorb(self, event: Event) -> tuple[Entry, Execution] | None:
@@ -83,14 +83,16 @@ class Executions:
         elif type(event) is Restarted:
             self._add_entries(event, max(event.kept_index, event.snapshot_index) + 1)
         elif type(event) is Called:
-            self._called[event.server] = event
+            self._pending_calls[event.server] = event
         elif type(event) is Applied and self._is_consistent:
             return self._apply(event)
         return None
 
-    def _add_entries(self, event: EntriesAppended | Started | Restarted, first: Index) -> None:
+    def _add_entries(
+        self, event: EntriesAppended | Started | Restarted, first_index: Index
+    ) -> None:
         self._log_events.append(event)
-        self._entries.setdefault(event.server, {}).update(enumerate(event.entries, first))
+        self._entries.setdefault(event.server, {}).update(enumerate(event.entries, first_index))
 
     def _apply(self, event: Applied) -> tuple[Entry, Execution] | None:
         entry = self._entries.get(event.server, {}).get(event.index)
@@ -98,28 +100,28 @@ class Executions:
             self._is_consistent = False
             return None
         command_id = entry.client_id, entry.sequence_num
-        execution = _execution(event, self._called.pop(event.server, None))
+        execution = _execution(event, self._pending_calls.pop(event.server, None))
         if event.index in self._first_applied:
             self._is_consistent = self._first_applied[event.index] == (command_id, execution)
             return None
         self._first_applied[event.index] = command_id, execution
 
-        is_retry = bool(entry.client_id) and command_id in self._executed
+        is_retry = bool(entry.client_id) and command_id in self._execution_of
         if is_retry:
             if not execution.changes:  # the earlier entry remains the command's execution
                 return None
-            took_effect_twice = bool(self._executed[command_id].changes)
+            took_effect_twice = bool(self._execution_of[command_id].changes)
             if took_effect_twice:
                 self._is_consistent = False
                 return None
             # Only the retry changed the store, so it replaces the earlier execution.
-        self._executed[command_id] = execution
+        self._execution_of[command_id] = execution
         return entry, execution
 
 
-def _execution(applied: Applied, called: Called | None) -> Execution:
-    if called:
-        return Execution(applied.index, called.changes, (called.ok, called.value))
-    if applied.changed_key is None:
-        return Execution(applied.index, ())
-    return Execution(applied.index, ((applied.changed_key, applied.new_value),))
+def _execution(event: Applied, call: Called | None) -> Execution:
+    if call:
+        return Execution(event.index, call.changes, (call.ok, call.value))
+    if event.changed_key is None:
+        return Execution(event.index, ())
+    return Execution(event.index, ((event.changed_key, event.new_value),))

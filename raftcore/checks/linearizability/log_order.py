@@ -18,7 +18,7 @@ def legal_prefix(operations: Sequence[Operation]) -> tuple[Operation, ...]:
     store: dict[str, KeyState] = {}
     latest_call = -inf
     prefix = []
-    for operation in sorted(filter(_has_happened, operations), key=_place):
+    for operation in sorted(filter(_has_happened, operations), key=_log_order_key):
         latest_call = max(latest_call, operation.began)
         if operation.ended < latest_call or not _is_explained(operation, store):
             break
@@ -29,28 +29,28 @@ def legal_prefix(operations: Sequence[Operation]) -> tuple[Operation, ...]:
 
 
 def _has_happened(operation: Operation) -> bool:
-    """Whether it was executed, and a client or the store shows that."""
+    """Whether the operation was executed, and was either answered or changed the store."""
     execution = operation.execution
     return execution is not None and (operation.ok is not None or bool(execution.changes))
 
 
-def _place(operation: Operation) -> tuple[int, bool, float]:
-    """A read comes after the last entry that it saw."""
+def _log_order_key(operation: Operation) -> tuple[int, bool, float]:
+    """The sort key for log order. A read comes after the last entry that it saw."""
     assert operation.execution
     return operation.execution.index, isinstance(operation.command, Get), operation.began
 
 
 def _is_explained(operation: Operation, store: dict[str, KeyState]) -> bool:
-    """Whether the operation has its answer and its changes when it runs on this store."""
+    """Whether running the operation on this store gives its recorded answer and changes."""
     command = operation.command
     execution = operation.execution
     assert execution
     if isinstance(command, Call):
         return operation.ok is None or execution.answer == (operation.ok, operation.value)
-    before = store.get(command.key)
-    after = value_after(before, operation)
-    if isinstance(after, Impossible):
+    old_value = store.get(command.key)
+    new_value = value_after(old_value, operation)
+    if isinstance(new_value, Impossible):
         return False
     if not execution.changes:
-        return after == before
-    return execution.changes == ((command.key, after),)
+        return new_value == old_value
+    return execution.changes == ((command.key, new_value),)

@@ -1,4 +1,4 @@
-"""Judges one operation of a history by the reference model."""
+"""Checks one operation of a history against the reference model (checks/reference_kv.py)."""
 
 from msgspec import UNSET
 
@@ -8,7 +8,7 @@ from raftcore.vocabulary.commands import Call, Cas
 
 
 class Impossible:
-    """Returned instead of a state: the operation can't have had its answer in the state before."""
+    """Marks an operation whose answer is impossible, given the key's previous value."""
 
 
 IMPOSSIBLE = Impossible()

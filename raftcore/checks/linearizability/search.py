@@ -80,7 +80,7 @@ class _EntryList:
         self.answers_left = len(answers)
         draw_code = Random(0).getrandbits
         call_of: dict[int, int] = {}
-        previous: dict[Command, int] = {}
+        latest_open_call: dict[Command, int] = {}
         for entry, (_, is_answer, number) in enumerate(moments, 1):
             if is_answer:
                 self.answer[call_of[number]] = entry
@@ -89,8 +89,8 @@ class _EntryList:
             call_of[number] = entry
             self.code[entry] = draw_code(CODE_BITS)
             if operations[number].ok is None:
-                self.same_command[entry] = previous.get(operations[number].command, HEAD)
-                previous[operations[number].command] = entry
+                self.same_command[entry] = latest_open_call.get(operations[number].command, HEAD)
+                latest_open_call[operations[number].command] = entry
         entries = range(1, size)
         self._join(HEAD, [entry for entry in entries if self.answer[entry] != OPEN])
         self._join(self.open_head, [entry for entry in entries if self.answer[entry] == OPEN])
@@ -123,19 +123,25 @@ class _EntryList:
 
 
 class Search:
-    """A search that can be interrupted and continued.
+    """The search for one key, which can be interrupted and continued.
 
     Operations without an answer may be missing from the order.
 
-    found: there is a legal order. refuted: there is none.
+    Attributes:
+        found: Whether a legal order has been found.
+        refuted: Whether it is certain that there is no legal order.
     """
 
     def __init__(self, operations: Sequence[Operation]) -> None:
         # A read without an answer neither changes nor reveals the value.
-        relevant = [it for it in operations if it.ok is not None or not isinstance(it.command, Get)]
-        self._list = _EntryList(relevant)
+        relevant_operations = [
+            operation
+            for operation in operations
+            if operation.ok is not None or not isinstance(operation.command, Get)
+        ]
+        self._list = _EntryList(relevant_operations)
 
-        # ---- what was computed before
+        # ---- caches
         self._states: list[KeyState] = [None]
         """The values of the key that have occurred. A state is an index into this list."""
         self._number_of: dict[KeyState, int] = {None: 0}
@@ -163,11 +169,11 @@ class Search:
         """
 
         # ---- the best attempt, which is the evidence if there is no legal order
-        self._furthest = HEAD
+        self._furthest_answer = HEAD
         """The latest answer at which the search had to backtrack."""
         self._furthest_order: list[int] = []
         """The calls that were linearized at that point."""
-        self._shared = 0
+        self._shared_length = 0
         """How many calls at the start of `_furthest_order` are still those of `_order`."""
 
         self.found = not self._list.answers_left
@@ -185,7 +191,7 @@ class Search:
         # The loop runs millions of times, and local variables are faster than attributes.
         entries = self._list
         next_state = self._next_state
-        seen = self._seen
+        visited_points = self._seen
         after = entries.after
         answer = entries.answer
         code = entries.code
@@ -197,8 +203,8 @@ class Search:
         linearized = self._linearized
         state = self._state
         steps = 0
-        most_bytes = self._states_bytes + free_bytes
-        while entries.answers_left and steps < limit and self._states_bytes <= most_bytes:
+        max_bytes = self._states_bytes + free_bytes
+        while entries.answers_left and steps < limit and self._states_bytes <= max_bytes:
             if entry > barrier:
                 entry, barrier, linearized, state = self._backtrack(barrier, linearized, state)
                 if self.refuted:
@@ -209,18 +215,22 @@ class Search:
                 entry = after[open_head]
                 continue
             steps += 1
-            following = next_state[entry].get(state)
-            if following is None:
-                following = self._step(entry, state)
-            reached = linearized ^ code[entry], following
+            new_state = next_state[entry].get(state)
+            if new_state is None:
+                new_state = self._step(entry, state)
+            search_point = linearized ^ code[entry], new_state
             # Equal open calls are interchangeable, so only the earliest remaining one is tried.
-            if following == NO_STATE or not is_removed[same_command[entry]] or reached in seen:
+            if (
+                new_state == NO_STATE
+                or not is_removed[same_command[entry]]
+                or search_point in visited_points
+            ):
                 entry = after[entry]
                 continue
-            seen.add(reached)
+            visited_points.add(search_point)
             self._order.append((entry, state, barrier))
             entries.remove(entry)
-            linearized, state = reached
+            linearized, state = search_point
             entry = after[HEAD]
             barrier = open_head
         self._entry = entry
@@ -246,19 +256,19 @@ class Search:
 
         It is NO_STATE if the call's answer is impossible, or if it is open and changes nothing.
         """
-        held = self._states[state]
+        old_value = self._states[state]
         answer = self._list.answer[call]
-        following = value_after(held, self._list.operation[call])
-        if isinstance(following, Impossible) or (answer == OPEN and following == held):
-            number = NO_STATE
+        new_value = value_after(old_value, self._list.operation[call])
+        if isinstance(new_value, Impossible) or (answer == OPEN and new_value == old_value):
+            new_state = NO_STATE
         else:
-            number = self._number_of.setdefault(following, len(self._states))
-            if number == len(self._states):
-                self._states.append(following)
-                self._states_bytes += sys.getsizeof(following)
-        self._next_state[call][state] = number
+            new_state = self._number_of.setdefault(new_value, len(self._states))
+            if new_state == len(self._states):
+                self._states.append(new_value)
+                self._states_bytes += sys.getsizeof(new_value)
+        self._next_state[call][state] = new_state
         self._states_bytes += BYTES_PER_TRANSITION
-        return number
+        return new_state
 
     def _backtrack(self, answer: int, linearized: int, state: int) -> tuple[int, int, int, int]:
         """Undo the last choice, since no order gets past this answer.
@@ -266,15 +276,15 @@ class Search:
         Returns the next entry, barrier, linearized set and state.
         """
         entries = self._list
-        if answer > self._furthest:
-            self._furthest_order[self._shared :] = [
-                call for call, _, _ in self._order[self._shared :]
+        if answer > self._furthest_answer:
+            self._furthest_order[self._shared_length :] = [
+                call for call, _, _ in self._order[self._shared_length :]
             ]
-            self._furthest = answer
-            self._shared = len(self._order)
+            self._furthest_answer = answer
+            self._shared_length = len(self._order)
         while self._order:
             call, state, barrier = self._order.pop()
-            self._shared = min(self._shared, len(self._order))
+            self._shared_length = min(self._shared_length, len(self._order))
             linearized ^= entries.code[call]
             entries.put_back(call)
             if not _is_read_only(entries.operation[call]):
@@ -285,10 +295,10 @@ class Search:
     @property
     def cannot_follow(self) -> Operation:
         """For a history without a legal order: the operation whose answer no order got past."""
-        return self._list.operation[self._furthest]
+        return self._list.operation[self._furthest_answer]
 
     def prefix(self) -> tuple[Operation, ...]:
-        """The order that was found, or the first of those that got furthest."""
+        """The legal order if one was found; otherwise the partial order that got furthest."""
         calls = [call for call, _, _ in self._order] if self.found else self._furthest_order
         return tuple(self._list.operation[call] for call in calls)
 

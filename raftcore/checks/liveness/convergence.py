@@ -64,7 +64,10 @@ def can_answer_in_time(config: Config, servers: int) -> bool:
 
 
 def catches_up(server: ServerView, before: ServerView | None, last_index: Index) -> bool:
-    """Whether the server has applied entries since `before`, or received any up to `last_index`."""
+    """Whether the server has applied entries since `before`, or received some but still lags.
+
+    It lags if its log ends before `last_index`.
+    """
     if before is None:
         return False
     return (
@@ -98,7 +101,7 @@ def _has_backlog(view: ClusterView, config: Config) -> bool:
 
 def still_catches_up(before: ClusterView, now: ClusterView, config: Config) -> bool:
     """Whether the cluster is making progress while a member lags by more than fits in flight."""
-    applied = [
+    applied_indexes = [
         now.servers[name].last_applied
         for name in now.configuration.members
         if now.servers[name].alive
@@ -107,7 +110,7 @@ def still_catches_up(before: ClusterView, now: ClusterView, config: Config) -> b
         (view.latest_leader.log.last_index for view in (before, now) if view.latest_leader),
         default=0,
     )
-    largest_lag = last_index - min(applied, default=last_index)
+    largest_lag = last_index - min(applied_indexes, default=last_index)
     return largest_lag > most_in_flight(config) and makes_progress(before, now)
 
 
@@ -148,7 +151,7 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
     last_term, last_index = leader.log.end
     # without a no-op, entries of earlier terms stay uncommitted until a command arrives (§5.4.2)
     has_own_entry = last_term == leader.current_term
-    applicable = last_index if has_own_entry else leader.commit_index
+    required_index = last_index if has_own_entry else leader.commit_index
     for server in map(view.servers.__getitem__, leader.configuration.members):
         if not server.alive:
             continue
@@ -157,14 +160,14 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
                 "not following",
                 f"{server.id} does not follow {name}, the leader of term {leader.current_term}",
             )
-        is_behind = server.last_applied < applicable or server.log.last_index < last_index
+        is_behind = server.last_applied < required_index or server.log.last_index < last_index
         if is_behind or (has_own_entry and server.log.last_index > last_index):
             if leader.reports_log:
-                ends = f"the log of {name} ends at"
+                leader_clause = f"the log of {name} ends at"
             else:
-                ends = f"{name} has applied index"
-            applied = f"{server.id} has applied index {server.last_applied}"
-            return NotConverged(BEHIND, f"{applied}, but {ends} {last_index}")
+                leader_clause = f"{name} has applied index"
+            server_clause = f"{server.id} has applied index {server.last_applied}"
+            return NotConverged(BEHIND, f"{server_clause}, but {leader_clause} {last_index}")
     return unfinished_change(leader)
 
 
@@ -191,9 +194,9 @@ def uncommitted_on_majority(view: ClusterView) -> str:
         return ""
     clause = f"; {leader.id} has not committed its own entry {index}, although a majority has it"
     for name in holders:
-        known = leader.progress.get(name)
-        if known and known.match_index < index:
-            return f"{clause}: its matchIndex for {name} is only {known.match_index}"
+        progress = leader.progress.get(name)
+        if progress and progress.match_index < index:
+            return f"{clause}: its matchIndex for {name} is only {progress.match_index}"
     return clause
 
 
@@ -213,7 +216,7 @@ def unfinished_change(leader: ServerView) -> NotConverged | None:
 
 
 def check_answered(view: ClusterView) -> NotConverged | None:
-    """The client that has waited longest for an outcome; None if none is waiting."""
+    """Report the client that has waited longest for an outcome; None if none is waiting."""
     if not view.pending:
         return None
     operation = view.waiting[0]
@@ -231,12 +234,13 @@ def check_answered(view: ClusterView) -> NotConverged | None:
 def check_not_refused(view: ClusterView, outcome: Completed, config: Config) -> NotConverged | None:
     """Report an outcome that a server called unknown although the session has it (thesis 6.3).
 
-    view: no server may have crashed since the outcome, or the others may not know yet that the
-    session has expired.
+    No server may have crashed between the outcome and `view`. Otherwise the remaining servers may
+    not know yet that the session has expired.
     """
     if outcome.ok is not None or outcome.latency_ms >= config.client_limit_ms:
         return None
-    sessions = max(view.servers.values(), key=lambda server: server.last_applied).sessions.values()
+    most_advanced_server = max(view.servers.values(), key=lambda server: server.last_applied)
+    sessions = most_advanced_server.sessions.values()
     if not any(
         (session.client, session.sequence_num) == (outcome.client, outcome.sequence_num)
         for session in sessions
@@ -251,5 +255,5 @@ def check_not_refused(view: ClusterView, outcome: Completed, config: Config) -> 
 
 def why_not_converged(view: ClusterView) -> str:
     """Why the cluster has not converged, as a sentence; "" if it has."""
-    missing = check_convergence(view)
-    return missing.sentence if missing else ""
+    problem = check_convergence(view)
+    return problem.sentence if problem else ""

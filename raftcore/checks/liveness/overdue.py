@@ -50,7 +50,7 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed
 
 PAST_SAMPLES = 8
-"""How many moments of the period are examined. What holds in none is taken never to have held."""
+"""The number of moments at which the period is sampled. Nothing between them is examined."""
 
 CATCH_UP_TIMEOUTS = 120
 """How many election timeouts a leader may wait for new servers: 10 rounds of up to 10 timeouts and
@@ -78,8 +78,8 @@ def overdue(
         exactly_at: Gives earlier views without rounding. Needed if `view_at` rounds, since a
             command may begin and end between two of its times.
     """
-    actual = with_fastest_clock(now, with_actual_delays(now, config))
-    if actual is None or not has_reliable_network(actual):
+    effective_config = with_fastest_clock(now, with_actual_delays(now, config))
+    if effective_config is None or not has_reliable_network(effective_config):
         return None
     period_ms = convergence_limit_ms(config)
     since_ms += _slow_clock_ms(now, config)
@@ -98,10 +98,10 @@ def overdue(
     else:
         if not guarantees_leader(config) or not eligible_leaders(before, config):
             return None
-        eligible = eligible_leaders(now, config)
-        if not eligible:
+        eligible_servers = eligible_leaders(now, config)
+        if not eligible_servers:
             return None
-        premise = f"{eligible[0]} could have led a connected quorum"
+        premise = f"{eligible_servers[0]} could have led a connected quorum"
         violation = _check_any_leader(now, period_ms, view_at)
 
     if violation is None:
@@ -131,20 +131,20 @@ def _check_converged(
 
     A server may be slightly behind while clients send commands.
     """
-    missing = check_convergence(now)
-    if missing is None:
+    problem = check_convergence(now)
+    if problem is None:
         return None
-    if missing.kind == BEHIND:
+    if problem.kind == BEHIND:
         return _check_catching_up(now, before, allow_snapshot)
     if any(_is_nearly_converged(view) for view in _past_views(now, period_ms, view_at)):
         return None
-    return missing
+    return problem
 
 
 def _is_nearly_converged(view: ClusterView) -> bool:
     """Whether the cluster has converged, apart from a server that is behind."""
-    missing = check_convergence(view)
-    return missing is None or missing.kind == BEHIND
+    problem = check_convergence(view)
+    return problem is None or problem.kind == BEHIND
 
 
 def _check_catching_up(
@@ -157,20 +157,23 @@ def _check_catching_up(
     if now.leader is None or now.leader != before.leader:
         return None
     leader = now.servers[now.leader]
-    then = before.servers[now.leader]
-    last_index = then.log.last_index
-    if then.current_term != leader.current_term:
+    earlier_leader = before.servers[now.leader]
+    last_index = earlier_leader.log.last_index
+    if earlier_leader.current_term != leader.current_term:
         return None
     # without a no-op, entries of earlier terms wait for a command (§5.4.2)
-    applicable = last_index if then.log.end[0] == then.current_term else then.commit_index
-    behind = [
+    last_term, _ = earlier_leader.log.end
+    has_own_entry = last_term == earlier_leader.current_term
+    required_index = last_index if has_own_entry else earlier_leader.commit_index
+    lagging_servers = [
         server
         for server in map(now.servers.__getitem__, leader.configuration.members)
-        if server.alive and (server.last_applied < applicable or server.log.last_index < last_index)
+        if server.alive
+        and (server.last_applied < required_index or server.log.last_index < last_index)
     ]
-    if not behind:
+    if not lagging_servers:
         return None
-    for server in behind:
+    for server in lagging_servers:
         progress = leader.progress.get(server.id)
         if allow_snapshot and progress and progress.state is SNAPSHOT:
             return None
@@ -179,7 +182,8 @@ def _check_catching_up(
     return NotConverged(
         BEHIND,
         (
-            f"{behind[0].id} has not applied index {last_index}, which has been in the log of "
+            f"{lagging_servers[0].id} has not applied index {last_index}, "
+            "which has been in the log of "
             f"{now.leader} the whole time"
         ),
     )
@@ -212,25 +216,25 @@ def _check_membership_change(
     if now.leader is None:
         return None
     leader = now.servers[now.leader]
-    unfinished = unfinished_change(leader)
-    if unfinished is None:
+    problem = unfinished_change(leader)
+    if problem is None:
         return None
 
-    then_ms = now.at_ms - convergence_limit_ms(config)
+    start_ms = now.at_ms - convergence_limit_ms(config)
     may_wait_for_learners = leader.configuration.learners and not leader.configuration.is_joint
     if may_wait_for_learners:
-        then_ms -= CATCH_UP_TIMEOUTS * config.election_timeout_ms[1]
-    if then_ms < since_ms:
+        start_ms -= CATCH_UP_TIMEOUTS * config.election_timeout_ms[1]
+    if start_ms < since_ms:
         return None
 
-    before = view_at(then_ms)
-    then = before.servers.get(leader.id)
-    if then is None or then.current_term != leader.current_term:
+    before = view_at(start_ms)
+    earlier_leader = before.servers.get(leader.id)
+    if earlier_leader is None or earlier_leader.current_term != leader.current_term:
         return None
-    is_same_step = then.configuration_index == leader.configuration_index
-    was_committed = then.configuration_index <= then.commit_index
+    is_same_step = earlier_leader.configuration_index == leader.configuration_index
+    was_committed = earlier_leader.configuration_index <= earlier_leader.commit_index
     if is_same_step and was_committed and not works_off_backlog(before, now, config):
-        return unfinished
+        return problem
     return None
 
 
@@ -264,11 +268,11 @@ def _check_answers(
         if not is_overdue or not _reaches_all_servers(now, config, client):
             continue
         if not _is_busy(view_at(counted_from_ms), now, config):
-            what = (
+            complaint = (
                 f"has waited since {operation.invoked_at_ms:,.0f} ms for an answer to its command "
                 f"{operation.sequence_num}"
             )
-            return NotConverged("unanswered", f"{client} {what}", ANSWERED)
+            return NotConverged("unanswered", f"{client} {complaint}", ANSWERED)
     return gave_up(now, since_ms, config, exactly_at)
 
 
@@ -277,38 +281,39 @@ def gave_up(
 ) -> NotConverged | None:
     """Report the latest client that has given up, if Raft had enough time to answer it.
 
-    The arguments are those of `overdue`.
+    See `overdue` for the arguments.
     """
-    last = _latest_timed_out(now, config)
-    if last is None or not _reaches_all_servers(now, config, last.client):
+    outcome = _latest_timed_out(now, config)
+    if outcome is None or not _reaches_all_servers(now, config, outcome.client):
         return None
-    outlasted_election = last.latency_ms >= convergence_limit_ms(config)
+    outlasted_election = outcome.latency_ms >= convergence_limit_ms(config)
     servers = now.servers.values()
     if not outlasted_election and any(may_lead_badly(now, config, server) for server in servers):
         return None
 
-    counted_from_ms = last.at_ms - last.latency_ms
+    counted_from_ms = outcome.at_ms - outcome.latency_ms
     leader_due_ms = since_ms + convergence_limit_ms(config)
     if counted_from_ms < leader_due_ms:
         # The command began before a leader was guaranteed. So only the second half of the wait
         # counts, and only if one server led throughout it, after any leadership transfer.
-        halfway_ms = last.at_ms - last.latency_ms / 2
+        halfway_ms = outcome.at_ms - outcome.latency_ms / 2
         transfer_over_ms = since_ms + 2 * config.election_timeout_ms[1]
         counted_from_ms = max(halfway_ms, transfer_over_ms)
-        left_ms = last.at_ms - counted_from_ms - config.client_retry_ms
-        if left_ms < 1 or not _has_led_since(exactly_at(counted_from_ms), now):
+        remaining_ms = outcome.at_ms - counted_from_ms - config.client_retry_ms
+        if remaining_ms < 1 or not _has_led_since(exactly_at(counted_from_ms), now):
             return None
-        config = replace(config, client_limit_ms=left_ms)
+        config = replace(config, client_limit_ms=remaining_ms)
 
     if not can_answer_in_time(config, len(now.servers)):
         return None
     if not _has_time_to_find_leader(now, config):
         return None
-    if _is_busy(exactly_at(counted_from_ms), exactly_at(last.at_ms), config):
+    if _is_busy(exactly_at(counted_from_ms), exactly_at(outcome.at_ms), config):
         return None
     return NotConverged(
         "unanswered",
-        f"{last.client} gave up on its command {last.sequence_num} after {last.latency_ms:,.0f} ms",
+        f"{outcome.client} gave up on its command {outcome.sequence_num} "
+        f"after {outcome.latency_ms:,.0f} ms",
         ANSWERED,
     )
 
@@ -326,11 +331,11 @@ def _is_busy(before: ClusterView, now: ClusterView, config: Config) -> bool:
     return works_off_backlog(before, now, config) or still_catches_up(before, now, config)
 
 
-def _has_led_since(then: ClusterView, now: ClusterView) -> bool:
-    """Whether the current leader already led in `then`, so that no election caused a delay."""
-    if now.leader is None or now.leader != then.leader or not _is_nearly_converged(then):
+def _has_led_since(before: ClusterView, now: ClusterView) -> bool:
+    """Whether the current leader already led in `before`, so that no election caused a delay."""
+    if now.leader is None or now.leader != before.leader or not _is_nearly_converged(before):
         return False
-    return now.servers[now.leader].current_term == then.servers[now.leader].current_term
+    return now.servers[now.leader].current_term == before.servers[now.leader].current_term
 
 
 def _reaches_all_servers(now: ClusterView, config: Config, client: ClientId) -> bool:
@@ -343,9 +348,9 @@ def _has_time_to_find_leader(now: ClusterView, config: Config) -> bool:
 
     After a reply that names no leader, a client waits for a heartbeat interval.
     """
-    each_ms = max(config.client_retry_ms, broadcast_ms(config) + config.heartbeat_ms)
-    tries_all = config.client_limit_ms >= 2 * len(now.servers) * each_ms
-    return tries_all or all(
+    attempt_ms = max(config.client_retry_ms, broadcast_ms(config) + config.heartbeat_ms)
+    can_try_all = config.client_limit_ms >= 2 * len(now.servers) * attempt_ms
+    return can_try_all or all(
         is_healthy(server, config) and server.leader == now.leader
         for server in now.servers.values()
     )

@@ -3,7 +3,8 @@
 single_server.py looks at one state, two_state.py at one server before and after a step, and
 cross_server.py at a server together with others and its disk. They follow the assertions of
 LogCabin's RaftConsensusInvariants. StateMonitor (state_monitor.py) checks them in a simulated
-cluster with `checks="full"`, the model checker in each state (modelcheck/server_state_checks.py).
+cluster with `checks="full"`. The model checker checks them in every state that it reaches
+(modelcheck/server_state_checks.py).
 """
 
 from raftcore.checks.state_invariants.base import StateInvariant

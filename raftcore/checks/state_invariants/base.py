@@ -8,9 +8,9 @@ from raftcore.vocabulary.basic_types import ServerId
 
 
 def rounding_ms(now_ms: float) -> float:
-    """The tolerance for times at this moment.
+    """The tolerance for comparing times near `now_ms`.
 
-    They are rounded when they are scaled by a clock rate, and more so in a very long run.
+    Scaling a time by a clock rate rounds it, and the error grows with the length of the run.
     """
     return max(1e-6, 8 * ulp(now_ms))
 
@@ -18,7 +18,7 @@ def rounding_ms(now_ms: float) -> float:
 class StateInvariant:
     """A property of servers' states that holds after each step.
 
-    name, section, premise: as for an Invariant.
+    `name`, `section` and `premise` mean the same as in Invariant (checks/invariants/base.py).
     """
 
     name: ClassVar[str]

@@ -37,27 +37,27 @@ class MatchIndexIsReplicated(StateInvariant):
 
     @staticmethod
     def find_violation(
-        leader: ServerSummary, match: Match, entries: CheckedLog, disk_index: Index
+        leader: ServerSummary, match: Match, follower_log: CheckedLog, disk_index: Index
     ) -> str:
         """The violation as a sentence, or "".
 
-        entries: the follower's log. disk_index: the last index on its disk.
+        `disk_index` is the last index on the follower's disk.
         """
         follower, index, term = match
-        base_index = entries.base_index
-        last_index = base_index + len(entries.entries)
-        assumed = (
+        base_index = follower_log.base_index
+        last_index = base_index + len(follower_log.entries)
+        claim = (
             f"{leader.server}, the leader of term {leader.term}, "
             f"has matchIndex {index} for {follower}"
         )
         if last_index < index:
-            return f"{assumed}, whose log ends at {last_index}"
+            return f"{claim}, whose log ends at {last_index}"
         if base_index < index:
-            found = entries.entries[index - base_index - 1].term
-            if term is not None and found != term:
-                return f"{assumed}, whose entry there is from term {found} instead of {term}"
+            follower_term = follower_log.entries[index - base_index - 1].term
+            if term is not None and follower_term != term:
+                return f"{claim}, whose entry there is from term {follower_term} instead of {term}"
             if disk_index < index:
-                return f"{assumed}, whose log is on disk only up to {disk_index}"
+                return f"{claim}, whose log is on disk only up to {disk_index}"
         return ""
 
 
@@ -75,22 +75,24 @@ class RoundWasDelivered(StateInvariant):
 
     @staticmethod
     def find_violation(
-        leader: ServerSummary, delivered: Mapping[tuple[ServerId, ServerId], tuple[Term, int]]
+        leader: ServerSummary,
+        delivered_rounds: Mapping[tuple[ServerId, ServerId], tuple[Term, int]],
     ) -> str:
         """The violation as a sentence, or "".
 
-        delivered: the latest term and round, by follower and leader.
+        `delivered_rounds` maps (follower, leader) to the latest term and round delivered.
         """
-        for follower, number in leader.answered.items():
-            if follower == leader.server or not number:
+        for follower, answered_round in leader.answered.items():
+            if follower == leader.server or not answered_round:
                 continue
-            term, latest = delivered.get((follower, leader.server), (0, 0))
-            known = latest if term == leader.term else 0
-            if number > known:
-                received = f"only round {known}" if known else "no round"
+            term, latest_round = delivered_rounds.get((follower, leader.server), (0, 0))
+            delivered_round = latest_round if term == leader.term else 0
+            if answered_round > delivered_round:
+                rounds_text = f"only round {delivered_round}" if delivered_round else "no round"
                 return (
-                    f"{leader.server}, the leader of term {leader.term}, counts round {number} as "
-                    f"answered by {follower}, which has received {received} in that term"
+                    f"{leader.server}, the leader of term {leader.term}, "
+                    f"counts round {answered_round} as "
+                    f"answered by {follower}, which has received {rounds_text} in that term"
                 )
         return ""
 
@@ -108,16 +110,18 @@ class LeaseExcludesElection(StateInvariant):
     premise = lease_held
 
     @staticmethod
-    def find_violation(holder: NodeState, now_ms: float, elected: tuple[Term, ServerId]) -> str:
+    def find_violation(
+        holder: NodeState, now_ms: float, latest_election: tuple[Term, ServerId]
+    ) -> str:
         """The violation as a sentence, or "".
 
-        elected: the latest term with a leader, and that leader.
+        `latest_election` is the latest term that has a leader, and that leader.
         """
         leader_state = holder.leader_state
-        term, other = elected
+        term, new_leader = latest_election
         if leader_state is None or leader_state.transferred or not holder.config.leader_guard:
             return ""
-        is_replaced = term > holder.current_term and other != holder.id
+        is_replaced = term > holder.current_term and new_leader != holder.id
         if not is_replaced:
             return ""
         until_ms = lease_end_ms(holder, leader_state)
@@ -125,7 +129,7 @@ class LeaseExcludesElection(StateInvariant):
             return ""
         return (
             f"{holder.id}, the leader of term {holder.current_term}, "
-            f"has a lease until {until_ms:,.3f} ms, but {other} was elected in term "
+            f"has a lease until {until_ms:,.3f} ms, but {new_leader} was elected in term "
             f"{term} by {now_ms:,.3f} ms"
         )
 
@@ -133,8 +137,12 @@ class LeaseExcludesElection(StateInvariant):
 def lease_end_ms(me: NodeState, leader_state: LeaderState) -> float:
     """When this leader's lease ends, extended by all answers that it has."""
     quorum_round = quorum_index(me.configuration, leader_state.answered)
-    heard = [sent_ms for number, sent_ms in leader_state.sent if number <= quorum_round]
-    return max([leader_state.lease_until_ms, *(sent_ms + me.lease_ms for sent_ms in heard)])
+    confirmed_send_times = [
+        sent_ms for number, sent_ms in leader_state.sent if number <= quorum_round
+    ]
+    return max(
+        [leader_state.lease_until_ms, *(sent_ms + me.lease_ms for sent_ms in confirmed_send_times)]
+    )
 
 
 class SavedIndexIsDurable(StateInvariant):
@@ -149,7 +157,7 @@ class SavedIndexIsDurable(StateInvariant):
 
     @staticmethod
     def find_violation(me: ServerSummary, disk_index: Index) -> str:
-        """The violation as a sentence, or "". disk_index: the last index of the log on disk."""
+        """The violation as a sentence, or "". `disk_index` is the last index on the disk."""
         if me.synced_index <= disk_index:
             return ""
         return (

@@ -86,7 +86,7 @@ class SnapshotMatchesLog(SingleServerInvariant):
         snapshot = me.snapshot
         log = me.log
         if snapshot is None or not log.base_index <= snapshot.last_included_index <= log.last_index:
-            return ""  # a case for Indexes In Order
+            return ""  # Indexes In Order reports a snapshot outside the log
         index = snapshot.last_included_index
         if log.term_at(index) != snapshot.last_included_term:
             return (
@@ -94,11 +94,13 @@ class SnapshotMatchesLog(SingleServerInvariant):
                 f"but its log has term {log.term_at(index)} there"
             )
         if index == log.base_index and log.configurations[0] != (index, snapshot.configuration):
-            first_index, first = log.configurations[0]
-            own, other = map(describe_configuration, (snapshot.configuration, first))
+            first_index, first_configuration = log.configurations[0]
+            snapshot_text, log_text = map(
+                describe_configuration, (snapshot.configuration, first_configuration)
+            )
             return (
                 f"has a snapshot up to {index} whose configuration differs from its log's: "
-                f"({own}) instead of ({other}) at index {first_index}"
+                f"({snapshot_text}) instead of ({log_text}) at index {first_index}"
             )
         return ""
 
@@ -113,20 +115,26 @@ class LatestConfigurationInUse(SingleServerInvariant):
     @staticmethod
     def find_violation(me: NodeState) -> str:
         log = me.log
-        index, latest = log.configurations[-1]
+        index, latest_configuration = log.configurations[-1]
         # the server and its log each cache the configuration; report whichever is wrong
-        used = log.configuration if me.configuration == latest else me.configuration
-        if used != latest:
+        used_configuration = me.configuration
+        if used_configuration == latest_configuration:
+            used_configuration = log.configuration
+        if used_configuration != latest_configuration:
             return (
                 f"does not use the configuration at index {index}, the latest in its log: "
-                f"({describe_configuration(used)}) instead of ({describe_configuration(latest)})"
+                f"({describe_configuration(used_configuration)}) instead of "
+                f"({describe_configuration(latest_configuration)})"
             )
         if not log.base_index <= index <= log.last_index:
             return (
                 f"uses a configuration at index {index}, but its log has {log.base_index} to "
                 f"{log.last_index}"
             )
-        if index > log.base_index and log.entries[index - log.base_index - 1].command != latest:
+        if (
+            index > log.base_index
+            and log.entries[index - log.base_index - 1].command != latest_configuration
+        ):
             return f"uses a configuration at index {index}, where its log has a different entry"
         return ""
 
@@ -209,11 +217,11 @@ class ProgressInOrder(SingleServerInvariant):
     @staticmethod
     def find_violation(me: NodeState) -> str:
         for follower, progress in me.progress.items():
-            wrong = _check_progress(me, progress)
-            if wrong:
+            problem = _check_progress(me, progress)
+            if problem:
                 return (
                     f"has matchIndex {progress.match_index} and nextIndex {progress.next_index} "
-                    f"for {follower}; {wrong}"
+                    f"for {follower}; {problem}"
                 )
         return ""
 
@@ -259,10 +267,10 @@ class RoundsInOrder(SingleServerInvariant):
     def find_violation(me: NodeState) -> str:
         leader_state = me.leader_state
         assert leader_state
-        for name, answered in leader_state.answered.items():
-            if answered > leader_state.round:
+        for name, answered_round in leader_state.answered.items():
+            if answered_round > leader_state.round:
                 return (
-                    f"counts round {answered} as answered by {name}, "
+                    f"counts round {answered_round} as answered by {name}, "
                     f"but its latest round is {leader_state.round}"
                 )
         if leader_state.round and leader_state.answered.get(me.id) != leader_state.round:
@@ -270,15 +278,15 @@ class RoundsInOrder(SingleServerInvariant):
                 f"is in round {leader_state.round}, but has itself answered round "
                 f"{leader_state.answered.get(me.id, 0)}"
             )
-        sent = leader_state.sent
-        if not sent:
+        sent_rounds = leader_state.sent
+        if not sent_rounds:
             return ""
-        oldest, _ = sent[0]
-        newest, _ = sent[-1]
-        is_ordered = 0 < oldest <= newest <= leader_state.round
-        if not is_ordered or len(sent) > newest - oldest + 1:
+        oldest_round, _ = sent_rounds[0]
+        newest_round, _ = sent_rounds[-1]
+        is_ordered = 0 < oldest_round <= newest_round <= leader_state.round
+        if not is_ordered or len(sent_rounds) > newest_round - oldest_round + 1:
             return (
-                f"keeps {len(sent)} rounds from {oldest} to {newest}, "
+                f"keeps {len(sent_rounds)} rounds from {oldest_round} to {newest_round}, "
                 f"but its latest round is {leader_state.round}"
             )
         return ""
@@ -328,17 +336,17 @@ class DeadlinesInBounds(StateInvariant):
     def find_violation(me: NodeState, now_ms: float) -> str:
         """What is wrong, as a phrase to follow the server's name; "" if nothing is.
 
-        now_ms: by the same clock as the times in the server's state.
+        `now_ms` must come from the same clock as the times in the server's state.
         """
         tolerance_ms = rounding_ms(now_ms)
-        soon_ms = now_ms + tolerance_ms
+        latest_allowed_ms = now_ms + tolerance_ms
         longest_ms = max(me.max_timeout_ms, me.heartbeat_ms)
-        if not isfinite(me.deadline_ms) or me.deadline_ms > soon_ms + longest_ms:
+        if not isfinite(me.deadline_ms) or me.deadline_ms > latest_allowed_ms + longest_ms:
             return (
                 f"has a timer until {me.deadline_ms:.3f} ms, but the time is {now_ms:.3f} ms and "
                 f"the longest timeout is {longest_ms:.3f} ms"
             )
-        if me.leader_heard_ms > soon_ms:
+        if me.leader_heard_ms > latest_allowed_ms:
             return f"heard from a leader at {_in_future(me.leader_heard_ms, now_ms)}"
         if me.leader_state:
             return _check_leader_times(me, me.leader_state, now_ms, tolerance_ms)
@@ -353,31 +361,38 @@ def _check_election_timer(me: NodeState, now_ms: float, tolerance_ms: float) -> 
     earliest_ms = me.leader_heard_ms + me.min_timeout_ms - tolerance_ms
     if not now_ms < me.deadline_ms < earliest_ms:
         return ""
-    heard = (
+    timer_clause = (
         f"heard from its leader at {me.leader_heard_ms:.3f} ms and has a timer until "
         f"{me.deadline_ms:.3f} ms"
     )
-    return f"{heard}, but the shortest election timeout is {me.min_timeout_ms:.3f} ms"
+    return f"{timer_clause}, but the shortest election timeout is {me.min_timeout_ms:.3f} ms"
 
 
 def _check_leader_times(
     me: NodeState, leader_state: LeaderState, now_ms: float, tolerance_ms: float
 ) -> str:
-    soon_ms = now_ms + tolerance_ms
-    if leader_state.quorum_heard_ms > soon_ms:
+    latest_allowed_ms = now_ms + tolerance_ms
+    if leader_state.quorum_heard_ms > latest_allowed_ms:
         return f"heard from a quorum at {_in_future(leader_state.quorum_heard_ms, now_ms)}"
     if leader_state.lease_until_ms > leader_state.quorum_heard_ms + me.lease_ms + tolerance_ms:
         return (
             f"has a lease until {leader_state.lease_until_ms:.3f} ms, "
             f"but heard from a quorum at {leader_state.quorum_heard_ms:.3f} ms"
         )
-    if leader_state.transfer and leader_state.transfer.deadline_ms > soon_ms + me.max_timeout_ms:
+    if (
+        leader_state.transfer
+        and leader_state.transfer.deadline_ms > latest_allowed_ms + me.max_timeout_ms
+    ):
         until_ms = leader_state.transfer.deadline_ms
         return f"is transferring its leadership until {_in_future(until_ms, now_ms)}"
-    if leader_state.change and leader_state.change.began_ms > soon_ms:
+    if leader_state.change and leader_state.change.began_ms > latest_allowed_ms:
         return f"started a membership change at {_in_future(leader_state.change.began_ms, now_ms)}"
-    if leader_state.sent and not leader_state.sent[0][1] <= leader_state.sent[-1][1] <= soon_ms:
-        first, last, now = contrast_times(leader_state.sent[0][1], leader_state.sent[-1][1], now_ms)
+    if not leader_state.sent:
+        return ""
+    _, first_sent_ms = leader_state.sent[0]
+    _, last_sent_ms = leader_state.sent[-1]
+    if not first_sent_ms <= last_sent_ms <= latest_allowed_ms:
+        first, last, now = contrast_times(first_sent_ms, last_sent_ms, now_ms)
         return f"sent rounds from {first} to {last}, but the time is {now}"
     return ""
 
@@ -395,7 +410,7 @@ LEADERS_ONLY: tuple[type[SingleServerInvariant], ...] = (
     RoundsInOrder,
     ReadsInOrder,
 )
-"""They check a state that only leaders have (Leader State Only On Leader)."""
+"""The invariants of the state that only a leader has (see Leader State Only On Leader)."""
 
 SINGLE_SERVER_INVARIANTS = (*ANY_ROLE, *LEADERS_ONLY)
 
@@ -437,21 +452,22 @@ def inputs_of_any_role(me: NodeState) -> tuple[object, ...] | None:
 
 
 def check_server(me: NodeState, now_ms: float, unchanged: bool = False) -> list[StateViolation]:
-    """The violations of a server.
+    """Check one server against the single-server invariants, and return the violations.
 
-    unchanged: `inputs_of_any_role` is the same as at the last check, which can skip ANY_ROLE.
+    Pass `unchanged=True` if `inputs_of_any_role` is the same as at the last check. The ANY_ROLE
+    invariants are then skipped.
     """
-    found: list[StateViolation] = []
+    violations: list[StateViolation] = []
     leads = me.leader_state is not None
     if unchanged:
         state_invariants = LEADERS_ONLY if leads else ()
     else:
         state_invariants = SINGLE_SERVER_INVARIANTS if leads else ANY_ROLE
     for invariant in state_invariants:
-        wrong = invariant.find_violation(me)
-        if wrong:
-            found.append(StateViolation(invariant, f"{me.id} {wrong}", (me.id,)))
-    wrong = DeadlinesInBounds.find_violation(me, now_ms)
-    if wrong:
-        found.append(StateViolation(DeadlinesInBounds, f"{me.id} {wrong}", (me.id,)))
-    return found
+        problem = invariant.find_violation(me)
+        if problem:
+            violations.append(StateViolation(invariant, f"{me.id} {problem}", (me.id,)))
+    problem = DeadlinesInBounds.find_violation(me, now_ms)
+    if problem:
+        violations.append(StateViolation(DeadlinesInBounds, f"{me.id} {problem}", (me.id,)))
+    return violations

@@ -52,7 +52,7 @@ class CheckedServer(Protocol):
 class DurableState:
     """The contents of a server's disk: its log up to `index`, a term and a vote.
 
-    trusted: False once the disk may lose synced data.
+    `trusted` becomes False once the disk may lose synced data.
     """
 
     def __init__(self) -> None:
@@ -80,25 +80,25 @@ class StateMonitor:
         self._emit = trace.emit
         self._servers: Mapping[ServerId, CheckedServer] = {}
         self._disks: Mapping[ServerId, CheckedDisk] = {}
-        self._stepped: dict[ServerId, None] = dict.fromkeys(server_ids)
+        self._active_servers: dict[ServerId, None] = dict.fromkeys(server_ids)
         """The servers that were active since the last check, as an ordered set."""
         self._summaries: dict[ServerId, ServerSummary] = {}
         """The state of each running server at its last check."""
         self._inputs: dict[ServerId, tuple[object, ...]] = {}
-        """What that check depended on. While this is unchanged, most invariants are skipped."""
+        """The inputs of each server's last check. While unchanged, most invariants are skipped."""
         self._leaders: dict[ServerId, None] = {}
         """The servers that led at their last check, as an ordered set."""
-        self._durable: dict[ServerId, DurableState] = {}
+        self._durable_states: dict[ServerId, DurableState] = {}
         self._delivered_rounds: dict[tuple[ServerId, ServerId], tuple[Term, int]] = {}
         """The term and number of the latest delivered heartbeat round, by follower and leader."""
         self._latest_leader: tuple[Term, ServerId] = (0, "")
         self._leases = LeasePolicy(server_ids, config)
-        self._found: list[StateViolation] = []
+        self._new_violations: list[StateViolation] = []
         """The violations since the last check."""
-        self._reported: set[tuple[str, tuple[ServerId, ...]]] = set()
+        self._reported_keys: set[tuple[str, tuple[ServerId, ...]]] = set()
         """The invariant's name and the servers of each violation that `check` has returned."""
         self._handlers: dict[type, Callable[[Any], None]] = {
-            **dict.fromkeys(ev.ServerEvent.__subclasses__(), self._mark_stepped),
+            **dict.fromkeys(ev.ServerEvent.__subclasses__(), self._mark_active),
             ev.MessageSent: self._sent,
             ev.MessageDelivered: self._delivered,
             ev.Synced: self._synced,
@@ -117,7 +117,7 @@ class StateMonitor:
     ) -> None:
         """Set the servers and disks to check; both tables may grow.
 
-        What they have now is synced.
+        The servers' current terms, votes and logs are taken to be synced.
         """
         self._servers = servers
         self._disks = disks
@@ -133,23 +133,25 @@ class StateMonitor:
         if handle:
             handle(event)
 
-    def _mark_stepped(self, event: ev.ServerEvent) -> None:
-        self._stepped[event.server] = None
+    def _mark_active(self, event: ev.ServerEvent) -> None:
+        self._active_servers[event.server] = None
 
     def _sent(self, event: ev.MessageSent) -> None:
         server = self._servers.get(event.source)
         message = event.message
         if server is None or event.copy_of:  # a client, or a copy, which the server did not send
             return
-        self._stepped[event.source] = None
+        self._active_servers[event.source] = None
         disk = self._durable_state(event.source)
         if not disk.trusted:
             return
-        wrong = TermAndVoteAreDurable.find_violation(
+        problem = TermAndVoteAreDurable.find_violation(
             event.source, event.target, message, disk.term, disk.vote
         )
-        if wrong:
-            self._found.append(StateViolation(TermAndVoteAreDurable, wrong, (event.source,)))
+        if problem:
+            self._new_violations.append(
+                StateViolation(TermAndVoteAreDurable, problem, (event.source,))
+            )
 
     def _delivered(self, event: ev.MessageDelivered) -> None:
         target = event.target
@@ -157,45 +159,47 @@ class StateMonitor:
         server = self._servers.get(target)
         if server is None:
             return
-        self._stepped[target] = None
+        self._active_servers[target] = None
         if (
             not isinstance(message, AppendEntries | InstallSnapshot)
             or server.node.state.current_term > message.term
         ):
             return
         pair = (target, message.leader_id)
-        now = (message.term, message.round)
-        self._delivered_rounds[pair] = max(now, self._delivered_rounds.get(pair, now))
+        term_and_round = (message.term, message.round)
+        self._delivered_rounds[pair] = max(
+            term_and_round, self._delivered_rounds.get(pair, term_and_round)
+        )
 
     def _synced(self, event: ev.Synced) -> None:
-        self._stepped[event.server] = None
-        # the next write has not started yet
+        self._active_servers[event.server] = None
+        # The next write has not started yet, so the server's state is what its disk holds.
         if event.server in self._disks and self._disks[event.server].keeps_all:
             self._durable_state(event.server).save(self._servers[event.server].node.state)
 
     def _truncated(self, event: ev.LogTruncated) -> None:
-        self._stepped[event.server] = None
+        self._active_servers[event.server] = None
         disk = self._durable_state(event.server)
         disk.index = min(disk.index, event.last_index)
 
     def _role_changed(self, event: ev.RoleChanged) -> None:
-        self._stepped[event.server] = None
+        self._active_servers[event.server] = None
         if event.role is LEADER:
             self._latest_leader = max(self._latest_leader, (event.term, event.server))
 
     def _restarted(self, event: ev.Restarted) -> None:
-        self._stepped[event.server] = None
+        self._active_servers[event.server] = None
         self._summaries.pop(event.server, None)
 
     def _created(self, event: ev.Created) -> None:
         """Forget a removed server of the same name."""
         self._summaries.pop(event.server, None)
         self._leaders.pop(event.server, None)
-        self._durable.pop(event.server, None)
+        self._durable_states.pop(event.server, None)
         self._lease_event(event)
 
     def _lease_event(self, event: ev.ClockRateChanged | ev.Created | ev.TimerSet) -> None:
-        self._stepped[event.server] = None
+        self._active_servers[event.server] = None
         self._leases.absorb(event)
 
     def _acted(self, event: ev.Acted) -> None:
@@ -207,30 +211,30 @@ class StateMonitor:
             self._durable_state(action.server).trusted = False
 
     def _durable_state(self, name: ServerId) -> DurableState:
-        disk = self._durable.get(name)
+        disk = self._durable_states.get(name)
         if disk is None:
-            disk = self._durable[name] = DurableState()
+            disk = self._durable_states[name] = DurableState()
         return disk
 
     # ---- checks
 
     def check(self, now_ms: float) -> list[Violation]:
         """The violations since the last check, each only once for the same servers."""
-        if not self._stepped:
+        if not self._active_servers:
             return []
-        stepped = list(self._stepped)
-        self._stepped = {}
-        for name in stepped:
+        active_servers = list(self._active_servers)
+        self._active_servers = {}
+        for name in active_servers:
             self._check_server(name, now_ms)
-        if not self._found:
+        if not self._new_violations:
             return []
-        found = self._found
-        self._found = []
+        new_violations = self._new_violations
+        self._new_violations = []
         position = len(self._trace) - 1
         violations = []
-        for invariant, sentence, servers in found:
-            if (invariant.name, servers) not in self._reported:
-                self._reported.add((invariant.name, servers))
+        for invariant, sentence, servers in new_violations:
+            if (invariant.name, servers) not in self._reported_keys:
+                self._reported_keys.add((invariant.name, servers))
                 violations.append(
                     Violation(
                         invariant.name, now_ms, sentence, servers, (position,), invariant.section
@@ -252,12 +256,12 @@ class StateMonitor:
         is_comparable = before is not None and state_inputs is not None
         unchanged = is_comparable and inputs == self._inputs.get(name)
         self._inputs[name] = inputs
-        self._found += check_server(me, now_ms, unchanged)
+        self._new_violations += check_server(me, now_ms, unchanged)
         if unchanged and me.leader_state is None:  # most heartbeats change only a follower's timer
             return
         after = summarize_server(me)
         if before:
-            self._found += check_step(before, after)
+            self._new_violations += check_step(before, after)
             after = keep_last_leader(before, after)
         self._summaries[name] = after
         self._check_durability(after, server, me, keeps_all)
@@ -273,28 +277,30 @@ class StateMonitor:
         disk.index = min(disk.index, me.log.last_index)
         if not disk.trusted:
             return
-        wrong = SavedIndexIsDurable.find_violation(summary, max(disk.index, me.snapshot_index))
+        problem = SavedIndexIsDurable.find_violation(summary, max(disk.index, me.snapshot_index))
         if keeps_all and not server.paused and me.synced_index < me.log.last_index:
-            wrong = (
+            problem = (
                 f"{me.id} has synced its log up to {me.synced_index} of {me.log.last_index}, "
                 "and no sync is running"
             )
-        if wrong:
-            self._found.append(StateViolation(SavedIndexIsDurable, wrong, (me.id,)))
+        if problem:
+            self._new_violations.append(StateViolation(SavedIndexIsDurable, problem, (me.id,)))
 
     def _check_pairs(
         self, before: ServerSummary | None, summary: ServerSummary, me: NodeState
     ) -> None:
         """Check this server's match indexes if it leads, and each leader's match index for it."""
         if summary.is_leader:
-            checked = before.matches if before else {}
+            previous_matches = before.matches if before else {}
             self._leaders[summary.server] = None
-            wrong = RoundWasDelivered.find_violation(summary, self._delivered_rounds)
-            if wrong:
-                self._found.append(StateViolation(RoundWasDelivered, wrong, (summary.server,)))
+            problem = RoundWasDelivered.find_violation(summary, self._delivered_rounds)
+            if problem:
+                self._new_violations.append(
+                    StateViolation(RoundWasDelivered, problem, (summary.server,))
+                )
             for name, match in summary.matches.items():
                 follower = self._servers.get(name)
-                if follower and follower.alive and match != checked.get(name):
+                if follower and follower.alive and match != previous_matches.get(name):
                     self._check_match(summary, match, follower.node.state)
         else:
             self._leaders.pop(summary.server, None)
@@ -306,25 +312,27 @@ class StateMonitor:
     def _check_match(self, leader: ServerSummary, match: Match, follower: NodeState) -> None:
         disk = self._durable_state(match.follower)
         if follower.current_term <= leader.term and disk.trusted:
-            wrong = MatchIndexIsReplicated.find_violation(leader, match, follower.log, disk.index)
-            if wrong:
-                self._found.append(
-                    StateViolation(MatchIndexIsReplicated, wrong, (leader.server, match.follower))
+            problem = MatchIndexIsReplicated.find_violation(leader, match, follower.log, disk.index)
+            if problem:
+                self._new_violations.append(
+                    StateViolation(MatchIndexIsReplicated, problem, (leader.server, match.follower))
                 )
 
     def _check_leases(self, name: ServerId, now_ms: float) -> None:
-        """Check all leaders if this server is the latest to be elected, otherwise only itself."""
+        """Check every leader's lease if this server was elected last; otherwise only its own."""
         if not self._leases.held_since(now_ms):
             return
-        _, latest = self._latest_leader
+        _, latest_leader = self._latest_leader
         holders: Iterable[ServerId] = ()
-        if name == latest:
+        if name == latest_leader:
             holders = self._leaders
         elif name in self._leaders:
             holders = [name]
         for holder in holders:
-            wrong = LeaseExcludesElection.find_violation(
+            problem = LeaseExcludesElection.find_violation(
                 self._servers[holder].node.state, now_ms, self._latest_leader
             )
-            if wrong:
-                self._found.append(StateViolation(LeaseExcludesElection, wrong, (holder, latest)))
+            if problem:
+                self._new_violations.append(
+                    StateViolation(LeaseExcludesElection, problem, (holder, latest_leader))
+                )

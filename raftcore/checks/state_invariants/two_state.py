@@ -125,10 +125,10 @@ class MonotonicRounds(StateInvariant):
             return (
                 f"went back from round {before.round} to round {after.round} in term {after.term}"
             )
-        for name, earlier in before.answered.items():
-            later = after.answered.get(name, 0)
-            if later < earlier:
-                return f"lowered the answered round of {name} from {earlier} to {later}"
+        for name, old_round in before.answered.items():
+            new_round = after.answered.get(name, 0)
+            if new_round < old_round:
+                return f"lowered the answered round of {name} from {old_round} to {new_round}"
         quorum_round = max(before.quorum_round, after.quorum_round)
         is_lost = (
             before.oldest_pending_round > quorum_round
@@ -149,12 +149,14 @@ TWO_STATE_INVARIANTS: tuple[type[OneLeaderPerTerm | MonotonicRounds], ...] = (
 
 
 def check_step(before: ServerSummary, after: ServerSummary) -> list[StateViolation]:
-    found: list[StateViolation] = []
+    violations: list[StateViolation] = []
     for invariant in TWO_STATE_INVARIANTS:
-        wrong = invariant.find_violation(before, after)
-        if wrong:
-            found.append(StateViolation(invariant, f"{after.server} {wrong}", (after.server,)))
-    return found
+        problem = invariant.find_violation(before, after)
+        if problem:
+            violations.append(
+                StateViolation(invariant, f"{after.server} {problem}", (after.server,))
+            )
+    return violations
 
 
 def keep_last_leader(before: ServerSummary, after: ServerSummary) -> ServerSummary:

@@ -1,6 +1,7 @@
 """Explains why an entry is not committed.
 
-The "holder" is the server whose copy of the entry the question is about.
+The "holder" is the server whose copy of the entry the question is about. A "predicate" is the part
+of a sentence that follows a server's name, such as "has crashed".
 """
 
 from raftcore._support.reprs import short_repr
@@ -53,13 +54,15 @@ def why_not_committed(view: ClusterView, index: Index, server: ServerId | None =
 
 
 def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None) -> str:
-    holder = _holder(view, index, server)
+    holder = _find_holder(view, index, server)
     if not holder.reports_log:
         return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
     fate = entry_fate(view, holder.id, index)
-    skipped = f" {fate_text(view, holder.id, index)} Thesis 6.3" if fate is Fate.SKIPPED else ""
+    skipped_note = ""
+    if fate is Fate.SKIPPED:
+        skipped_note = f" {fate_text(view, holder.id, index)} Thesis 6.3"
     if holder.alive and holder.commit_index >= index:
-        return f"Entry {index} is committed, and {holder.id} knows it. §5.3{skipped}"
+        return f"Entry {index} is committed, and {holder.id} knows it. §5.3{skipped_note}"
     if fate is Fate.WILL_BE_OVERWRITTEN:
         return (
             "Never: it conflicts with an entry that every later leader will have. "
@@ -67,11 +70,11 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
         )
     for other in view.servers.values():
         if other.alive and index <= min(other.commit_index, other.log.last_index):
-            return _committed_elsewhere(view, holder, other, index) + skipped
-    waits = _what_it_waits_for(view, holder, index, fate)
+            return _committed_elsewhere(view, holder, other, index) + skipped_note
+    explanation = _what_it_waits_for(view, holder, index, fate)
     if fate is None or _is_ordinary_replication(view, holder, index):
-        return waits
-    return f"{fate_text(view, holder.id, index)} {waits}"
+        return explanation
+    return f"{fate_text(view, holder.id, index)} {explanation}"
 
 
 def _is_ordinary_replication(view: ClusterView, holder: ServerView, index: Index) -> bool:
@@ -79,12 +82,12 @@ def _is_ordinary_replication(view: ClusterView, holder: ServerView, index: Index
     leader = view.latest_leader
     if leader is None or leader.id != view.leader:
         return False
-    return leader.current_term == _term(holder, index) and _reaches_majority(view, leader)
+    return leader.current_term == _entry_term(holder, index) and _reaches_majority(view, leader)
 
 
 def _reaches_majority(view: ClusterView, leader: ServerView) -> bool:
-    reachable = reachable_voters(view, leader, leader.configuration)
-    return not groups_without_majority(leader.configuration, reachable)
+    reachable_names = reachable_voters(view, leader, leader.configuration)
+    return not groups_without_majority(leader.configuration, reachable_names)
 
 
 def _what_it_waits_for(
@@ -94,7 +97,7 @@ def _what_it_waits_for(
     if holder.alive and holder in view.leaders:
         return _not_counted_by_leader(view, holder, index)
     leader = view.latest_leader
-    term = _term(holder, index)
+    term = _entry_term(holder, index)
     needs_leader = leader is None or leader.current_term < term
     if needs_leader and fate in (Fate.COMMITTED, Fate.SKIPPED):
         return (
@@ -125,40 +128,42 @@ def _what_it_waits_for(
     return _not_counted_by_leader(view, leader, index)
 
 
-def _holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerView:
+def _find_holder(view: ClusterView, index: Index, server: ServerId | None) -> ServerView:
     """The server whose entry is meant, chosen as `why_not_committed` describes."""
     name: object = server
     if name is not None and not (isinstance(name, str) and name in view.servers):
         raise ServerNotFound(
             f"there is no server {short_repr(server)}; the servers are {', '.join(view.servers)}"
         )
-    asked = [view.servers[server]] if server is not None else list(view.servers.values())
-    holders = [other for other in asked if index <= other.log.last_index]
+    servers = [view.servers[server]] if server is not None else list(view.servers.values())
+    holders = [other for other in servers if index <= other.log.last_index]
     if not holders:
-        longest = max(asked, key=lambda other: other.log.last_index)
-        what = "the log" if longest.reports_log else "what is known of the log"
+        longest_server = max(servers, key=lambda other: other.log.last_index)
+        log_text = "the log" if longest_server.reports_log else "what is known of the log"
         raise ConfigError(
-            f"there is no entry {short_repr(index)}: {what} of {longest.id} ends at "
-            f"{longest.log.last_index}"
+            f"there is no entry {short_repr(index)}: {log_text} of {longest_server.id} ends at "
+            f"{longest_server.log.last_index}"
         )
     leader = view.latest_leader
-    return leader if leader in holders else max(holders, key=lambda other: _term(other, index))
+    if leader in holders:
+        return leader
+    return max(holders, key=lambda other: _entry_term(other, index))
 
 
-def _term(server: ServerView, index: Index) -> int:
+def _entry_term(server: ServerView, index: Index) -> int:
     """The term of an entry; 0 if it has been compacted."""
     return server.log.term_at(index) if index >= server.log.base_index else 0
 
 
-def _holds_same(one: ServerView, other: ServerView, index: Index) -> bool:
+def _holds_same(first: ServerView, second: ServerView, index: Index) -> bool:
     """Whether both logs have the same entry at an index.
 
     Compacted entries are committed, so they are the same everywhere.
     """
-    if index > one.log.last_index or index > other.log.last_index:
+    if index > first.log.last_index or index > second.log.last_index:
         return False
-    is_compacted = not _term(one, index) or not _term(other, index)
-    return is_compacted or _term(one, index) == _term(other, index)
+    is_compacted = not _entry_term(first, index) or not _entry_term(second, index)
+    return is_compacted or _entry_term(first, index) == _entry_term(second, index)
 
 
 def _may_be_committed(view: ClusterView, holder: ServerView, index: Index) -> bool:
@@ -166,46 +171,48 @@ def _may_be_committed(view: ClusterView, holder: ServerView, index: Index) -> bo
 
     If so, a leader may have committed it before it crashed.
     """
-    holding = {server.id for server in view.servers.values() if _holds_same(server, holder, index)}
+    holder_names = {
+        server.id for server in view.servers.values() if _holds_same(server, holder, index)
+    }
     groups = [
         voters for server in view.servers.values() for voters in server.configuration.voter_groups
     ]
-    # a restarting sole server has no configuration yet
-    return not groups or any(has_majority(voters, holding) for voters in groups)
+    # There may be no groups: a sole server that is restarting has no configuration yet.
+    return not groups or any(has_majority(voters, holder_names) for voters in groups)
 
 
 def _committed_elsewhere(
-    view: ClusterView, holder: ServerView, informed: ServerView, index: Index
+    view: ClusterView, holder: ServerView, informed_server: ServerView, index: Index
 ) -> str:
-    """Explain an entry whose index the server `informed` knows to be committed."""
-    if not _holds_same(holder, informed, index):
+    """Explain an entry whose index `informed_server` knows to be committed."""
+    if not _holds_same(holder, informed_server, index):
         return (
             f"Never: index {index} is already committed with an entry of term "
-            f"{_term(informed, index)}. {holder.id} must delete its own "
+            f"{_entry_term(informed_server, index)}. {holder.id} must delete its own "
             f"entry. §5.3"
         )
-    committed = f"Entry {index} is committed, and {informed.id} knows it"
+    opening = f"Entry {index} is committed, and {informed_server.id} knows it"
     leader = view.latest_leader
     if leader is None or not _holds_same(leader, holder, index):
-        return f"{committed}. {holder.id} will learn it from the next leader. {why_no_leader(view)}"
+        return f"{opening}. {holder.id} will learn it from the next leader. {why_no_leader(view)}"
     if leader.commit_index < index:
         return (
-            f"{committed}; {leader.id}, the leader of term {leader.current_term}, does not. "
+            f"{opening}; {leader.id}, the leader of term {leader.current_term}, does not. "
             f"{_not_counted_by_leader(view, leader, index)}"
         )
     return (
-        f"{committed}. {holder.id} learns it only when it accepts a message from the "
+        f"{opening}. {holder.id} learns it only when it accepts a message from the "
         f"leader{_but_unreachable(view, leader, holder)}. §5.3"
     )
 
 
 def _but_unreachable(view: ClusterView, leader: ServerView, holder: ServerView) -> str:
-    """Why the leader's next message is not sent, or does not arrive."""
+    """A ", but …" clause on why the leader's next message can't reach the holder, or ""."""
     for server in (holder, leader):
         if why_stopped(server):
             return f", but {server.id} {why_stopped(server)}"
-    cut = why_unreachable(view, leader, holder.id)
-    return f", but {holder.id} {cut}" if cut else ""
+    obstacle = why_unreachable(view, leader, holder.id)
+    return f", but {holder.id} {obstacle}" if obstacle else ""
 
 
 # ---- the leader counts replicas
@@ -213,30 +220,31 @@ def _but_unreachable(view: ClusterView, leader: ServerView, holder: ServerView) 
 
 def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) -> str:
     """Why a leader can't commit the entry yet by counting replicas (§5.3, §5.4.2)."""
-    counted = _counted(leader, index)
-    paused = paused_prefix(leader)
+    confirmed_voters = _confirmed_voters(leader, index)
+    prefix = paused_prefix(leader)
     if leader.node or not view.uses("advance_commit_index", "is_quorum"):
         departure = recent_departure(view, ABOUT_COMMITS)
-        return f"{paused}{_what_raft_requires(view, leader, index)}{departure}"
+        return f"{prefix}{_what_raft_requires(view, leader, index)}{departure}"
     if leader.log.term_at(index) < leader.current_term:
-        return f"{paused}{_of_an_earlier_term(view, leader, index)}"
-    if not groups_without_majority(leader.configuration, counted):
+        return f"{prefix}{_of_an_earlier_term(view, leader, index)}"
+    if not groups_without_majority(leader.configuration, confirmed_voters):
         return (
-            f"{paused}{leader.id} has just learned that a majority has stored entry {index}, "
+            f"{prefix}{leader.id} has just learned that a majority has stored entry {index}, "
             "and is about to commit it. §5.3"
         )
-    missing = f"{_missing(view, leader, index, counted)}{_also_relevant(view, leader, index)}"
+    details = _why_unconfirmed(view, leader, index, confirmed_voters)
+    details += _also_relevant(view, leader, index)
     section = "§6" if leader.configuration.is_joint else "§5.3"
     return (
-        f"{paused}{leader.id} commits entry {index} once it knows that "
+        f"{prefix}{leader.id} commits entry {index} once it knows that "
         f"{majority_needed(leader.configuration)} servers have stored it. "
-        f"{_known_so_far(counted)}; {missing}. {section}"
+        f"{_known_so_far(confirmed_voters)}; {details}. {section}"
     )
 
 
 def _what_raft_requires(view: ClusterView, leader: ServerView, index: Index) -> str:
     """Explain from the logs on disk, for a leader whose way of counting is unknown."""
-    stored = [
+    holder_names = [
         server.id
         for server in view.servers.values()
         if _holds_same(leader, server, index) and server.synced_index >= index
@@ -244,20 +252,22 @@ def _what_raft_requires(view: ClusterView, leader: ServerView, index: Index) -> 
     text = (
         f"{leader.id} has not committed entry {index}, and does not report why. Raft requires "
         f"{majority_needed(leader.configuration)} servers to have stored it; so far "
-        f"{clause(stored or ['no server'], 'has done so')}"
+        f"{clause(holder_names or ['no server'], 'has done so')}"
     )
-    if missing := missing_voters(leader.configuration, stored):
-        why = clauses_by_server(missing, lambda name: _why_not_counted(view, leader, name, index))
-        text += f"; {why}"
-    if _term(leader, index) < leader.current_term:
+    if needed_voters := missing_voters(leader.configuration, holder_names):
+        reasons = clauses_by_server(
+            needed_voters, lambda name: _why_not_counted(view, leader, name, index)
+        )
+        text += f"; {reasons}"
+    if _entry_term(leader, index) < leader.current_term:
         return (
-            f"{text}. It is from term {_term(leader, index)}, so Raft requires the same of a "
+            f"{text}. It is from term {_entry_term(leader, index)}, so Raft requires the same of a "
             f"later entry from term {leader.current_term}. §5.4.2, Figure 8"
         )
     return f"{text}. §5.3"
 
 
-def _counted(leader: ServerView, index: Index) -> list[ServerId]:
+def _confirmed_voters(leader: ServerView, index: Index) -> list[ServerId]:
     """The voters that the leader knows to have the entry on disk, itself included."""
     return [name for name in leader.configuration.all_voters if _has_stored(leader, name, index)]
 
@@ -270,36 +280,46 @@ def _has_stored(leader: ServerView, name: ServerId, index: Index) -> bool:
 
 def _of_an_earlier_term(view: ClusterView, leader: ServerView, index: Index) -> str:
     """Explain that an earlier term's entry is not committed by counting replicas (Figure 8)."""
-    own = index
-    while own <= leader.log.last_index and leader.log.term_at(own) < leader.current_term:
-        own += 1
-    own_counted = _counted(leader, own)
-    if groups_without_majority(leader.configuration, own_counted):
-        missing = f"; {_missing(view, leader, own, own_counted)}"
+    own_term_index = index
+    while (
+        own_term_index <= leader.log.last_index
+        and leader.log.term_at(own_term_index) < leader.current_term
+    ):
+        own_term_index += 1
+    confirmed_voters = _confirmed_voters(leader, own_term_index)
+    if groups_without_majority(leader.configuration, confirmed_voters):
+        details = f"; {_why_unconfirmed(view, leader, own_term_index, confirmed_voters)}"
     else:
-        missing = ""
+        details = ""
     return (
         f"{leader.id} leads term {leader.current_term}, and counts replicas only for entries from "
         f"that term. It commits entry {index}, from term {leader.log.term_at(index)}, together "
-        f"with entry {own}, once it knows that {majority_needed(leader.configuration)} servers "
-        f"have stored entry {own}. {_known_so_far(own_counted)}{missing}. §5.4.2, Figure 8"
+        f"with entry {own_term_index}, "
+        f"once it knows that {majority_needed(leader.configuration)} servers "
+        f"have stored entry {own_term_index}. "
+        f"{_known_so_far(confirmed_voters)}{details}. §5.4.2, Figure 8"
     )
 
 
-def _known_so_far(counted: list[ServerId]) -> str:
-    return f"So far it has confirmation from {join_with_and(counted) if counted else 'no server'}"
+def _known_so_far(confirmed_voters: list[ServerId]) -> str:
+    names = join_with_and(confirmed_voters) if confirmed_voters else "no server"
+    return f"So far it has confirmation from {names}"
 
 
-def _missing(view: ClusterView, leader: ServerView, index: Index, counted: list[ServerId]) -> str:
+def _why_unconfirmed(
+    view: ClusterView, leader: ServerView, index: Index, confirmed_voters: list[ServerId]
+) -> str:
     """Clauses that say why each voter that the leader still needs has not confirmed the entry."""
-    why = clauses_by_server(
-        missing_voters(leader.configuration, counted),
+    reasons = clauses_by_server(
+        missing_voters(leader.configuration, confirmed_voters),
         lambda name: _why_not_counted(view, leader, name, index),
     )
     heard_ms = leader.quorum_heard_ms
     if heard_ms is not None and not _reaches_majority(view, leader):
-        why += f"; no majority has answered anything that {leader.id} sent after {heard_ms:,.0f} ms"
-    return why
+        reasons += (
+            f"; no majority has answered anything that {leader.id} sent after {heard_ms:,.0f} ms"
+        )
+    return reasons
 
 
 def _why_not_counted(view: ClusterView, leader: ServerView, name: ServerId, index: Index) -> str:
@@ -310,11 +330,13 @@ def _why_not_counted(view: ClusterView, leader: ServerView, name: ServerId, inde
     if why_unreachable(view, leader, name):
         return why_unreachable(view, leader, name)
     fault = slow_disk(view, server) or bad_link(view, name, [leader.id])
-    progress = _progress(view, leader, server, index)
+    progress = _replication_status(view, leader, server, index)
     return f"{progress} ({fault})" if fault else progress
 
 
-def _progress(view: ClusterView, leader: ServerView, server: ServerView, index: Index) -> str:
+def _replication_status(
+    view: ClusterView, leader: ServerView, server: ServerView, index: Index
+) -> str:
     """How far the entry has come on its way to a follower and back, as a predicate."""
     name = server.id
     if not _holds_same(leader, server, index):
@@ -324,7 +346,7 @@ def _progress(view: ClusterView, leader: ServerView, server: ServerView, index: 
                 f"has refused an AppendEntries with prevLogIndex {refusal.prev_log_index} at "
                 f"{refusal.at_ms:,.0f} ms"
             )
-        carrier = _carrier(view, leader.id, name, index)
+        carrier = _find_carrier(view, leader.id, name, index)
         if carrier is None:
             return "has not stored it"
         if carrier.id in view.held_ms:
@@ -332,11 +354,11 @@ def _progress(view: ClusterView, leader: ServerView, server: ServerView, index: 
         return "is about to receive it"
     if server.synced_index < index:
         return "has not synced it to disk"
-    reply = _carrier(view, name, leader.id, index)
+    reply = _find_carrier(view, name, leader.id, index)
     if reply is None:
         return f"has stored it, but {leader.id} does not know that yet"
-    where = f"held as message {reply.id}" if reply.id in view.held_ms else "in flight"
-    return f"has stored it (reply {where})"
+    reply_state = f"held as message {reply.id}" if reply.id in view.held_ms else "in flight"
+    return f"has stored it (reply {reply_state})"
 
 
 def _recent_refusal(
@@ -349,24 +371,29 @@ def _recent_refusal(
     return refusal if view.at_ms - refusal.at_ms <= view.config.election_timeout_ms[0] else None
 
 
-def _carrier(
+def _find_carrier(
     view: ClusterView, source: ServerId, target: ServerId, index: Index
 ) -> MessageSent | None:
     """A message in flight that carries or acknowledges the entry, preferably one not held."""
     carriers = [
-        sent
-        for sent in view.messages.values()
-        if (sent.source, sent.target) == (source, target) and _concerns(sent, index)
+        message_event
+        for message_event in view.messages.values()
+        if (message_event.source, message_event.target) == (source, target)
+        and _carries_or_acknowledges(message_event, index)
     ]
-    return min(carriers, key=lambda sent: (sent.id in view.held_ms, sent.id), default=None)
+    return min(
+        carriers,
+        key=lambda message_event: (message_event.id in view.held_ms, message_event.id),
+        default=None,
+    )
 
 
-def _concerns(sent: MessageSent, index: Index) -> bool:
-    match sent.message:
-        case AppendEntries(prev_log_index=before, entries=entries):
-            return before < index <= before + len(entries)
-        case AppendEntriesReply(success=True, match_index=match):
-            return match >= index
+def _carries_or_acknowledges(message_event: MessageSent, index: Index) -> bool:
+    match message_event.message:
+        case AppendEntries(prev_log_index=prev_log_index, entries=entries):
+            return prev_log_index < index <= prev_log_index + len(entries)
+        case AppendEntriesReply(success=True, match_index=match_index):
+            return match_index >= index
     return False
 
 
@@ -378,10 +405,10 @@ def _also_relevant(view: ClusterView, leader: ServerView, index: Index) -> str:
         for name in configuration.learners
         if name not in configuration.all_voters and _has_stored(leader, name, index)
     ]
-    also = f"; {clause(learners, 'has it too, but learners do not count')}" if learners else ""
+    clauses = f"; {clause(learners, 'has it too, but learners do not count')}" if learners else ""
     if leader.id not in configuration.all_voters:
-        also += f"; {leader.id} itself is no longer a voter and does not count"
-    later = view.latest_leader
-    if later and later.current_term > leader.current_term:
-        also += f"; meanwhile {later.id} leads term {later.current_term}"
-    return also
+        clauses += f"; {leader.id} itself is no longer a voter and does not count"
+    latest_leader = view.latest_leader
+    if latest_leader and latest_leader.current_term > leader.current_term:
+        clauses += f"; meanwhile {latest_leader.id} leads term {latest_leader.current_term}"
+    return clauses

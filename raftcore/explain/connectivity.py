@@ -38,11 +38,12 @@ def clauses_by_server(names: Iterable[ServerId], predicate_of: Callable[[ServerI
     ... )
     'S1 and S3 have crashed, and S2 is paused'
     """
-    ordered = sorted(names, key=lambda name: (predicate_of(name), name))
-    *most, last = [
-        clause(list(group), predicate) for predicate, group in groupby(ordered, key=predicate_of)
+    sorted_names = sorted(names, key=lambda name: (predicate_of(name), name))
+    *earlier_clauses, last_clause = [
+        clause(list(group), predicate)
+        for predicate, group in groupby(sorted_names, key=predicate_of)
     ]
-    return f"{', '.join(most)}, and {last}" if most else last
+    return f"{', '.join(earlier_clauses)}, and {last_clause}" if earlier_clauses else last_clause
 
 
 def is_running(server: ServerView) -> bool:
@@ -75,7 +76,7 @@ def problem_between(view: ClusterView, server: ServerView, peer: ServerView) -> 
 
 
 def link_problems(view: ClusterView, servers: Iterable[ServerView]) -> set[LinkProblem]:
-    """The problems of the links from those of `servers` that run to all other running servers."""
+    """The problems of all links from a running server in `servers` to another running one."""
     problems = set()
     for server in filter(is_running, servers):
         for peer in filter(is_running, view.servers.values()):
@@ -86,7 +87,7 @@ def link_problems(view: ClusterView, servers: Iterable[ServerView]) -> set[LinkP
 
 
 def has_poor_links(view: ClusterView, servers: Iterable[ServerView]) -> bool:
-    """Whether any of these servers has a slow or lossy link, over which it may succeed late."""
+    """Whether any of these servers has a link that is slow or lossy, rather than cut."""
     return any(problem is not LinkProblem.CUT for problem in link_problems(view, servers))
 
 
@@ -97,9 +98,9 @@ def faulty_links_text(view: ClusterView) -> str:
 
 def why_unreachable(view: ClusterView, server: ServerView, peer: ServerId) -> str:
     """Why `peer` can't reply to `server` in time, as a phrase to follow its name; "" if it can."""
-    stopped = why_stopped(view.servers[peer])
-    if stopped or peer == server.id:
-        return stopped
+    stop_reason = why_stopped(view.servers[peer])
+    if stop_reason or peer == server.id:
+        return stop_reason
     problem = problem_between(view, server, view.servers[peer])
     if problem is None:
         return ""
@@ -112,8 +113,11 @@ def _poor_link_text(
     view: ClusterView, server: ServerId, peer: ServerId, problem: LinkProblem
 ) -> str:
     """How slow or lossy a link is in its worse direction, as a predicate of the link."""
-    healthy = view.config.healthy_link
-    links = view.links.get((server, peer), healthy), view.links.get((peer, server), healthy)
+    healthy_link = view.config.healthy_link
+    links = (
+        view.links.get((server, peer), healthy_link),
+        view.links.get((peer, server), healthy_link),
+    )
     if problem is LinkProblem.LOSSY:
         return f"is too lossy ({100 * max(link.loss for link in links):g}% loss)"
     if view.config.reply_delays_ms or view.config.late_replies_ms:  # replies have other delays
@@ -173,13 +177,15 @@ def may_campaign(server: ServerView) -> bool:
     return is_voter or server.configuration_index > server.commit_index
 
 
-def missing_voters(configuration: Configuration, agreeing: Collection[ServerId]) -> list[ServerId]:
+def missing_voters(
+    configuration: Configuration, supporters: Collection[ServerId]
+) -> list[ServerId]:
     """The voters that have not agreed, in each group that still lacks a majority (§6)."""
-    groups = groups_without_majority(configuration, agreeing)
+    groups = groups_without_majority(configuration, supporters)
     return [
         name
         for name in configuration.all_voters
-        if name not in agreeing and any(name in voters for voters in groups)
+        if name not in supporters and any(name in voters for voters in groups)
     ]
 
 
@@ -206,12 +212,12 @@ def connected_groups(
     """
     groups: list[list[ServerId]] = []
     for server in servers:
-        merged = [server]
-        separate = []
+        merged_group = [server]
+        other_groups = []
         for group in groups:
             if all((server, other) in cuts and (other, server) in cuts for other in group):
-                separate.append(group)
+                other_groups.append(group)
             else:
-                merged += group
-        groups = [*separate, merged]
+                merged_group += group
+        groups = [*other_groups, merged_group]
     return sorted(sorted(group, key=servers.index) for group in groups)

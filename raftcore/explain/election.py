@@ -1,6 +1,7 @@
 """Explains why there is no leader.
 
-Each helper describes one possible reason, and returns "" if that reason does not apply.
+Each helper describes one possible reason, and returns "" if that reason does not apply. A
+"predicate" is the part of a sentence that follows a server's name, such as "has crashed".
 """
 
 from msgspec.structs import replace
@@ -52,33 +53,36 @@ def why_no_leader(view: ClusterView) -> str:
     """
     require_view(view)
     if view.leader is not None:
-        has_leader = _describe_leader(view, view.servers[view.leader])
-        return f"{has_leader} {_who_can_win(view)}".rstrip()
+        leader_text = _describe_leader(view, view.servers[view.leader])
+        return f"{leader_text} {_who_can_win(view)}".rstrip()
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
     if not view.uses("is_quorum"):
         return "No majority follows a leader. A custom rule decides what a quorum is."
     if not view.reports_roles:
-        unknown = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
-        return _too_few_running(view) or _no_connected_majority(view) or unknown
+        fallback = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
+        return _too_few_running(view) or _no_connected_majority(view) or fallback
     if somebody_can_win(view):
-        impossible = ""
+        obstacle = ""
     else:
-        impossible = _too_few_running(view) or _no_connected_majority(view)
-    if impossible:
-        return impossible
-    now = (
-        _election(view) or _pre_vote_round(view) or _leader_without_majority(view) or _waiting(view)
+        obstacle = _too_few_running(view) or _no_connected_majority(view)
+    if obstacle:
+        return obstacle
+    current_state = (
+        _describe_election(view)
+        or _describe_pre_vote_round(view)
+        or _leader_without_majority(view)
+        or _describe_waiting(view)
     )
     sentences = filter(
-        None, [_timing_problems(view), _one_way_candidates(view), now, _who_can_win(view)]
+        None, [_timing_problems(view), _one_way_candidates(view), current_state, _who_can_win(view)]
     )
     return " ".join(sentences) + recent_departure(view, ABOUT_ELECTIONS)
 
 
 def _timing_problems(view: ClusterView) -> str:
     """Sentences about settings, disks, links and clocks that don't fit the election timeout."""
-    # a node may ignore check_quorum
+    # Another Raft may ignore check_quorum, so don't blame that setting.
     config = replace(view.config, check_quorum=False) if view.has_nodes else view.config
     return f"{timing_problem(config)} {slow_parts(view)}".strip()
 
@@ -109,8 +113,8 @@ def _who_can_win(view: ClusterView) -> str:
         return ""
     voters = [view.servers[name] for name in view.configuration.all_voters]
     losers = [voter.id for voter in voters if is_running(voter) and voter.id not in winners]
-    each = "its log" if len(winners) == 1 else "each log"
-    text = f"{join_with_and(winners)} can win: a majority would find {each} up to date"
+    logs_text = "its log" if len(winners) == 1 else "each log"
+    text = f"{join_with_and(winners)} can win: a majority would find {logs_text} up to date"
     if losers:
         text += f". {clauses_by_server(losers, lambda name: _why_cannot_win(view, name, winners))}"
     return f"{text}. §5.4.1"
@@ -122,15 +126,17 @@ def _why_cannot_win(view: ClusterView, name: ServerId, winners: tuple[ServerId, 
     configuration = server.configuration
     if name not in configuration.all_voters:
         return "can't, for lack of the latest configuration (§6)"
-    reached = reachable_voters(view, server, configuration)
-    if groups_without_majority(configuration, reached):
+    reachable_names = reachable_voters(view, server, configuration)
+    if groups_without_majority(configuration, reachable_names):
         groups = configuration.voter_groups
         if all(view.servers[winner].configuration.voter_groups == groups for winner in winners):
             return "can't reach a majority"
         voters = " and ".join(f"({' '.join(group)})" for group in groups)
         return f"counts votes by the configuration {voters}, and can't get a majority in it (§6)"
-    ahead = [other for other in reached if view.servers[other].log.end > server.log.end]
-    return f"can't, since {clause(ahead, 'has a more up-to-date log')}"
+    servers_ahead = [
+        other for other in reachable_names if view.servers[other].log.end > server.log.end
+    ]
+    return f"can't, since {clause(servers_ahead, 'has a more up-to-date log')}"
 
 
 def _reported_leadership(view: ClusterView) -> str:
@@ -147,11 +153,11 @@ def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
 
     Returns None if no timer is running, or if a node does not report its own.
     """
-    able = _possible_candidates(view)
-    if _timers_unknown(able):
+    candidates = _possible_candidates(view)
+    if _timers_unknown(candidates):
         return None
     return min(
-        ((server.timer_ms[1], server.id) for server in able if server.timer_ms), default=None
+        ((server.timer_ms[1], server.id) for server in candidates if server.timer_ms), default=None
     )
 
 
@@ -168,51 +174,55 @@ def _possible_candidates(view: ClusterView) -> list[ServerView]:
 
 def _describe_leader(view: ClusterView, leader: ServerView) -> str:
     are_followers_known = view.reports_roles
-    follows = "follows it" if are_followers_known else "is in that term"
+    majority_text = "follows it" if are_followers_known else "is in that term"
     if is_running(leader):
-        followed = (
+        opening = (
             f"There is a leader: {leader.id} leads term {leader.current_term}, "
-            f"and a majority {follows}"
+            f"and a majority {majority_text}"
         )
-        return f"{followed}{_unreachable_followers(view, leader)}. §5.2"
+        return f"{opening}{_unreachable_followers(view, leader)}. §5.2"
     return (
         f"{leader.id} leads term {leader.current_term} but is paused. "
         f"A majority {'still follows it' if are_followers_known else 'is still in that term'}"
-        f"{_first_timeout(view)}. §5.2"
+        f"{_first_timeout_clause(view)}. §5.2"
     )
 
 
 def _unreachable_followers(view: ClusterView, leader: ServerView) -> str:
     """Explain that a leader will lose its majority once its followers notice the fault."""
-    lost = missing_voters(
+    lost_voters = missing_voters(
         leader.configuration, reachable_voters(view, leader, leader.configuration)
     )
-    if not lost:
+    if not lost_voters:
         return ""
-    why = clauses_by_server(lost, lambda name: why_unreachable(view, leader, name))
-    return f" for now, but {why}"
+    reasons = clauses_by_server(lost_voters, lambda name: why_unreachable(view, leader, name))
+    return f" for now, but {reasons}"
 
 
-def _first_timeout(view: ClusterView) -> str:
-    if unknown := _timers_unknown(_possible_candidates(view)):
-        return f"; {unknown}"
-    first = first_election_timeout(view)
-    if first is None:
+def _first_timeout_clause(view: ClusterView) -> str:
+    """A clause, starting with "; ", on whose election timer runs out first; "" if none runs."""
+    if unknown_timers := _timers_unknown(_possible_candidates(view)):
+        return f"; {unknown_timers}"
+    timeout = first_election_timeout(view)
+    if timeout is None:
         return ""
-    at_ms, name = first
+    at_ms, name = timeout
     if at_ms - view.at_ms > SLOW_TIMER_MS:
         return "; no election timer runs out within a minute, unless you time out a server"
     return f"; {name}'s election timer runs out first, at {at_ms:,.0f} ms"
 
 
 def _too_few_running(view: ClusterView) -> str:
-    running = [name for name in view.configuration.all_voters if is_running(view.servers[name])]
-    if not groups_without_majority(view.configuration, running):
+    running_voters = [
+        name for name in view.configuration.all_voters if is_running(view.servers[name])
+    ]
+    if not groups_without_majority(view.configuration, running_voters):
         return ""
-    why = clauses_by_server(
-        missing_voters(view.configuration, running), lambda name: why_stopped(view.servers[name])
+    reasons = clauses_by_server(
+        missing_voters(view.configuration, running_voters),
+        lambda name: why_stopped(view.servers[name]),
     )
-    return f"A leader needs votes from {majority_needed(view.configuration)}, but {why}. §5.2"
+    return f"A leader needs votes from {majority_needed(view.configuration)}, but {reasons}. §5.2"
 
 
 def _no_connected_majority(view: ClusterView) -> str:
@@ -225,12 +235,12 @@ def _no_connected_majority(view: ClusterView) -> str:
     ]
     if not all(groups_without_majority(view.configuration, side) for side in sides):
         return ""
-    named = join_with_and(list(dict.fromkeys(f"({' '.join(side)})" for side in sides)))
-    needs = f"A leader needs votes from {majority_needed(view.configuration)}"
-    groups = f"{faulty_links_text(view)} leave only these groups: {named}"
+    sides_text = join_with_and(list(dict.fromkeys(f"({' '.join(side)})" for side in sides)))
+    requirement = f"A leader needs votes from {majority_needed(view.configuration)}"
+    groups = f"{faulty_links_text(view)} leave only these groups: {sides_text}"
     if has_poor_links(view, view.servers.values()):
-        return f"{_timing_problems(view)} {needs} in time, but {groups}. §5.6".lstrip()
-    return f"{needs}, but {groups}. §5.2"
+        return f"{_timing_problems(view)} {requirement} in time, but {groups}. §5.6".lstrip()
+    return f"{requirement}, but {groups}. §5.2"
 
 
 def _candidates(view: ClusterView) -> list[ServerView]:
@@ -243,29 +253,29 @@ def _candidates(view: ClusterView) -> list[ServerView]:
 
 def _viable_candidates(view: ClusterView) -> list[ServerView]:
     """The candidates that have the votes of a majority or can still get them."""
-    viable = []
+    candidates = []
     for server in _candidates(view):
         reachable = reachable_voters(view, server, server.configuration)
         possible_votes = {*server.votes, *server.pre_votes, *reachable}
         if not groups_without_majority(server.configuration, possible_votes):
-            viable.append(server)
-    return viable
+            candidates.append(server)
+    return candidates
 
 
-def _election(view: ClusterView) -> str:
+def _describe_election(view: ClusterView) -> str:
     """Describe the current election: its candidates, their votes, and the missing ones."""
     candidates = [server for server in _viable_candidates(view) if not server.pre_votes]
     if not candidates:
         return ""
     term = max(server.current_term for server in candidates)
     rivals = [server for server in candidates if server.current_term == term]
-    need_the_same = len({majority_needed(rival.configuration) for rival in rivals}) == 1
-    if len(rivals) == 1 or not need_the_same or not is_split(view, rivals):
-        return f"{'. '.join(_candidacy(view, candidate) for candidate in rivals)}. §5.2"
-    votes = join_with_and(f"{candidate.id} has {_count_votes(candidate)}" for candidate in rivals)
+    have_same_quorum = len({majority_needed(rival.configuration) for rival in rivals}) == 1
+    if len(rivals) == 1 or not have_same_quorum or not is_split(view, rivals):
+        return f"{'. '.join(_describe_candidacy(view, candidate) for candidate in rivals)}. §5.2"
+    votes = join_with_and(f"{candidate.id} has {_votes_text(candidate)}" for candidate in rivals)
     return (
         f"The vote in term {term} is split: {votes}, and a leader needs "
-        f"{majority_needed(rivals[0].configuration)}{_first_timeout(view)}. §5.2"
+        f"{majority_needed(rivals[0].configuration)}{_first_timeout_clause(view)}. §5.2"
     )
 
 
@@ -275,39 +285,43 @@ def is_split(view: ClusterView, rivals: list[ServerView]) -> bool:
     Votes that are still in flight count as given.
     """
     term = rivals[0].current_term
-    given = {
+    vote_of = {
         voter.id: voter.voted_for for voter in view.servers.values() if voter.current_term == term
     }
-    given |= {name: candidate.id for candidate in rivals for name in candidate.votes}
+    vote_of |= {name: candidate.id for candidate in rivals for name in candidate.votes}
     for candidate in rivals:
-        possible_votes = [name for name in view.servers if given.get(name) in (None, candidate.id)]
+        possible_votes = [
+            name for name in view.servers if vote_of.get(name) in (None, candidate.id)
+        ]
         if not groups_without_majority(candidate.configuration, possible_votes):
             return False
     return True
 
 
-def _candidacy(view: ClusterView, candidate: ServerView) -> str:
-    agreeing = set(candidate.votes)
+def _describe_candidacy(view: ClusterView, candidate: ServerView) -> str:
+    supporters = set(candidate.votes)
     if view.uses("start_election"):
-        agreeing.add(candidate.id)
-    if not groups_without_majority(candidate.configuration, agreeing):
+        supporters.add(candidate.id)
+    if not groups_without_majority(candidate.configuration, supporters):
         if candidate.node or not view.uses(*_VOTE_RULES):
-            then = ", but does not lead"
+            ending = ", but does not lead"
         else:
-            then = " and is about to become leader"
-        return f"{candidate.id} has the votes of a majority in term {candidate.current_term}{then}"
-    why = clauses_by_server(
-        missing_voters(candidate.configuration, agreeing),
-        lambda name: _no_vote(view, candidate, name),
+            ending = " and is about to become leader"
+        return (
+            f"{candidate.id} has the votes of a majority in term {candidate.current_term}{ending}"
+        )
+    reasons = clauses_by_server(
+        missing_voters(candidate.configuration, supporters),
+        lambda name: _why_no_vote(view, candidate, name),
     )
-    needed = majority_needed(candidate.configuration)
+    quorum_text = majority_needed(candidate.configuration)
     return (
         f"{candidate.id} is a candidate in term {candidate.current_term}, "
-        f"has {_count_votes(candidate)} and needs {needed}: {why}"
+        f"has {_votes_text(candidate)} and needs {quorum_text}: {reasons}"
     )
 
 
-def _count_votes(candidate: ServerView) -> str:
+def _votes_text(candidate: ServerView) -> str:
     count = _count_by_group(candidate, candidate.votes)
     return "1 vote" if count == "1" else f"{count} votes"
 
@@ -318,29 +332,32 @@ def _count_by_group(candidate: ServerView, votes: tuple[ServerId, ...]) -> str:
     return " and ".join(str(len(set(votes).intersection(voters))) for voters in groups)
 
 
-def _pre_vote_round(view: ClusterView) -> str:
+def _describe_pre_vote_round(view: ClusterView) -> str:
     """Describe a round of pre-votes that is under way (thesis 9.6)."""
-    asking = [server for server in _viable_candidates(view) if server.pre_votes]
-    if not asking:
+    pre_candidates = [server for server in _viable_candidates(view) if server.pre_votes]
+    if not pre_candidates:
         return ""
-    best = max(asking, key=lambda server: (server.current_term, len(server.pre_votes)))
-    if not groups_without_majority(best.configuration, best.pre_votes):
-        if best.node or not view.uses(*_PRE_VOTE_RULES, "start_election"):
-            then = ", but has not started a new term"
+    front_runner = max(
+        pre_candidates, key=lambda server: (server.current_term, len(server.pre_votes))
+    )
+    if not groups_without_majority(front_runner.configuration, front_runner.pre_votes):
+        if front_runner.node or not view.uses(*_PRE_VOTE_RULES, "start_election"):
+            ending = ", but has not started a new term"
         else:
-            then = " and is about to become a candidate"
-        return f"{best.id} has the pre-votes of a majority{then}. Thesis 9.6"
-    why = clauses_by_server(
-        missing_voters(best.configuration, best.pre_votes), lambda name: _no_vote(view, best, name)
+            ending = " and is about to become a candidate"
+        return f"{front_runner.id} has the pre-votes of a majority{ending}. Thesis 9.6"
+    reasons = clauses_by_server(
+        missing_voters(front_runner.configuration, front_runner.pre_votes),
+        lambda name: _why_no_vote(view, front_runner, name),
     )
     return (
-        f"{best.id} is asking for pre-votes for term {best.current_term + 1}, has "
-        f"{_count_by_group(best, best.pre_votes)} and needs "
-        f"{majority_needed(best.configuration)}: {why}. Thesis 9.6"
+        f"{front_runner.id} is asking for pre-votes for term {front_runner.current_term + 1}, has "
+        f"{_count_by_group(front_runner, front_runner.pre_votes)} and needs "
+        f"{majority_needed(front_runner.configuration)}: {reasons}. Thesis 9.6"
     )
 
 
-def _no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
+def _why_no_vote(view: ClusterView, candidate: ServerView, name: ServerId) -> str:
     """Why a candidate does not have this server's vote or pre-vote, as a predicate."""
     voter = view.servers[name]
     if why_unreachable(view, candidate, name):
@@ -368,29 +385,29 @@ def _leader_without_majority(view: ClusterView) -> str:
     leader = view.latest_leader
     if leader is None or why_stopped(leader):
         return ""
-    others = missing_voters(leader.configuration, {leader.id, *view.followers_of(leader)})
-    if not others:
+    needed_voters = missing_voters(leader.configuration, {leader.id, *view.followers_of(leader)})
+    if not needed_voters:
         return f"{leader.id} has just become leader of term {leader.current_term}. §5.2"
-    why = clauses_by_server(
-        others, lambda name: why_unreachable(view, leader, name) or "does not follow it"
+    reasons = clauses_by_server(
+        needed_voters, lambda name: why_unreachable(view, leader, name) or "does not follow it"
     )
     return (
         f"{leader.id} leads term {leader.current_term}, but "
-        f"{majority_needed(leader.configuration)} must follow it: {why}. §5.2"
+        f"{majority_needed(leader.configuration)} must follow it: {reasons}. §5.2"
     )
 
 
-def _waiting(view: ClusterView) -> str:
+def _describe_waiting(view: ClusterView) -> str:
     """Explain that no election can be won before another timer expires."""
-    timeout = _first_timeout(view)
+    timeout = _first_timeout_clause(view)
     leader = view.latest_leader
     if not timeout:
         return "No running server can become a candidate. §5.2"
     if candidates := [server.id for server in _candidates(view)]:
-        nobody = clause(candidates, "is campaigning, but can't get a majority")
+        candidates_text = clause(candidates, "is campaigning, but can't get a majority")
     else:
-        nobody = "No server is a candidate yet"
-    return f"{paused_prefix(leader) if leader else ''}{nobody}{timeout}. §5.2"
+        candidates_text = "No server is a candidate yet"
+    return f"{paused_prefix(leader) if leader else ''}{candidates_text}{timeout}. §5.2"
 
 
 def _why_denied(view: ClusterView, voter: ServerView, candidate: ServerView) -> str:

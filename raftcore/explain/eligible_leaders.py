@@ -78,9 +78,9 @@ def is_healthy(server: ServerView, config: Config) -> bool:
     return is_running(server) and disk_is_healthy and server.clock_rate == 1
 
 
-def has_faultless_link(view: ClusterView, config: Config, one: Address, other: Address) -> bool:
+def has_faultless_link(view: ClusterView, config: Config, first: Address, second: Address) -> bool:
     """Whether the link between two servers, or a client and a server, has no fault either way."""
-    links = view.links.get((one, other)), view.links.get((other, one))
+    links = view.links.get((first, second)), view.links.get((second, first))
     return all(link is None or _is_faultless(link, config) for link in links)
 
 
@@ -91,8 +91,8 @@ def _is_faultless(link: Link, config: Config) -> bool:
 def all_healthy(view: ClusterView, config: Config) -> bool:
     """Whether all members and all links are free of faults.
 
-    The same must hold for every other server that is not down: it may be the only one that knows of
-    its removal.
+    The same must hold for every other server that is running, since such a server may be the
+    only one that knows of its own removal.
     """
     members = view.configuration.members
     servers = (server for server in view.servers.values() if server.alive or server.id in members)
@@ -109,16 +109,16 @@ def has_disruptive_server(view: ClusterView, config: Config) -> bool:
     """
     members = view.configuration.members
     outsiders = (server for server in view.servers.values() if server.id not in members)
-    removed = any(server.alive and not _has_never_joined(server) for server in outsiders)
+    has_removed_server = any(server.alive and not _has_never_joined(server) for server in outsiders)
     is_guarded = (
         config.leader_guard
         and config.heartbeat_ms + broadcast_ms(config) < config.election_timeout_ms[0]
     )
-    return removed and not config.pre_vote and not is_guarded
+    return has_removed_server and not config.pre_vote and not is_guarded
 
 
 def _has_never_joined(server: ServerView) -> bool:
-    """Whether it knows only the initial configuration, which lacks it. It starts no election."""
+    """Whether the server was never added to the cluster, so that it starts no election."""
     return server.configuration_index == 0 and server.id not in server.configuration.members
 
 
@@ -143,18 +143,24 @@ def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> boo
     As a leader it may take a long time over a command, and it may be deposed at any time, long
     after the fault began.
     """
-    cut: set[Address] = set()
+    cut_off_peers: set[Address] = set()
     for ends, link in view.links.items():
         if server.id in ends and not link.up:
-            cut.update(ends)
-    cut.discard(server.id)
-    reached = [
-        other for other in view.servers.values() if is_running(other) and other.id not in cut
+            cut_off_peers.update(ends)
+    cut_off_peers.discard(server.id)
+    reachable_servers = [
+        other
+        for other in view.servers.values()
+        if is_running(other) and other.id not in cut_off_peers
     ]
-    if not is_running(server) or not has_quorum_from(server, (other.id for other in reached)):
+    if not is_running(server) or not has_quorum_from(
+        server, (other.id for other in reachable_servers)
+    ):
         return False
-    reliable = (other.id for other in reached if _can_rely_on(view, config, server, other))
-    return not is_healthy(server, config) or not has_quorum_from(server, reliable)
+    reliable_names = (
+        other.id for other in reachable_servers if _can_rely_on(view, config, server, other)
+    )
+    return not is_healthy(server, config) or not has_quorum_from(server, reliable_names)
 
 
 def has_quorum_from(server: ServerView, names: Iterable[ServerId]) -> bool:
@@ -170,7 +176,7 @@ def _could_lead(view: ClusterView, config: Config, server: ServerView) -> bool:
 def _would_follow(view: ClusterView, config: Config, server: ServerView) -> Iterator[ServerId]:
     """The reachable voters that would vote for a server, itself included.
 
-    A leader has been elected, so their logs do not matter.
+    If the server already leads, it needs no votes, so the voters' logs do not matter.
     """
     leads = view.latest_leader is server
     for name in server.configuration.all_voters:

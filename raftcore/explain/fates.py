@@ -1,7 +1,7 @@
-"""What will become of an entry: whether it can still be lost, and what became of its command.
+"""Decides the fate of a log entry: whether it can still be lost, and what became of its command.
 
 The lab sees all servers and their past, so it can answer before any server knows. The answers
-assume Raft's own rules and honest disks; otherwise there are none.
+assume Raft's own rules and disks that keep synced data. Otherwise the lab makes no claim.
 """
 
 from enum import StrEnum
@@ -15,7 +15,7 @@ from raftcore.vocabulary.quorum import is_quorum, possible_voters
 from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.wording import join_with_and
 
-MOST_NAMED = 3
+MAX_NAMED_SERVERS = 3
 """A sentence names at most this many servers that hold an entry, and counts them otherwise."""
 
 
@@ -59,7 +59,7 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
         ServerNotFound: The server is not in this cluster.
         ConfigError: The log has no such entry, or `view` is not a view.
     """
-    holder, index = _find(view, server, index)
+    holder, index = _validate_entry(view, server, index)
     history = view.entry_history
     if history is None:
         return None
@@ -71,9 +71,9 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
         return Fate.COMMITTED if index <= history.commit_index else Fate.SAFE
     if term < history.safe_term:  # terms never decrease along the safe log
         return Fate.WILL_BE_OVERWRITTEN
-    if term <= history.given_term and not _would_overwrite(view, index, term):
+    if term <= history.given_term and not _electable_non_holders(view, index, term):
         return None
-    return Fate.OPEN if _would_keep(view, index, term) else None
+    return Fate.OPEN if _electable_holders(view, index, term) else None
 
 
 @public_function
@@ -106,7 +106,7 @@ def fate_text(view: ClusterView, server: ServerId, index: Index) -> str:
 
 
 def fate_wordings(view: ClusterView, server: ServerId, index: Index) -> list[str]:
-    """`fate_text`, and then increasingly short sentences for where it does not fit."""
+    """The text of `fate_text`, followed by ever shorter versions for views with little room."""
     fate = entry_fate(view, server, index)
     holder = view.servers[server]
     match fate:
@@ -125,7 +125,7 @@ def fate_wordings(view: ClusterView, server: ServerId, index: Index) -> list[str
             return [_skipped_text(view, holder, index), f"Entry {index} was skipped as a repeat."]
 
 
-def _find(view: ClusterView, server: object, index: object) -> tuple[ServerView, Index]:
+def _validate_entry(view: ClusterView, server: object, index: object) -> tuple[ServerView, Index]:
     """Validate the arguments of `entry_fate`, and return the server and the index."""
     require_view(view)
     if not (isinstance(server, str) and server in view.servers):
@@ -152,29 +152,29 @@ def _holds(server: ServerView, index: Index, term: Term) -> bool:
     return log.base_index < index <= log.last_index and log.term_at(index) == term
 
 
-def _electable(view: ClusterView) -> list[ServerView]:
+def _electable_servers(view: ClusterView) -> list[ServerView]:
     """The servers whose logs a quorum would find up to date, once all faults are repaired.
 
     Running servers come first.
     """
     servers = view.servers.values()
-    ends = {server.id: server.log.end for server in servers}
-    electable = []
+    log_ends = {server.id: server.log.end for server in servers}
+    electable_servers = []
     for server in servers:
-        votes = possible_voters(server.id, ends)
+        votes = possible_voters(server.id, log_ends)
         if server.id in server.configuration.all_voters and is_quorum(server.configuration, votes):
-            electable.append(server)
-    return sorted(electable, key=lambda server: server.paused or not server.alive)
+            electable_servers.append(server)
+    return sorted(electable_servers, key=lambda server: server.paused or not server.alive)
 
 
-def _would_keep(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
+def _electable_holders(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
     """The electable servers that have this entry."""
-    return [server for server in _electable(view) if _holds(server, index, term)]
+    return [server for server in _electable_servers(view) if _holds(server, index, term)]
 
 
-def _would_overwrite(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
+def _electable_non_holders(view: ClusterView, index: Index, term: Term) -> list[ServerView]:
     """The electable servers that lack this entry."""
-    return [server for server in _electable(view) if not _holds(server, index, term)]
+    return [server for server in _electable_servers(view) if not _holds(server, index, term)]
 
 
 # ---- sentences
@@ -183,66 +183,73 @@ def _would_overwrite(view: ClusterView, index: Index, term: Term) -> list[Server
 def _safe_texts(view: ClusterView, holder: ServerView, index: Index, fate: Fate) -> list[str]:
     if any(server.alive and server.commit_index >= index for server in view.servers.values()):
         if holder.commit_index >= index:
-            unaware = ""
+            unaware_clause = ""
         else:
-            unaware = f", though {holder.id} doesn't know it yet"
-        return [f"Entry {index} is committed{unaware}."]
-    unknown = f"Entry {index} is {fate}, though no running server knows that yet"
+            unaware_clause = f", though {holder.id} doesn't know it yet"
+        return [f"Entry {index} is committed{unaware_clause}."]
+    opening = f"Entry {index} is {fate}, though no running server knows that yet"
     reason = "only a server that has it can win"
-    return [f"{unknown}: {reason} (§5.4.1).", f"{unknown}.", f"Entry {index} is {fate}: {reason}."]
+    return [f"{opening}: {reason} (§5.4.1).", f"{opening}.", f"Entry {index} is {fate}: {reason}."]
 
 
 def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     term = holder.log.term_at(index)
-    start = f"Entry {index} of {holder.id} is open"
+    opening = f"Entry {index} of {holder.id} is open"
     if not holder.alive and index > holder.synced_index:
         # the view does not say whether the power failed or only the process ended
         return [
-            f"{start}: it was not synced, so it is not safe from a power failure.",
+            f"{opening}: it was not synced, so it is not safe from a power failure.",
             f"{holder.id} is down, and has not synced entry {index}.",
         ]
-    holders = _would_keep(view, index, term)
+    holders = _electable_holders(view, index, term)
     keepers = [server for server in holders if server.alive or index <= server.synced_index]
     keepers.sort(key=lambda server: server not in view.leaders)
-    rivals = _would_overwrite(view, index, term)
+    rivals = _electable_non_holders(view, index, term)
     if keepers and rivals:
-        keeper, rival = keepers[0].id, rivals[0].id
+        keeper = keepers[0].id
+        rival = rivals[0].id
         return [
-            f"{start}: as leader, {keeper} would keep it, and {rival} would overwrite it.",
+            f"{opening}: as leader, {keeper} would keep it, and {rival} would overwrite it.",
             f"As leader, {keeper} would keep entry {index}; {rival} would overwrite it.",
         ]
     if keepers:
-        return [f"{start}: as leader, {keepers[0].id} would keep it, but it is not safe yet."]
-    return [f"{start}: it is not safe yet."]
+        return [f"{opening}: as leader, {keepers[0].id} would keep it, but it is not safe yet."]
+    return [f"{opening}: it is not safe yet."]
 
 
 def _overwritten_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     entry = holder.log[index]
     names = [server.id for server in view.servers.values() if _holds(server, index, entry.term)]
-    if len(names) <= MOST_NAMED:
+    if len(names) <= MAX_NAMED_SERVERS:
         holders = join_with_and(names)
         text = f"Entry {index} of {holders} will be overwritten."
     else:
         holders = f"{len(names)} servers"
         text = f"Entry {index} will be overwritten on {holders}."
     client = entry.client_id
-    if effect := committed_as(view, holder.id, index):
-        if _is_safe(view, effect, entry.term):  # the other copy came first
-            return [f"{text} It repeats {client}'s command, which is committed as {effect}.", text]
+    if committed_index := committed_as(view, holder.id, index):
+        if _is_safe(view, committed_index, entry.term):  # the other copy came first
+            return [
+                f"{text} It repeats {client}'s command, which is committed as {committed_index}.",
+                text,
+            ]
         return [
-            f"{text} {client} sent it again, and it is committed as {effect}.",
-            f"{text} It was resent as {effect}.",
-            f"{holders} will lose entry {index}; it was resent as {effect}.",
+            f"{text} {client} sent it again, and it is committed as {committed_index}.",
+            f"{text} It was resent as {committed_index}.",
+            f"{holders} will lose entry {index}; it was resent as {committed_index}.",
             text,
         ]
-    waiting = view.pending.get(client)
-    if waiting and waiting.sequence_num == entry.sequence_num:
+    pending_operation = view.pending.get(client)
+    if pending_operation and pending_operation.sequence_num == entry.sequence_num:
         return [f"{text} {client} is still waiting for an answer.", text]
     return [text]
 
 
 def _skipped_text(view: ClusterView, holder: ServerView, index: Index) -> str:
-    if effect := committed_as(view, holder.id, index):
+    if committed_index := committed_as(view, holder.id, index):
         client = holder.log[index].client_id
-        return f"Entry {index} was skipped: {client}'s command had taken effect as entry {effect}."
+        return (
+            f"Entry {index} was skipped: "
+            f"{client}'s command had taken effect as entry {committed_index}."
+        )
     return f"Entry {index} was skipped: its session had already seen this command or a later one."

@@ -1,4 +1,8 @@
-"""Explains what a node (another Raft) or a custom rule does, from the server's state."""
+"""Explains what a node (another Raft) or a custom rule does, from the server's state.
+
+A "departure" is a step in which a server did not follow one of Raft's rules for making progress (a
+ProgressRule).
+"""
 
 from collections.abc import Container, Iterator
 
@@ -30,10 +34,10 @@ ABOUT_COMMITS = (
 )
 
 RECENT_MS = 1_500.0
-"""A departure that goes on is noted again within this time."""
+"""How long a departure counts as recent. One that continues is recorded again within this time."""
 
 MAX_EVENTS = 1_000
-"""How far back the request of a refusal is looked for."""
+"""How many events before a refusal are searched for the request that was refused."""
 
 _DECIDING_RULES = {
     Reason.ALREADY_VOTED: ("answer_request_vote", "answer_pre_vote"),
@@ -54,14 +58,16 @@ def recent_departure(view: ClusterView, rules: Container[ProgressRule]) -> str:
 
     A server that has entered another term since then is left out.
     """
-    steps = []
+    departures = []
     for server in view.servers.values():
-        for one in server.departures:
-            is_recent = one.at_ms > view.at_ms - RECENT_MS
-            if one.rule in rules and one.term == server.current_term and is_recent:
-                steps.append(one)
-    step = max(steps, key=lambda step: step.at_ms, default=None)
-    return f" At {step.at_ms:,.0f} ms, {step.sentence}." if step else ""
+        for departure in server.departures:
+            is_recent = departure.at_ms > view.at_ms - RECENT_MS
+            if departure.rule in rules and departure.term == server.current_term and is_recent:
+                departures.append(departure)
+    latest_departure = max(departures, key=lambda departure: departure.at_ms, default=None)
+    if not latest_departure:
+        return ""
+    return f" At {latest_departure.at_ms:,.0f} ms, {latest_departure.sentence}."
 
 
 def why_node_refused(trace: Trace, position: int) -> str:
@@ -72,25 +78,29 @@ def why_node_refused(trace: Trace, position: int) -> str:
     if isinstance(event, VoteDenied):
         peer = event.candidate
         rule = ProgressRule.GRANT_VOTE
-        what = f"{peer} {'a pre-vote' if event.pre_vote else 'its vote'}"
+        request_text = f"{peer} {'a pre-vote' if event.pre_vote else 'its vote'}"
     else:
         peer = event.leader
         rule = ProgressRule.ACCEPT_ENTRIES
-        what = f"{peer}'s AppendEntries"
-    for step in server.departures:
-        if (step.rule, step.peer, step.at_ms) == (rule, peer, event.at_ms):
-            return f"{step.sentence}."
-    arrived = _arrived(trace, position, peer, server.id)
+        request_text = f"{peer}'s AppendEntries"
+    for departure in server.departures:
+        if (departure.rule, departure.peer, departure.at_ms) == (rule, peer, event.at_ms):
+            return f"{departure.sentence}."
+    delivered_messages = _recent_messages(trace, position, peer, server.id)
     if server.current_term > event.term:
-        why = f"it reports term {server.current_term}, and the request has term {event.term}. §5.1"
+        reason = (
+            f"it reports term {server.current_term}, and the request has term {event.term}. §5.1"
+        )
     elif isinstance(event, VoteDenied):
-        why = _against_vote(server, event, _refused_vote_request(arrived, event))
+        reason = _why_vote_refused(server, event, _refused_vote_request(delivered_messages, event))
     else:
-        why = _against_entries(server, _refused_append(arrived, event))
-    return f"{server.id} refuses {what}: {why or 'it does not report why.'}"
+        reason = _why_entries_refused(server, _refused_append(delivered_messages, event))
+    return f"{server.id} refuses {request_text}: {reason or 'it does not report why.'}"
 
 
-def _arrived(trace: Trace, position: int, source: ServerId, target: ServerId) -> Iterator[Message]:
+def _recent_messages(
+    trace: Trace, position: int, source: ServerId, target: ServerId
+) -> Iterator[Message]:
     """The messages delivered on a link shortly before this position, latest first."""
     for event in reversed(trace[max(position - MAX_EVENTS, 0) : position]):
         if type(event) is MessageDelivered and (event.source, event.target) == (source, target):
@@ -98,9 +108,9 @@ def _arrived(trace: Trace, position: int, source: ServerId, target: ServerId) ->
 
 
 def _refused_vote_request(
-    arrived: Iterator[Message], event: VoteDenied
+    delivered_messages: Iterator[Message], event: VoteDenied
 ) -> RequestVote | PreVote | None:
-    for request in arrived:
+    for request in delivered_messages:
         if isinstance(request, RequestVote) and request.term == event.term:
             return request
         if isinstance(request, PreVote) and request.next_term == event.term:
@@ -108,8 +118,10 @@ def _refused_vote_request(
     return None
 
 
-def _refused_append(arrived: Iterator[Message], event: AppendRefused) -> AppendEntries | None:
-    for request in arrived:
+def _refused_append(
+    delivered_messages: Iterator[Message], event: AppendRefused
+) -> AppendEntries | None:
+    for request in delivered_messages:
         if type(request) is not AppendEntries:
             continue
         if request.term == event.term and request.prev_log_index == event.prev_log_index:
@@ -117,7 +129,7 @@ def _refused_append(arrived: Iterator[Message], event: AppendRefused) -> AppendE
     return None
 
 
-def _against_vote(
+def _why_vote_refused(
     voter: ServerView, event: VoteDenied, request: RequestVote | PreVote | None
 ) -> str:
     """What in the voter's state forbids this vote; "" if nothing does."""
@@ -132,7 +144,7 @@ def _against_vote(
     return ""
 
 
-def _against_entries(follower: ServerView, request: AppendEntries | None) -> str:
+def _why_entries_refused(follower: ServerView, request: AppendEntries | None) -> str:
     """How the follower's log compares with the request at prevLogIndex; "" if that is unknown."""
     log = follower.log
     if request is None or request.prev_log_index < log.base_index:

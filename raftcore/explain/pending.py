@@ -30,7 +30,7 @@ from raftcore.vocabulary.public import public_function
 
 @runtime_checkable
 class SubmittedOperation(Protocol):
-    """What `Cluster.submit` returns. This package is below that class, so it can't import it."""
+    """The operation that `Cluster.submit` returns. This lower layer can't import its class."""
 
     @property
     def client(self) -> ClientId: ...
@@ -64,15 +64,18 @@ def why_pending(view: ClusterView, operation: SubmittedOperation | OperationView
             f"{short_repr(operation)} is not an operation; pass one from cluster.submit, or from "
             f"view.pending, which has these clients: {', '.join(view.pending) or 'none'}"
         )
-    current = view.pending.get(operation.client)
-    if current is not None and not _is_undone(operation):
-        if current.sequence_num == operation.sequence_num:
-            return _why_no_answer(view, current)
-        if current.sequence_num < operation.sequence_num and _was_submitted(view, operation):
+    current_operation = view.pending.get(operation.client)
+    if current_operation is not None and not _is_undone(operation):
+        if current_operation.sequence_num == operation.sequence_num:
+            return _why_no_answer(view, current_operation)
+        if current_operation.sequence_num < operation.sequence_num and _was_submitted(
+            view, operation
+        ):
             return (
-                f"{current.client} sends one command at a time, and is still waiting for the "
-                f"answer to {short_repr(format_command(current.command), show=str)}. "
-                f"{_why_no_answer(view, current)}"
+                f"{current_operation.client} sends one command at a time, "
+                "and is still waiting for the "
+                f"answer to {short_repr(format_command(current_operation.command), show=str)}. "
+                f"{_why_no_answer(view, current_operation)}"
             )
     raise ClientNotFound(
         f"{operation.client} is not waiting for this operation at {view.at_ms:,.0f} ms; "
@@ -81,12 +84,12 @@ def why_pending(view: ClusterView, operation: SubmittedOperation | OperationView
 
 
 def _is_undone(operation: SubmittedOperation | OperationView) -> bool:
-    """Whether the operation has left the run, in which another one may now have its number."""
+    """Whether Undo has removed the operation, so that another may now have its number."""
     return isinstance(operation, SubmittedOperation) and operation.outcome == "undone"
 
 
 def _was_submitted(view: ClusterView, operation: SubmittedOperation | OperationView) -> bool:
-    """Whether the client is known to have had the operation at the time of the view."""
+    """Whether the operation is known to have been submitted by the time of the view."""
     return isinstance(operation, SubmittedOperation) and operation.submitted_at_ms <= view.at_ms
 
 
@@ -96,60 +99,67 @@ def _why_no_answer(view: ClusterView, operation: OperationView) -> str:
         or _read_waits(view, operation)
         or _entry_waits(view, operation)
         or _request_in_flight(view, operation)
-        or _refused(view, operation)
+        or _waits_to_retry(view, operation)
         or _read_before_first_commit(view, operation)
         or _no_leader(view, operation)
-        or _unanswered(view, operation)
+        or _describe_latest_message(view, operation)
     )
 
 
 def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
-    for sent in view.messages.values():
-        reply = sent.message
+    for message_event in view.messages.values():
+        reply = message_event.message
         if (
             isinstance(reply, ClientReply)
-            and sent.target == operation.client
+            and message_event.target == operation.client
             and operation.needs(reply.sequence_num)
         ):
             if reply.is_answer or reply.is_unknown:
-                what = "'s request for a session" if reply.sequence_num < 0 else ""
+                session_suffix = "'s request for a session" if reply.sequence_num < 0 else ""
                 return (
-                    f"{sent.source}'s answer to {operation.client}{what} {_arrival(view, sent)}. §8"
+                    f"{message_event.source}'s answer to {operation.client}{session_suffix} "
+                    f"{_arrival_text(view, message_event)}. §8"
                 )
             assert reply.reason  # a refusal has one
             redirect = f"ask {reply.leader_id}" if reply.leader_id else "ask again later"
-            where = "held" if sent.id in view.held_ms else "in flight"
+            reply_state = "held" if message_event.id in view.held_ms else "in flight"
             return (
-                f"{sent.source} refused ({reply.reason.value}); its reply, "
-                f"which tells {operation.client} to {redirect}, is {where}. §8"
+                f"{message_event.source} refused ({reply.reason.value}); its reply, "
+                f"which tells {operation.client} to {redirect}, is {reply_state}. §8"
             )
     return ""
 
 
 def _request_in_flight(view: ClusterView, operation: OperationView) -> str:
-    for sent in view.messages.values():
+    for message_event in view.messages.values():
         if (
-            isinstance(sent.message, ClientRequest)
-            and sent.source == operation.client
-            and operation.needs(sent.message.sequence_num)
+            isinstance(message_event.message, ClientRequest)
+            and message_event.source == operation.client
+            and operation.needs(message_event.message.sequence_num)
         ):
-            if isinstance(sent.message.command, OpenSession):
-                what = "request for a session"
+            if isinstance(message_event.message.command, OpenSession):
+                request_text = "request for a session"
             else:
-                what = "request"
-            stopped = why_stopped(view.servers[sent.target])
-            if stopped:
-                but = f", but {sent.target} {stopped}; {operation.client} will try another server"
+                request_text = "request"
+            stop_reason = why_stopped(view.servers[message_event.target])
+            if stop_reason:
+                obstacle_clause = (
+                    f", but {message_event.target} {stop_reason}; "
+                    f"{operation.client} will try another server"
+                )
             else:
-                but = ""
-            return f"The {what} to {sent.target} {_arrival(view, sent)}{but}. §8"
+                obstacle_clause = ""
+            return (
+                f"The {request_text} to {message_event.target} "
+                f"{_arrival_text(view, message_event)}{obstacle_clause}. §8"
+            )
     return ""
 
 
-def _arrival(view: ClusterView, sent: MessageSent) -> str:
-    if sent.id in view.held_ms:
-        return f"is held as message {sent.id}"
-    return f"is in flight and due at {sent.deliver_at_ms:,.0f} ms"
+def _arrival_text(view: ClusterView, message_event: MessageSent) -> str:
+    if message_event.id in view.held_ms:
+        return f"is held as message {message_event.id}"
+    return f"is in flight and due at {message_event.deliver_at_ms:,.0f} ms"
 
 
 def _read_waits(view: ClusterView, operation: OperationView) -> str:
@@ -167,32 +177,35 @@ def _read_waits(view: ClusterView, operation: OperationView) -> str:
 
 def _why_round_unanswered(view: ClusterView, leader: ServerView) -> str:
     """Why a majority can't answer the leader; "" if it can."""
-    missing = missing_voters(
+    needed_voters = missing_voters(
         leader.configuration, reachable_voters(view, leader, leader.configuration)
     )
-    if not missing:
+    if not needed_voters:
         return ""
-    why = clauses_by_server(missing, lambda name: why_unreachable(view, leader, name))
-    return f"; it needs {majority_needed(leader.configuration)}, but {why}"
+    reasons = clauses_by_server(needed_voters, lambda name: why_unreachable(view, leader, name))
+    return f"; it needs {majority_needed(leader.configuration)}, but {reasons}"
 
 
 def _entry_waits(view: ClusterView, operation: OperationView) -> str:
-    """Explain a command that waits in a leader's log, or whose session entry does."""
+    """Explain a command that is in a leader's log, or that waits for its session's entry."""
     for leader in sorted(view.leaders, key=lambda server: -server.current_term):
         index = _uncommitted_index(leader, operation)
         if index:
             is_session = isinstance(leader.log[index].command, OpenSession)
             if is_session:
-                what = f"the session that {operation.client} needs first"
+                entry_text = f"the session that {operation.client} needs first"
             else:
-                what = "the command"
-            why = why_not_committed(view, index, leader.id)
+                entry_text = "the command"
+            explanation = why_not_committed(view, index, leader.id)
             return (
-                f"{leader.id} has {what} in its log at index {index}, and will answer once it is "
-                f"committed and applied. {why}"
+                f"{leader.id} has {entry_text} in its log at index {index}, "
+                "and will answer once it is "
+                f"committed and applied. {explanation}"
             )
-        applied = ((session.client, session.sequence_num) for session in leader.sessions.values())
-        if (operation.client, operation.sequence_num) in applied and view.uses(
+        applied_commands = (
+            (session.client, session.sequence_num) for session in leader.sessions.values()
+        )
+        if (operation.client, operation.sequence_num) in applied_commands and view.uses(
             "answer_repeated_command"
         ):
             return (
@@ -213,7 +226,7 @@ def _uncommitted_index(leader: ServerView, operation: OperationView) -> Index:
     return 0
 
 
-def _refused(view: ClusterView, operation: OperationView) -> str:
+def _waits_to_retry(view: ClusterView, operation: OperationView) -> str:
     """Explain that the client was refused and has not retried yet."""
     match operation.latest:
         case MessageDelivered(message=ClientReply(is_answer=False)) if view.leader is not None:
@@ -232,15 +245,15 @@ def _read_before_first_commit(view: ClusterView, operation: OperationView) -> st
         return ""
     if leader.log.term_at(leader.commit_index) == leader.current_term:
         return ""
-    last = leader.log.last_index
-    if last > leader.commit_index:
-        why = why_not_committed(view, last)
+    last_index = leader.log.last_index
+    if last_index > leader.commit_index:
+        explanation = why_not_committed(view, last_index)
     else:
-        why = "It is about to append one. §8" if view.uses("start_leading") else "§8"
+        explanation = "It is about to append one. §8" if view.uses("start_leading") else "§8"
     return (
         f"{leader.id} can't answer reads until it has committed an entry from its own term "
         f"{leader.current_term}, since only then does it know which entries are committed (thesis "
-        f"6.4, step 1). {why}"
+        f"6.4, step 1). {explanation}"
     )
 
 
@@ -253,24 +266,24 @@ def _no_leader(view: ClusterView, operation: OperationView) -> str:
     )
 
 
-def _unanswered(view: ClusterView, operation: OperationView) -> str:
-    asked = operation.latest.target if operation.latest else ""
-    leads = ""
-    if view.leader and view.leader != asked:
-        leads = f"; {view.leader} leads"
-        stopped = why_stopped(view.servers[view.leader])
-        if stopped:
-            leads += f", but {stopped}"
-    retries = f"{operation.client} tries the next server after a timeout{leads}. §8"
+def _describe_latest_message(view: ClusterView, operation: OperationView) -> str:
+    latest_target = operation.latest.target if operation.latest else ""
+    leader_clause = ""
+    if view.leader and view.leader != latest_target:
+        leader_clause = f"; {view.leader} leads"
+        stop_reason = why_stopped(view.servers[view.leader])
+        if stop_reason:
+            leader_clause += f", but {stop_reason}"
+    retry_sentence = f"{operation.client} tries the next server after a timeout{leader_clause}. §8"
     match operation.latest:
         case MessageDropped(source=source, message=ClientReply(), reason=reason):
-            return f"{source}'s answer was dropped ({reason.value}). {retries}"
+            return f"{source}'s answer was dropped ({reason.value}). {retry_sentence}"
         case MessageDropped(target=target, reason=reason):
-            return f"The request to {target} was dropped ({reason.value}). {retries}"
+            return f"The request to {target} was dropped ({reason.value}). {retry_sentence}"
         case MessageDelivered(target=target, message=ClientRequest()):
             return (
                 f"{target} has received the request, but "
-                f"{_why_not_answered(view.servers[target])}. {retries}"
+                f"{_why_not_answered(view.servers[target])}. {retry_sentence}"
             )
         case MessageDelivered(source=source):
             return f"{source}'s answer has just arrived. §8"

@@ -17,9 +17,9 @@ from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, Reques
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.reasons import Reason
 
-_UNKNOWN = "{server} does not report why it refused."
-_VOTES = {
-    Reason.UNKNOWN: _UNKNOWN,
+_UNKNOWN_SENTENCE = "{server} does not report why it refused."
+_VOTE_SENTENCES = {
+    Reason.UNKNOWN: _UNKNOWN_SENTENCE,
     Reason.STALE_TERM: "{server} is in a later term than the election. §5.1",
     Reason.ALREADY_VOTED: (
         "{server} has already voted for another candidate in term {term}; "
@@ -35,7 +35,7 @@ _VOTES = {
         "started up, so a leader may still be alive. §6, thesis 4.2.3"
     ),
 }
-_VOTES_BRIEFLY = {
+_VOTE_PREDICATES = {
     Reason.UNKNOWN: "refused without reporting why",
     Reason.STALE_TERM: "refused because of a later term (§5.1)",
     Reason.ALREADY_VOTED: "refused after voting for another candidate (§5.2)",
@@ -45,9 +45,9 @@ _VOTES_BRIEFLY = {
         "timeout (thesis 4.2.3)"
     ),
 }
-# These say what Raft requires of the leader, since another Raft may not do it.
-_APPENDS = {
-    Reason.UNKNOWN: _UNKNOWN,
+# These sentences say what the leader must do, not what it does, since another Raft may differ.
+_APPEND_SENTENCES = {
+    Reason.UNKNOWN: _UNKNOWN_SENTENCE,
     Reason.STALE_TERM: (
         "{server} is in a later term than {leader}, which must step down when it learns that. §5.1"
     ),
@@ -61,7 +61,7 @@ _APPENDS = {
         "has a different term from {leader}'s; {leader} must retry from an earlier index. §5.3"
     ),
 }
-_DROPS = {
+_DROP_SENTENCES = {
     Reason.LOST: (
         "The network lost this message from {source} to {target}. "
         "Raft retries requests that get no reply. §5.5"
@@ -76,7 +76,7 @@ _DROPS = {
     Reason.SERVER_DOWN: "{target} is down. Raft retries requests that get no reply. §5.5",
 }
 # The server may have changed by the time its refusal arrives, hence the past tense.
-_CLIENTS = {
+_CLIENT_SENTENCES = {
     Reason.NOT_LEADER: (
         "{server} was not the leader, and only a leader accepts commands; it names the leader if "
         "it knows one. §8"
@@ -133,7 +133,7 @@ def why_refused(event: Event) -> str:
     match event:
         case VoteDenied():
             return _sentence(
-                _VOTES,
+                _VOTE_SENTENCES,
                 event.reason,
                 server=event.server,
                 candidate=event.candidate,
@@ -141,16 +141,16 @@ def why_refused(event: Event) -> str:
             )
         case AppendRefused():
             return _sentence(
-                _APPENDS,
+                _APPEND_SENTENCES,
                 event.reason,
                 server=event.server,
                 leader=event.leader,
                 prev=event.prev_log_index,
             )
         case MessageDropped():
-            return _DROPS[event.reason].format(source=event.source, target=event.target)
+            return _DROP_SENTENCES[event.reason].format(source=event.source, target=event.target)
         case MessageSent() | MessageDelivered():
-            return _reply_refused(event)
+            return _explain_reply(event)
     raise ConfigError(
         f"{type(event).__name__} is not a refusal; ask about a VoteDenied, an AppendRefused, a "
         "MessageDropped or a reply that refuses a request"
@@ -158,33 +158,37 @@ def why_refused(event: Event) -> str:
 
 
 def vote_refused(reason: Reason) -> str:
-    """Why a server refused a vote or a pre-vote, as a predicate."""
-    return _VOTES_BRIEFLY.get(reason, f"refused: {reason.value}")
+    """Why a server refused a vote or a pre-vote, as a phrase to follow its name."""
+    return _VOTE_PREDICATES.get(reason, f"refused: {reason.value}")
 
 
 def _sentence(
-    sentences: Mapping[Reason, str], reason: Reason, server: ServerId, **others: object
+    sentences: Mapping[Reason, str], reason: Reason, server: ServerId, **fields: object
 ) -> str:
-    """The sentence for this reason.
+    """Fill in the template for this reason.
 
-    A custom rule may refuse for a reason that Raft does not use there.
+    A custom rule may give a reason that has no template here. It then gets a generic sentence.
     """
     template = sentences.get(reason, f"{{server}} refused: {reason.value}.")
-    return template.format(server=server, **others)
+    return template.format(server=server, **fields)
 
 
-def _reply_refused(event: MessageSent | MessageDelivered) -> str:
+def _explain_reply(event: MessageSent | MessageDelivered) -> str:
     reply = event.message
     reason = getattr(event.message, "reason", None)
     if reason is not None:
         match reply:
             case RequestVoteReply():
                 return _sentence(
-                    _VOTES, reason, server=event.source, candidate=event.target, term=reply.term
+                    _VOTE_SENTENCES,
+                    reason,
+                    server=event.source,
+                    candidate=event.target,
+                    term=reply.term,
                 )
             case PreVoteReply():
                 return _sentence(
-                    _VOTES,
+                    _VOTE_SENTENCES,
                     reason,
                     server=event.source,
                     candidate=event.target,
@@ -192,7 +196,7 @@ def _reply_refused(event: MessageSent | MessageDelivered) -> str:
                 )
             case AppendEntriesReply():
                 return _sentence(
-                    _APPENDS,
+                    _APPEND_SENTENCES,
                     reason,
                     server=event.source,
                     leader=event.target,
@@ -200,16 +204,17 @@ def _reply_refused(event: MessageSent | MessageDelivered) -> str:
                 )
             case InstallSnapshotReply():
                 return _sentence(
-                    _APPENDS,
+                    _APPEND_SENTENCES,
                     reason,
                     server=event.source,
                     leader=event.target,
                     prev=reply.last_included_index,
                 )
             case ClientReply():
-                return _sentence(_CLIENTS, reason, server=event.source)
-    if not getattr(reply, "vote_granted", getattr(reply, "success", True)):
-        return _UNKNOWN.format(server=event.source)
+                return _sentence(_CLIENT_SENTENCES, reason, server=event.source)
+    is_accepted = getattr(reply, "vote_granted", getattr(reply, "success", True))
+    if not is_accepted:
+        return _UNKNOWN_SENTENCE.format(server=event.source)
     raise ConfigError(
         f"{type(reply).__name__} from {event.source} is not a refusal; ask about a reply with a "
         "reason"

@@ -1,4 +1,4 @@
-"""Disks, links and clocks that work, but too badly for the election timeout (§5.6)."""
+"""Describes disks, links and clocks that work, but too poorly for the election timeout (§5.6)."""
 
 from raftcore.explain.connectivity import clauses_by_server, is_running
 from raftcore.trace.view import ClusterView, ServerView
@@ -7,12 +7,16 @@ from raftcore.vocabulary.basic_types import ServerId
 
 def slow_parts(view: ClusterView) -> str:
     """A sentence about the running voters' slow disks, bad links and wrong clocks, or ""."""
-    running = [name for name in view.configuration.all_voters if is_running(view.servers[name])]
+    running_voters = [
+        name for name in view.configuration.all_voters if is_running(view.servers[name])
+    ]
     faults = {}
-    for name in running:
+    for name in running_voters:
         server = view.servers[name]
         fault = (
-            slow_disk(view, server) or bad_link(view, name, running) or _wrong_clock(view, server)
+            slow_disk(view, server)
+            or bad_link(view, name, running_voters)
+            or _wrong_clock(view, server)
         )
         if fault:
             faults[name] = f"has {fault}"
@@ -29,8 +33,8 @@ def slow_disk(view: ClusterView, server: ServerView) -> str:
 def bad_link(view: ClusterView, name: ServerId, peers: list[ServerId]) -> str:
     """A phrase for a lossy or slow link between a server and a peer; "" if there is none."""
     directions = [pair for peer in peers for pair in ((name, peer), (peer, name))]
-    changed = [view.links[pair] for pair in directions if pair in view.links]
-    links = [link for link in changed if link.up]
+    changed_links = [view.links[pair] for pair in directions if pair in view.links]
+    links = [link for link in changed_links if link.up]
     loss = max((link.loss for link in links), default=0)
     if loss:
         return f"a link that loses {100 * loss:g}% of its messages"
@@ -40,9 +44,9 @@ def bad_link(view: ClusterView, name: ServerId, peers: list[ServerId]) -> str:
     return ""
 
 
-def _is_slow(view: ClusterView, takes_ms: float, healthy_ms: float) -> bool:
+def _is_slow(view: ClusterView, duration_ms: float, healthy_ms: float) -> bool:
     """Whether this is too slow for a vote, which needs two syncs and two messages in a timeout."""
-    return takes_ms > healthy_ms and 2 * takes_ms >= view.config.election_timeout_ms[0]
+    return duration_ms > healthy_ms and 2 * duration_ms >= view.config.election_timeout_ms[0]
 
 
 def _wrong_clock(view: ClusterView, server: ServerView) -> str:

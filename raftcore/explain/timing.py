@@ -31,38 +31,43 @@ def timing_problem(config: Config) -> str:
     The paper asks for an election timeout that is ten times the broadcast time. This is less
     strict: it reports only values with which elections or leaders fail even without faults.
 
-    Equal timeouts are not reported with pre-vote, where one of two rivals withdraws. That misses
-    one case: in a joint configuration, they can still split the votes again and again.
+    With pre-vote, equal timeouts are not reported, because one of two rival candidates withdraws.
+    That misses one case: in a joint configuration, rivals can still split the votes repeatedly.
 
     >>> timing_problem(Config()), timing_problem(Config(delay_ms=(10, 100))).partition(",")[0]
     ('', 'Votes may take 202 ms to arrive')
     """
     shortest_ms, longest_ms = config.election_timeout_ms
-    timeout = f"but the shortest election timeout is {shortest_ms:g} ms"
+    timeout_clause = f"but the shortest election timeout is {shortest_ms:g} ms"
     if broadcast_ms(config) >= shortest_ms:
         return (
-            f"Votes may take {broadcast_ms(config):g} ms to arrive, {timeout}, "
+            f"Votes may take {broadcast_ms(config):g} ms to arrive, {timeout_clause}, "
             "so elections may end without a leader (§5.6)."
         )
     if not config.pre_vote and not timeouts_differ(config):
-        late = (
+        delay_clause = (
             f"votes may take {broadcast_ms(config):g} ms to arrive, "
             "so candidates may split them again and again (§9.3)"
         )
-        return f"Election timeouts differ by at most {longest_ms - shortest_ms:g} ms, but {late}."
-    # a leader may be waiting for its disk
+        return (
+            f"Election timeouts differ by at most {longest_ms - shortest_ms:g} ms, "
+            f"but {delay_clause}."
+        )
+    # The gap between two heartbeats includes a sync, since the leader may wait for its disk.
     gap_ms = config.heartbeat_ms + config.sync_ms + config.delay_ms[1] - config.delay_ms[0]
     if gap_ms >= shortest_ms:
         return (
-            f"Heartbeats may arrive {gap_ms:g} ms apart, {timeout}, "
+            f"Heartbeats may arrive {gap_ms:g} ms apart, {timeout_clause}, "
             "so followers may depose a healthy leader (§5.6)."
         )
-    # the age of the latest heartbeat with answers
-    answered_ms = ceil(broadcast_ms(config) / config.heartbeat_ms) * config.heartbeat_ms
-    if config.check_quorum and answered_ms >= longest_ms:
-        late = f"The latest heartbeat that a majority has answered may be {answered_ms:g} ms old"
+    # This is the highest possible age of the latest heartbeat that a majority has answered.
+    heartbeat_age_ms = ceil(broadcast_ms(config) / config.heartbeat_ms) * config.heartbeat_ms
+    if config.check_quorum and heartbeat_age_ms >= longest_ms:
+        delay_clause = (
+            f"The latest heartbeat that a majority has answered may be {heartbeat_age_ms:g} ms old"
+        )
         return (
-            f"{late}, but the longest election timeout is {longest_ms:g} ms, "
+            f"{delay_clause}, but the longest election timeout is {longest_ms:g} ms, "
             "so a healthy leader may step down (thesis 6.2)."
         )
     return ""

@@ -1,7 +1,8 @@
-"""Who can win the next election, while links and servers stay as they are (§5.4.1).
+"""Decides who can win the next election, while links and servers stay as they are (§5.4.1).
 
-Entries and votes that are on their way may change the answer. So it is computed twice: who can win
-whatever they do, and who might win with their help. The lab makes a claim only if the two agree.
+Entries and votes in flight may change the answer. So it is computed twice: who can win no matter
+what happens to those messages, and who might win with their help. The lab makes a claim only if the
+two results agree.
 """
 
 from collections.abc import Collection, Iterator
@@ -48,29 +49,34 @@ def can_win(view: ClusterView) -> tuple[ServerId, ...] | None:
         return None
     if any(has_enough_support(view, leader) for leader in view.leaders):
         return None
-    changing = _changing_logs(view)
-    if changing and _membership_may_change(view):
+    changing_servers = _changing_logs(view)
+    if changing_servers and _membership_may_change(view):
         return None
-    possible = tuple(
-        server.id for server in view.servers.values() if _might_win(view, server, changing)
+    possible_winners = tuple(
+        server.id for server in view.servers.values() if _might_win(view, server, changing_servers)
     )
-    return possible if possible == _certain_to_be_eligible(view, changing) else None
+    certain_winners = _certain_to_be_eligible(view, changing_servers)
+    return possible_winners if possible_winners == certain_winners else None
 
 
 def _certain_to_be_eligible(
-    view: ClusterView, changing: Collection[ServerId]
+    view: ClusterView, changing_servers: Collection[ServerId]
 ) -> tuple[ServerId, ...]:
     """The servers that can win without any server whose log may change."""
     servers = {
-        name: replace(server, paused=True) if name in changing else server
+        name: replace(server, paused=True) if name in changing_servers else server
         for name, server in view.servers.items()
     }
-    # the configured loss only delays an election
-    faulty = {ends: link for ends, link in view.links.items() if link != view.config.healthy_link}
-    return eligible_leaders(replace(view, servers=servers, links=Map(faulty)), view.config)
+    # Leave out links that have only the configured loss, which merely delays an election.
+    faulty_links = {
+        ends: link for ends, link in view.links.items() if link != view.config.healthy_link
+    }
+    return eligible_leaders(replace(view, servers=servers, links=Map(faulty_links)), view.config)
 
 
-def _might_win(view: ClusterView, server: ServerView, changing: Collection[ServerId]) -> bool:
+def _might_win(
+    view: ClusterView, server: ServerView, changing_servers: Collection[ServerId]
+) -> bool:
     """Whether the server wins if everything that is undecided goes its way.
 
     Even a slow or lossy link may deliver a vote, so only cut links count against it.
@@ -83,7 +89,11 @@ def _might_win(view: ClusterView, server: ServerView, changing: Collection[Serve
         # a candidate's request may have arrived before the link was cut
         is_asked = is_asking or (server.id, voter.id) not in view.cut_ms
         can_answer = is_running(voter) and (voter.id, server.id) not in view.cut_ms
-        may_agree = server.id in changing or voter.id in changing or voter.log.end <= server.log.end
+        may_agree = (
+            server.id in changing_servers
+            or voter.id in changing_servers
+            or voter.log.end <= server.log.end
+        )
         if is_asked and can_answer and may_agree:
             votes.add(voter.id)
     return may_campaign(server) and is_quorum(server.configuration, votes)
@@ -91,19 +101,22 @@ def _might_win(view: ClusterView, server: ServerView, changing: Collection[Serve
 
 def _changing_logs(view: ClusterView) -> set[ServerId]:
     """The running servers whose logs may change before the next election is won."""
-    changing = {
+    changing_servers = {
         server.id for server, message in _entries_on_their_way(view) if _may_accept(server, message)
     }
     for sender in filter(_may_send_entries, view.servers.values()):
         for server in filter(is_running, view.servers.values()):
             may_hear = (sender.id, server.id) not in view.cut_ms
             if may_hear and server.current_term <= sender.current_term:
-                changing.add(server.id)
-    return changing
+                changing_servers.add(server.id)
+    return changing_servers
 
 
 def _may_send_entries(server: ServerView) -> bool:
-    """A leader's messages wait for its sync, and are sent even if it has stepped down by then."""
+    """Whether the server leads, or may still send entries from its time as leader.
+
+    A leader's messages wait for its sync, and are sent even if it has stepped down by then.
+    """
     is_syncing = server.synced_index < server.log.last_index
     return is_running(server) and (server.role is LEADER or is_syncing)
 
@@ -115,13 +128,16 @@ def _entries_on_their_way(
     for server in view.servers.values():
         if server.offered and is_running(server):
             yield server, server.offered
-    for sent in view.messages.values():
-        if not isinstance(sent.message, AppendEntries | InstallSnapshot):
+    for message_event in view.messages.values():
+        if not isinstance(message_event.message, AppendEntries | InstallSnapshot):
             continue
-        target = view.servers.get(sent.target)
-        is_stopped = sent.id in view.held_ms or (sent.source, sent.target) in view.cut_ms
+        target = view.servers.get(message_event.target)
+        is_stopped = (
+            message_event.id in view.held_ms
+            or (message_event.source, message_event.target) in view.cut_ms
+        )
         if target and is_running(target) and not is_stopped:
-            yield target, sent.message
+            yield target, message_event.message
 
 
 def _may_accept(server: ServerView, message: AppendEntries | InstallSnapshot) -> bool:
@@ -142,8 +158,10 @@ def _may_accept(server: ServerView, message: AppendEntries | InstallSnapshot) ->
 
 def _membership_may_change(view: ClusterView) -> bool:
     """Whether new entries may change the configuration by which a server counts its votes."""
-    known = {(server.configuration_index, server.configuration) for server in view.servers.values()}
-    if len(known) > 1:
+    configurations = {
+        (server.configuration_index, server.configuration) for server in view.servers.values()
+    }
+    if len(configurations) > 1:
         return True
     if any(leader.changes_membership or leader.configuration.is_joint for leader in view.leaders):
         return True

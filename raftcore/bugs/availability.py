@@ -29,7 +29,7 @@ GUARANTEED_LEADER = replace(
     client_retry_ms=500.0,
     client_limit_ms=60_000.0,
 )
-"""All that guarantees a leader while some quorum stays connected, and clients that wait for it."""
+"""Settings that guarantee a leader while a quorum stays connected, with patient clients."""
 
 # ---- wrong rules
 
@@ -49,7 +49,8 @@ def keep_leading_while_joint(me: NodeState) -> bool:
 
 def refuse_everything(me: NodeState, request: ClientRequest) -> ClientReply:
     """Refuse the request and name the leader."""
-    return ClientReply(  # wrong
+    # wrong: a leader must accept commands
+    return ClientReply(
         request.client_id,
         request.sequence_num,
         me.id,
@@ -61,8 +62,11 @@ def refuse_everything(me: NodeState, request: ClientRequest) -> ClientReply:
 
 def ignore_repeated_request(me: NodeState, request: ClientRequest) -> ClientReply | None:
     """Append the command, unless it is already the last entry of the log."""
-    last = me.log.entries[-1] if me.role is LEADER and me.log.entries else None
-    if last and (last.client_id, last.sequence_num) == (request.client_id, request.sequence_num):
+    last_entry = me.log.entries[-1] if me.role is LEADER and me.log.entries else None
+    if last_entry and (last_entry.client_id, last_entry.sequence_num) == (
+        request.client_id,
+        request.sequence_num,
+    ):
         # wrong: the entry may have been applied and its reply lost, so the client needs another
         # (§8)
         return None
@@ -90,7 +94,7 @@ def connect_leader_to_bridge_only(cluster: Cluster) -> None:
     cluster.run_for(1_000)
     elect(cluster, "S1")
     settle(cluster)
-    for one, other in (
+    for first, second in (
         ("S1", "S3"),
         ("S1", "S4"),
         ("S1", "S5"),
@@ -98,7 +102,7 @@ def connect_leader_to_bridge_only(cluster: Cluster) -> None:
         ("S3", "S5"),
         ("S4", "S5"),
     ):
-        cluster.cut(one, other)
+        cluster.cut(first, second)
     cluster.submit("SET x 1", through="S2")
     cluster.run_for(30_000)
 

@@ -40,9 +40,8 @@ def clear_vote_on_step_down(me: NodeState, request: AppendEntries) -> AppendEntr
 def count_vote_messages(me: NodeState, reply: RequestVoteReply) -> None:
     """Count every granted vote that arrives."""
     if reply.voter_id in me.votes and reply.vote_granted and reply.term == me.current_term:
-        me.votes.add(
-            reply.voter_id + DUPLICATE
-        )  # wrong: a duplicated message is not a second voter
+        # wrong: a duplicated message is not a second voter
+        me.votes.add(reply.voter_id + DUPLICATE)
     election.handle_request_vote_reply(me, reply)
 
 
@@ -77,7 +76,7 @@ def never_hear_leader(me: NodeState, request: RequestVote | PreVote) -> bool:
 def ignore_earlier_pre_votes(me: NodeState, request: PreVote) -> PreVoteReply | None:
     """Answer a pre-vote, but not one of an earlier term."""
     if request.next_term <= me.current_term:
-        return None  # wrong: it must learn of the later term, or it asks forever
+        return None  # wrong: the sender must learn of the later term, or it asks forever
     return pre_vote.answer_pre_vote(me, request)
 
 
@@ -89,7 +88,7 @@ def delay_request_until_step_down(cluster: Cluster) -> None:
 
     Then S3's RequestVote reaches S1.
     """
-    for one, other in (
+    for first, second in (
         ("S1", "S4"),
         ("S1", "S5"),
         ("S2", "S1"),
@@ -97,7 +96,7 @@ def delay_request_until_step_down(cluster: Cluster) -> None:
         ("S3", "S4"),
         ("S3", "S5"),
     ):
-        cluster.cut(one, other)
+        cluster.cut(first, second)
     cluster.set_link("S3", "S1", delay_ms=(300, 300))
     for name in ("S1", "S2", "S3"):
         cluster.time_out(name)

@@ -23,11 +23,11 @@ from raftcore.vocabulary.quorum import has_majority
 
 def snapshot_old_configuration(me: NodeState, index: Index, data: bytes) -> None:
     """Take a snapshot with the first configuration in the log."""
-    before = me.snapshot
+    old_snapshot = me.snapshot
     _, configuration = me.log.configurations[0]
     snapshots.take_snapshot(me, index, data)
-    if me.snapshot and me.snapshot is not before:
-        # wrong: the entries that changed it are compacted now
+    if me.snapshot and me.snapshot is not old_snapshot:
+        # wrong: later entries that changed the configuration are compacted now, and so are lost
         me.snapshot = replace(me.snapshot, configuration=configuration)
 
 
@@ -36,7 +36,7 @@ def keep_truncated_configuration(me: NodeState, request: AppendEntries) -> Appen
     index, configuration = me.log.configurations[-1]
     reply = replication.answer_append_entries(me, request)
     if me.log.configuration_index < index:
-        # wrong: a configuration ends with its entry
+        # wrong: a configuration must be dropped when its entry is deleted
         me.log.configurations.append((index, configuration))
         me.log.configuration = configuration
     return reply
@@ -56,14 +56,15 @@ def either_majority(configuration: Configuration, agreeing: AbstractSet[ServerId
 
 
 def count_learners(me: NodeState) -> None:
-    """Commit what enough voters and learners have."""
+    """Commit entries by counting the replicas on voters and learners."""
     # wrong: learners have no vote
     _commit_by_count(me, {*me.configuration.voters, *me.configuration.learners})
 
 
 def never_removed(me: NodeState) -> bool:
     """Whether this leader must step down since it is no longer a member."""
-    return False  # wrong: it must, once a configuration without it is committed (thesis 4.2.2)
+    # wrong: it must step down once a configuration without it is committed (thesis 4.2.2)
+    return False
 
 
 def advance_own_change_only(me: NodeState) -> None:
@@ -74,20 +75,20 @@ def advance_own_change_only(me: NodeState) -> None:
 
 
 def count_itself(me: NodeState) -> None:
-    """Commit what enough voters, and this leader, have."""
+    """Commit entries by counting the replicas on the voters and on this leader."""
     # wrong: a leader without a vote must not count itself (thesis 4.2.2)
     _commit_by_count(me, {*me.configuration.voters, me.id})
 
 
 def _commit_by_count(me: NodeState, names: AbstractSet[ServerId]) -> None:
-    """Commit what enough of these servers have: as many as make a majority of the voters."""
+    """Commit the entries that enough of these servers have to equal a majority of the voters."""
     if me.configuration.is_joint:
         replication.advance_commit_index(me)
         return
-    reached = [
+    match_indexes = [
         me.synced_index if name == me.id else me.progress[name].match_index for name in names
     ]
-    index = sorted(reached, reverse=True)[len(me.configuration.voters) // 2]
+    index = sorted(match_indexes, reverse=True)[len(me.configuration.voters) // 2]
     if index > me.commit_index and me.log.term_at(index) == me.current_term:
         me.commit_to(index)
 

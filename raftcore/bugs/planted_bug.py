@@ -42,7 +42,8 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     Examples:
         >>> from raftcore.bugs import PLANTED_BUGS
         >>> bug = PLANTED_BUGS["1"]
-        >>> bug.property in {found.property for found in bug.reproduce().violations}
+        >>> cluster = bug.reproduce()
+        >>> bug.property in {violation.property for violation in cluster.violations}
         True
     """
 
@@ -105,19 +106,20 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
         if self.property == "Convergence":
             return why_not_converged(cluster.view)
         if self.property == "Answered":
-            refused = (
+            refusals = (
                 check_not_refused(cluster.view, outcome, cluster.config)
                 for outcome in cluster.view.completed
             )
-            return next(
-                (found.sentence for found in (check_answered(cluster.view), *refused) if found), ""
-            )
+            problems = (check_answered(cluster.view), *refusals)
+            return next((problem.sentence for problem in problems if problem), "")
         if self.property == "Linearizability":
-            result = check(history(cluster))
-            return result.sentence if result.verdict is Verdict.NOT_LINEARIZABLE else ""
-        return next(
-            (found.sentence for found in cluster.violations if found.property == self.property), ""
-        )
+            linearizability = check(history(cluster))
+            is_refuted = linearizability.verdict is Verdict.NOT_LINEARIZABLE
+            return linearizability.sentence if is_refuted else ""
+        for violation in cluster.violations:
+            if violation.property == self.property:
+                return violation.sentence
+        return ""
 
     def fixed(self) -> "PlantedBug":
         """Return a copy with correct rules, in which the trigger causes no violation."""

@@ -1,6 +1,7 @@
 """Bugs in linearizable reads without log entries (thesis ch. 6).
 
-Each lets a deposed leader, or one that does not know enough, answer.
+Most of them let a leader answer a read although it was deposed, or although it does not know
+the latest commit index.
 """
 
 from math import inf
@@ -42,8 +43,8 @@ WITH_LEASES = replace(
 
 def read_before_first_commit(me: NodeState, request: ClientRequest) -> ClientReply | None:
     """Answer a read after a heartbeat round, without waiting for a commit."""
-    stale = isinstance(request.command, Get) and request.command.mode is ReadMode.STALE
-    if me.leader_state is None or stale or reads.has_committed_in_its_term(me):
+    is_stale_read = isinstance(request.command, Get) and request.command.mode is ReadMode.STALE
+    if me.leader_state is None or is_stale_read or reads.has_committed_in_its_term(me):
         return reads.answer_read(me, request)
     # wrong: before it commits an entry of its term, a leader does not know the commit index
     reads.await_round(me, me.leader_state, request)
@@ -97,26 +98,26 @@ def hear_leader_in_same_term_only(me: NodeState, request: RequestVote | PreVote)
 
 def obey_any_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
     """Campaign after every TimeoutNow."""
-    wanted = {
+    current_fields = {
         "term": me.current_term,
         "leader_id": me.leader_id,
         "round": me.leader_round,
         "answered": me.first_round,
     }
     # wrong: the transfer may have been given up
-    return transfer.answer_timeout_now(me, replace(request, **wanted))
+    return transfer.answer_timeout_now(me, replace(request, **current_fields))
 
 
 def refuse_with_round(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
     """Answer as in Figure 2, and repeat the round of the request."""
     reply = replication.answer_append_entries(me, request)
-    # wrong: in the refusal's term this is the number of another round
+    # wrong: a stale request's round number means a different round in the reply's later term
     return replace(reply, round=request.round)
 
 
 def count_stale_refusals(me: NodeState, reply: AppendEntriesReply) -> None:
     """Count every reply that arrives in the leader's term."""
-    # wrong: it replies to a message of an earlier term
+    # wrong: a STALE_TERM refusal answers a message of an earlier term, so it must not count
     reason = None if reply.reason is Reason.STALE_TERM else reply.reason
     replication.handle_append_entries_reply(me, replace(reply, reason=reason))
 
@@ -135,6 +136,7 @@ class KeepsDeadline(Server):
 
 
 FEW_ROUNDS = 5
+"""The number of unanswered rounds that ForgetsOldestRounds remembers."""
 
 
 class ForgetsOldestRounds(LeaderState):
@@ -149,7 +151,7 @@ class ForgetsOldestRounds(LeaderState):
 
 
 def start_leading_with_short_list(me: NodeState) -> None:
-    """Become leader."""
+    """Become leader, with a state that remembers only a few heartbeat rounds."""
     election.start_leading(me)
     me.leader_state = ForgetsOldestRounds(quorum_heard_ms=me.now_ms)
 

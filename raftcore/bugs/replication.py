@@ -17,10 +17,10 @@ from raftcore.vocabulary.quorum import quorum_index
 
 def count_any_term(me: NodeState) -> None:
     """Commit every entry that a majority has, whatever its term."""
-    reached = {peer: progress.match_index for peer, progress in me.progress.items()}
-    reached[me.id] = me.synced_index
-    # wrong: entries of older terms need one of this term
-    me.commit_to(quorum_index(me.configuration, reached))
+    match_indexes = {peer: progress.match_index for peer, progress in me.progress.items()}
+    match_indexes[me.id] = me.synced_index
+    # wrong: an entry of an older term is committed only along with one of this term (§5.4.2)
+    me.commit_to(quorum_index(me.configuration, match_indexes))
 
 
 def truncate_always(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
@@ -46,7 +46,7 @@ def commit_to_own_end(me: NodeState, request: AppendEntries) -> AppendEntriesRep
     """Commit up to the end of the follower's own log."""
     reply = replication.answer_append_entries(me, request)
     if reply.success:
-        # wrong: only up to the last entry that this message has matched
+        # wrong: a follower may commit only up to the last entry that this message has matched
         me.commit_to(min(request.leader_commit, me.log.last_index))
     return reply
 
@@ -54,7 +54,7 @@ def commit_to_own_end(me: NodeState, request: AppendEntries) -> AppendEntriesRep
 def truncate_below_snapshot(me: NodeState, request: AppendEntries) -> AppendEntriesReply:
     """Treat an index that the snapshot covers as missing, and therefore as a conflict."""
     if request.term >= me.current_term and request.prev_log_index < me.snapshot_index:
-        # wrong: compacted entries were committed, so the leader has the same
+        # wrong: compacted entries are committed, so they can't conflict with the leader's log
         me.log.replace_from(me.snapshot_index + 1, ())
     return replication.answer_append_entries(me, request)
 

@@ -27,12 +27,12 @@ class StateMachineWithoutSessionHistory(StateMachine):
     def snapshot_data(self) -> bytes:
         """The state, without each client's latest command."""
         snapshot = msgspec.msgpack.decode(super().snapshot_data(), type=SnapshotData)
-        # wrong: retries look new
-        forgotten = {
+        # wrong: without its sequence number, a session takes a retry for a new command
+        reset_sessions = {
             number: replace(session, sequence_num=0)
             for number, session in snapshot.sessions.items()
         }
-        return msgspec.msgpack.encode(replace(snapshot, sessions=forgotten))
+        return msgspec.msgpack.encode(replace(snapshot, sessions=reset_sessions))
 
 
 class ServerWithoutSessionHistory(Server):
@@ -46,7 +46,7 @@ class StateMachineWithoutSessions(StateMachine):
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
         """Apply the entries in order."""
-        # wrong: ignores retries
+        # wrong: without its session, a retry is applied again
         return super().apply_all(first_index, [replace(entry, session_id=0) for entry in entries])
 
 

@@ -16,10 +16,10 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnaps
 
 def truncate_after_snapshot(me: NodeState, request: InstallSnapshot) -> InstallSnapshotReply:
     """Install a snapshot, and remove all entries after it."""
-    end = max(request.last_included_index, me.log.base_index)
-    if request.term >= me.current_term and end < me.log.last_index:
+    end_index = max(request.last_included_index, me.log.base_index)
+    if request.term >= me.current_term and end_index < me.log.last_index:
         # wrong: entries after the snapshot's last one stay (Figure 13, step 6)
-        me.log.replace_from(end + 1, ())
+        me.log.replace_from(end_index + 1, ())
     return snapshots.answer_install_snapshot(me, request)
 
 
@@ -34,11 +34,11 @@ def keep_conflicting_log(me: NodeState, request: InstallSnapshot) -> InstallSnap
 
 def compact_while_sending(me: NodeState, index: Index, data: bytes) -> None:
     """Take a snapshot and compact the log, even while an older snapshot is being sent."""
-    kept = min(snapshots.max_entries_in_flight(me), (index - me.log.base_index) // 2)
+    kept_count = min(snapshots.max_entries_in_flight(me), (index - me.log.base_index) // 2)
     snapshots.take_snapshot(me, index, data)
-    if me.snapshot_index == index and me.log.base_index < index - kept:
+    if me.snapshot_index == index and me.log.base_index < index - kept_count:
         # wrong: the follower needs the entries after the snapshot that is being sent
-        me.log.compact(index - kept)
+        me.log.compact(index - kept_count)
 
 
 def never_lower_offset(me: NodeState, reply: InstallSnapshotReply) -> None:

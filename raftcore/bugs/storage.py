@@ -25,10 +25,12 @@ class RepliesBeforeSync(Server):
     early_reply: ClassVar[type[Message]]
 
     def hold(self, ready: Ready) -> None:
-        """Hold back all messages but those replies."""
-        early = [envelope for envelope in ready.send if isinstance(envelope[1], self.early_reply)]
-        self._send(self.id, early)  # wrong: a crash may still undo what the reply promises
-        ready.send = [envelope for envelope in ready.send if envelope not in early]
+        """Send replies of the type `early_reply` at once, and hold back all other messages."""
+        early_replies = [
+            envelope for envelope in ready.send if isinstance(envelope[1], self.early_reply)
+        ]
+        self._send(self.id, early_replies)  # wrong: a crash may still undo what the reply promises
+        ready.send = [envelope for envelope in ready.send if envelope not in early_replies]
         super().hold(ready)
 
 
@@ -123,9 +125,9 @@ class WritesCommitIndexEarly(Server):
     def hold(self, ready: Ready) -> None:
         """Store the commit index, and hold back what must wait for the sync."""
         if ready.apply:
-            committed = ready.apply_from + len(ready.apply) - 1
+            commit_index = ready.apply_from + len(ready.apply) - 1
             # wrong: the entries are not on disk yet
-            self._wal.disk.append(f"{COMMIT}.{committed}", b"\0")
+            self._wal.disk.append(f"{COMMIT}.{commit_index}", b"\0")
         super().hold(ready)
 
 
@@ -135,16 +137,19 @@ class ExpectsCommittedEntries(WriteAheadLog):
     def recover(self) -> Recovered:
         """Recover the newest file. Raises CorruptLogError if it ends before the commit index."""
         recovered = super().recover()
-        before = recovered.snapshot.last_included_index if recovered.snapshot else 0
-        last_index = before + len(recovered.entries)
-        kinds = (name.split(".") for name in self.disk.names())
-        committed = max((int(number) for kind, number in kinds if kind == COMMIT), default=0)
-        if committed > last_index:
+        snapshot_index = recovered.snapshot.last_included_index if recovered.snapshot else 0
+        last_index = snapshot_index + len(recovered.entries)
+        name_parts = (name.split(".") for name in self.disk.names())
+        commit_index = max(
+            (int(number) for kind, number in name_parts if kind == COMMIT), default=0
+        )
+        if commit_index > last_index:
             raise CorruptLogError(
-                f"{committed} entries are committed, but the log ends at {last_index}"
+                f"{commit_index} entries are committed, but the log ends at {last_index}"
             )
         for name in self.disk.names():
-            if name.startswith(COMMIT):  # like the log, it may have been lost by a failed sync
+            # Like the log, a commit file is written again, since a failed sync may have lost it.
+            if name.startswith(COMMIT):
                 self.disk.rewrite(name, 0, self.disk.read(name))
         return recovered
 
@@ -170,8 +175,8 @@ class RetriesFailedSync(WriteAheadLog):
     def sync(self, done: Callable[[bool], None]) -> None:
         """Call `done(True)` when a sync succeeds."""
 
-        def finish(kept: bool) -> None:
-            if kept:
+        def finish(succeeded: bool) -> None:
+            if succeeded:
                 # wrong: the failed sync marked its pages as clean, so this one did not write them
                 done(True)
             else:

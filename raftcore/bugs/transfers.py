@@ -13,7 +13,7 @@ from raftcore.vocabulary.events import TransferEnded, TransferStarted
 from raftcore.vocabulary.messages import ClientReply, ClientRequest
 from raftcore.vocabulary.reasons import Reason
 
-# ---- wrong rule
+# ---- wrong server
 
 
 class KeepsTransferring(Server):

@@ -179,7 +179,7 @@ class Cluster(ActionMethods, RunHandle):
         if size is None:
             size = count_servers(logs) or DEFAULT_SIZE
         rulebook = Rulebook.of(rules, node, commands, invariants)
-        config = rulebook.fitted(with_settings(config, settings))
+        config = rulebook.supported_config(with_settings(config, settings))
         scenario = Scenario(
             size=size,
             seed=seed,

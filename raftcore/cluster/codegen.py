@@ -196,7 +196,7 @@ def _changed_settings(scenario: Scenario) -> dict[str, object]:
     """The settings that differ from the defaults, except those that Cluster sets itself."""
     usual = asdict(Config())
     settings = asdict(scenario.config)
-    if any(rule.rule == NODE for rule in scenario.rules):  # see Rulebook.fitted
+    if any(rule.rule == NODE for rule in scenario.rules):  # see Rulebook.supported_config
         del settings["leader_guard"], settings["snapshot_chunk_bytes"]
     return {name: value for name, value in settings.items() if value != usual[name]}
 

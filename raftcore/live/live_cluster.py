@@ -144,7 +144,7 @@ class LiveCluster(LiveRun):
         self._remove = finalize(self, _remove_all, self._processes, temporary)
 
         def fitted(base: Config) -> Config:
-            return book.fitted(with_settings(base, settings), MAX_SNAPSHOT_OF_NODES)
+            return book.supported_config(with_settings(base, settings), MAX_SNAPSHOT_OF_NODES)
 
         self._data = open_or_create(check_path(data), size, config, trace, voters, fitted)
         for server in (*book.by_server, *filter(None, book.nodes)):

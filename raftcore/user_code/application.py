@@ -54,15 +54,15 @@ MAX_KEYS_SHOWN = 6
 def commands_by_server(commands: AnyCommands) -> CommandsByServer:
     """Normalize the `commands` argument of a cluster. Raises ConfigError."""
     is_by_server = isinstance(commands, Mapping) and any(map(_names_servers, commands))
-    given: Any = commands if is_by_server else {EVERY_SERVER: commands}
+    functions_by_server: Any = commands if is_by_server else {EVERY_SERVER: commands}
     by_server = {}
-    for server in sorted(given, key=str):
+    for server in sorted(functions_by_server, key=str):
         if not _names_servers(server):
             raise ConfigError(
                 f"{short_repr(server)} is not a server; give commands by server like this: "
                 '{"*": [transfer], "S3": {"transfer": new_transfer}}'
             )
-        if verbs := _by_verb(given[server]):
+        if verbs := _by_verb(functions_by_server[server]):
             by_server[None if server == EVERY_SERVER else server] = verbs
     return by_server
 
@@ -81,7 +81,7 @@ def _names_servers(key: object) -> bool:
 
 
 def _by_verb(functions: object) -> dict[str, Function]:
-    by_verb = {name.upper(): one for name, one in _by_name("commands", functions).items()}
+    by_verb = {name.upper(): function for name, function in _by_name("commands", functions).items()}
     for verb in by_verb:
         if verb in RESERVED_VERBS:
             raise ConfigError(f"{verb} is a built-in command; give your function another name")
@@ -135,10 +135,10 @@ class _CommandCode(Struct, frozen=True):
     def run(self, store: Store, call: Call) -> CallOutcome:
         try:
             answer = self.function(store, *self.parameters.convert(call.arguments))
-            result = None if answer is None else encode_value(answer)
-            return CallOutcome(True, result, store.changes())
+            value_text = None if answer is None else encode_value(answer)
+            return CallOutcome(True, value_text, store.changes())
         except Refused as refusal:
-            return CallOutcome(False, _message(refusal) or None)
+            return CallOutcome(False, _one_line_text(refusal) or None)
         except RuleError:
             raise
         except Exception as error:  # noqa: BLE001  the client gets it as the answer
@@ -159,28 +159,32 @@ class CommandFunction:
         self._texts = texts
         self.calls = 0
         self.outcome_hashes = array("q")
-        """One for each call since the start or the savepoint, to compare forks without a trace."""
+        """A hash of each outcome since the start or the savepoint.
+
+        These let a fork be compared with its origin even if there is no trace.
+        """
 
     def __call__(self, store: Store, call: Call) -> CallOutcome:
         """Run the function. Raises RuleError if it does not return."""
         outcome = self.code.run(store, call)
         self.calls += 1
         self.outcome_hashes.append(hash(outcome))
-        changes = tuple((key, self._shared(text)) for key, text in outcome.changes)
-        return replace(outcome, value=self._shared(outcome.value), changes=changes)
+        changes = tuple((key, self._intern(text)) for key, text in outcome.changes)
+        return replace(outcome, value=self._intern(outcome.value), changes=changes)
 
-    def _shared(self, text: str | None) -> str | None:
-        # sys.intern would never free the text on Python 3.12
+    def _intern(self, text: str | None) -> str | None:
+        # sys.intern is not used because it never frees a string on Python 3.12.
+        """Return a single shared copy of equal strings, so that the trace stores each only once."""
         if text is None or self._texts is None:
             return text
         return self._texts.setdefault(text, text)
 
     def differs_from(self, other: "CommandFunction") -> bool:
-        """Whether a call that both have made had different outcomes."""
-        first = max(self.first_call, other.first_call)
-        mine = self.outcome_hashes[first - self.first_call :]
-        theirs = other.outcome_hashes[first - other.first_call :]
-        return mine[: len(theirs)] != theirs[: len(mine)]
+        """Whether any call that both runs have made had different outcomes."""
+        first_common_call = max(self.first_call, other.first_call)
+        own_hashes = self.outcome_hashes[first_common_call - self.first_call :]
+        other_hashes = other.outcome_hashes[first_common_call - other.first_call :]
+        return own_hashes[: len(other_hashes)] != other_hashes[: len(own_hashes)]
 
     @property
     def first_call(self) -> int:
@@ -197,19 +201,20 @@ class CommandSet:
         self, commands: CommandsByServer, timeout_s: float, *, has_trace: bool = False
     ) -> None:
         self._texts: dict[str, str] = {}
-        """The values in the trace, so that it keeps equal ones once."""
+        """One shared copy of each value that commands have put in the trace."""
         texts = self._texts if has_trace else None
         self.by_server = {
             server: {
-                verb: CommandFunction(verb, one, timeout_s, texts) for verb, one in verbs.items()
+                verb: CommandFunction(verb, function, timeout_s, texts)
+                for verb, function in verbs.items()
             }
             for server, verbs in commands.items()
         }
 
     def empty_histories(self) -> list[tuple[object, object]]:
-        """Each part that grows with the run, and the empty one that a savepoint gets instead."""
-        versions = [one for verbs in self.by_server.values() for one in verbs.values()]
-        return [(self._texts, {}), *((one.outcome_hashes, array("q")) for one in versions)]
+        """Pair each collection that grows with the run with an empty substitute for savepoints."""
+        versions = [version for verbs in self.by_server.values() for version in verbs.values()]
+        return [(self._texts, {}), *((version.outcome_hashes, array("q")) for version in versions)]
 
     def of_server(self, server: ServerId) -> dict[str, CommandFunction]:
         """This server's version of each command."""
@@ -217,12 +222,12 @@ class CommandSet:
 
     def differing_from(self, origin: "CommandSet") -> dict[str, Function]:
         """The commands whose calls in this replay had other outcomes than in `origin`, by title."""
-        differing = {}
+        functions_by_title = {}
         for server, verbs in self.by_server.items():
-            for verb, replayed in verbs.items():
-                if replayed.differs_from(origin.by_server[server][verb]):
-                    differing[replayed.code.title] = replayed.code.function
-        return differing
+            for verb, version in verbs.items():
+                if version.differs_from(origin.by_server[server][verb]):
+                    functions_by_title[version.code.title] = version.code.function
+        return functions_by_title
 
     def check_all(self, commands: Iterable[Command]) -> None:
         """Check each of these commands that is custom."""
@@ -249,8 +254,8 @@ class CommandSet:
         """The result for the first version of a command that raises no CommandError."""
         versions = [verbs[verb] for verbs in self.by_server.values() if verb in verbs]
         if not versions:
-            known = sorted({name for verbs in self.by_server.values() for name in verbs})
-            hint = f" ({suggestion(verb, known)})" if known else ""
+            known_verbs = sorted({name for verbs in self.by_server.values() for name in verbs})
+            hint = f" ({suggestion(verb, known_verbs)})" if known_verbs else ""
             raise CommandError(
                 f"this cluster has no command {verb}{hint}; pass its function when you create the "
                 f"cluster: Cluster(commands=[{verb.lower()}])"
@@ -296,9 +301,9 @@ class StoreInvariants:
         """The latest verdict of each invariant that has had one."""
 
     def __call__(
-        self, kv_store: Mapping[str, str], index: Index, at_ms: float, changed: set[str]
+        self, kv_store: Mapping[str, str], index: Index, at_ms: float, changed_keys: set[str]
     ) -> list[InvariantVerdict]:
-        """The verdicts that the entry at this index has changed."""
+        """Check the invariants after the entry at `index`, and return the verdicts that changed."""
         if index <= self._checked_index:
             return []
         self._checked_index = index
@@ -306,16 +311,16 @@ class StoreInvariants:
         for name, function in self._code.by_name.items():
             store = Store(kv_store, index=index, now_ms=at_ms)
             try:
-                problem = _problem(function, store)
+                problem = _find_problem(function, store)
             except MissingKeyError as error:
                 if name not in self._holds:  # the store is not set up
                     continue
                 problem = _Problem(describe_error(error))
             holds = problem is None
             if holds != self._holds.get(name):
-                sentence = (
-                    self._sentence(name, problem, store, kv_store, changed) if problem else ""
-                )
+                sentence = ""
+                if problem:
+                    sentence = self._sentence(name, problem, store, kv_store, changed_keys)
                 verdicts.append(InvariantVerdict(name, holds, sentence))
                 self._holds[name] = holds
         return verdicts
@@ -326,12 +331,12 @@ class StoreInvariants:
         problem: _Problem,
         store: Store,
         kv_store: Mapping[str, str],
-        changed: set[str],
+        changed_keys: set[str],
     ) -> str:
         sentence = f"{name} {problem.text}"
         keys = [key for key in store.used_keys() if key in kv_store]
         if len(keys) > MAX_KEYS_SHOWN:  # the changed keys are the likely cause
-            keys.sort(key=lambda key: key not in changed)
+            keys.sort(key=lambda key: key not in changed_keys)
         values = [f"{key} = {short_repr(kv_store[key], show=str)}" for key in keys[:MAX_KEYS_SHOWN]]
         if len(keys) > MAX_KEYS_SHOWN:
             values.append("…")
@@ -345,8 +350,11 @@ class StoreInvariants:
         return sentence
 
 
-def _problem(invariant: Function, store: Store) -> _Problem | None:
-    """How an invariant fails, or None if it holds. One that only asserts returns None."""
+def _find_problem(invariant: Function, store: Store) -> _Problem | None:
+    """Run an invariant, and return its problem, or None if it holds.
+
+    An invariant may only assert and return None, which counts as holding.
+    """
     try:
         answer = invariant(store)
     except (MissingKeyError, RuleError):
@@ -355,8 +363,8 @@ def _problem(invariant: Function, store: Store) -> _Problem | None:
         return _Problem(describe_error(error))
     holds = True if answer is None else as_bool(answer)
     if holds is None:
-        returned = f"{_message(answer)} ({type(answer).__name__})"
-        text = f"must return True, False or None, but returned {returned}"
+        answer_text = f"{_one_line_text(answer)} ({type(answer).__name__})"
+        text = f"must return True, False or None, but returned {answer_text}"
         return _Problem(text, is_wrong_type=True)
     return None if holds else _Problem("returned False")
 
@@ -364,7 +372,7 @@ def _problem(invariant: Function, store: Store) -> _Problem | None:
 # ---- errors
 
 
-def _message(value: object) -> str:
+def _one_line_text(value: object) -> str:
     """A value as valid text on one line, without memory addresses, which differ between calls."""
     text = safe_repr(value, show=str)
     return " ".join(text.encode(errors="replace").decode().split())
@@ -377,9 +385,9 @@ def describe_error(error: Exception) -> str:
     """
     kind, place = kind_and_place(error)
     # the text of a RecursionError depends on the caller's stack
-    message = "" if isinstance(error, RecursionError) else _message(error)
-    raised = f"raised {kind}: {message}" if message else f"raised {kind}"
-    return f"{raised} ({place})" if place else raised
+    message = "" if isinstance(error, RecursionError) else _one_line_text(error)
+    description = f"raised {kind}: {message}" if message else f"raised {kind}"
+    return f"{description} ({place})" if place else description
 
 
 def kind_and_place(error: Exception) -> tuple[str, str]:

@@ -11,7 +11,7 @@ from raftcore.user_code.application import Function, Functions
 from raftcore.vocabulary.errors import ConfigError
 
 AnyPrograms: TypeAlias = Function | Functions | None
-"""One `async def`, or several, which are dealt to the clients in turn."""
+"""One `async def`, or several, which are assigned to the clients in turn."""
 
 
 def program_title(name: str) -> str:
@@ -20,9 +20,9 @@ def program_title(name: str) -> str:
 
 
 def name_programs(
-    workload: AnyPrograms, known: Mapping[str, Function]
+    workload: AnyPrograms, known_programs: Mapping[str, Function]
 ) -> tuple[dict[str, Function], tuple[str, ...]]:
-    """Return the known and the new programs by name, and the new names in the order given.
+    """Return all programs by name, and the names of those in `workload`, in order.
 
     Running a cell again defines a second function with the same name. It is called "worker_2", so
     that a run that used both can be repeated.
@@ -30,15 +30,16 @@ def name_programs(
     Raises:
         ConfigError: Something is not a client program.
     """
-    programs = dict(known)
+    programs = dict(known_programs)
     names = []
-    for wanted, function in _with_names(workload):
-        _check_program(wanted, function)
-        name = wanted
+    for base_name, function in _with_names(workload):
+        _check_program(base_name, function)
+        name = base_name
         number = 1
-        while programs.setdefault(name, function) != function:
+        while name in programs and programs[name] != function:
             number += 1
-            name = f"{wanted}_{number}"
+            name = f"{base_name}_{number}"
+        programs.setdefault(name, function)
         names.append(name)
     if not names:
         raise ConfigError(f"workload={short_repr(workload)} must have at least one client program")

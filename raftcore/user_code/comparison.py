@@ -65,12 +65,13 @@ class RuleComparison:
 
     def watch(self, rules: Rules, server: ServerId, clock: Clock) -> Rules:
         """Wrap this server's custom rules, to compare each call until one differs."""
-        compared = {
-            name: self._compared(name, getattr(rules, name), server, clock) for name in rules.custom
+        wrapped_rules = {
+            name: self._with_comparison(name, getattr(rules, name), server, clock)
+            for name in rules.custom
         }
-        return replace(rules, **compared)
+        return replace(rules, **wrapped_rules)
 
-    def _compared(
+    def _with_comparison(
         self, name: str, rule: Callable[..., Any], server: ServerId, clock: Clock
     ) -> Callable[..., Any]:
         reference = getattr(self._reference, name)
@@ -117,19 +118,23 @@ def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue,
     if "raised" in expected or "raised" in actual:
         return (ComparedValue("has an error", str("raised" in actual), str("raised" in expected)),)
     # Some effects exist only in one role, and a wrong role has its own row.
-    differing = [effect for effect in differences(expected, actual) if effect in actual]
-    right = expected.get("returned")
-    wrong = actual.get("returned")
-    if type(wrong) is type(right) and isinstance(right, _REPLIES):
-        compared = {name: getattr(wrong, name) for name in _compared_fields(right)}
-        actual = {**actual, "returned": replace(right, **compared)}
-    return tuple(compared_values(expected, actual, differing))
+    differing_effects = [effect for effect in differences(expected, actual) if effect in actual]
+    expected_answer = expected.get("returned")
+    actual_answer = actual.get("returned")
+    if type(actual_answer) is type(expected_answer) and isinstance(expected_answer, _REPLIES):
+        actual_fields = {
+            name: getattr(actual_answer, name) for name in _compared_fields(expected_answer)
+        }
+        actual = {**actual, "returned": replace(expected_answer, **actual_fields)}
+    return tuple(compared_values(expected, actual, differing_effects))
 
 
 def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Iterator[str]:
-    """The effects, by description, that the reference had and the other rule did not."""
+    """The names of the expected effects that are missing or different in `actual`."""
     return (
-        what for what in expected if what not in actual or not is_same(expected[what], actual[what])
+        effect
+        for effect in expected
+        if effect not in actual or not is_same(expected[effect], actual[effect])
     )
 
 
@@ -140,11 +145,11 @@ class RuleCall:
         self._arguments = arguments
         self._me = arguments[0] if isinstance(arguments[0], NodeState) else None
         """The server's state, or None for a rule that only computes a result."""
-        self._start = _Start.of(self._me, arguments[-1]) if self._me else None
+        self._start = _StartState.of(self._me, arguments[-1]) if self._me else None
 
     @property
     def given(self) -> tuple[tuple[str, str], ...]:
-        """The fields of the rule's last argument, unless it has only one."""
+        """The fields of the rule's last argument; empty if the rule takes only one argument."""
         return tuple(given_values(self._arguments[-1])) if len(self._arguments) > 1 else ()
 
     def describe(self, title: str, expected: Effects, actual: Effects) -> str:
@@ -153,14 +158,14 @@ class RuleCall:
             return f"{actual['raised']}; the reference rule raises no error"
         effect = next(differences(expected, actual))
         if effect in actual:
-            what = difference_text(self._arguments[-1], expected, actual, effect)
+            description = difference_text(self._arguments[-1], expected, actual, effect)
         else:
             error = safe_repr(expected[effect], show=str)
-            what = f"raises no error, but the reference rule does: {error}"
-        return f"{title} {what}{self._request_clause()}"
+            description = f"raises no error, but the reference rule does: {error}"
+        return f"{title} {description}{self._request_clause()}"
 
     def _request_clause(self) -> str:
-        """A clause that quotes the rule's last argument, or "" if it has only one."""
+        """A clause that quotes the rule's last argument; "" if it takes only one argument."""
         if len(self._arguments) == 1:
             return ""
         request = self._arguments[-1]
@@ -177,21 +182,21 @@ class RuleCall:
         except Exception as error:  # noqa: BLE001
             # a custom rule may have left a state that the reference can't work with
             return {"raised": error}
-        start = self._start._replace(sent=0, emitted=0, written_from=0) if self._start else None
-        return dict(_effects(answer, me, start))
+        start = self._start
+        if start:  # the copy begins without messages, events or writes
+            start = start._replace(outbox_length=0, event_count=0, written_from=0)
+        return dict(_list_effects(answer, me, start))
 
     def effects(self, answer: Any) -> dict[str, Any]:
         """The effects of the rule that was called, by description."""
-        return dict(_effects(answer, self._me, self._start))
+        return dict(_list_effects(answer, self._me, self._start))
 
 
-class _Start(NamedTuple):
-    """What must be known of the state before a call, to find the call's effects."""
+class _StartState(NamedTuple):
+    """The parts of the state before a call that are needed to find the call's effects."""
 
-    sent: int
-    """The length of the outbox."""
-    emitted: int
-    """The number of events."""
+    outbox_length: int
+    event_count: int
     deadline_ms: float
     written_from: Index
     """The first index that this step had already written, or 0."""
@@ -199,7 +204,7 @@ class _Start(NamedTuple):
     """The first index that the rule may write."""
     entry_count: int
     """How many entries from `new_index` on are compared."""
-    refused: tuple[ServerId, Index] | None
+    refused_next_index: tuple[ServerId, Index] | None
     """A follower whose nextIndex the rule must lower, and that nextIndex."""
     indexes: dict[str, Index]
     """The indexes that must not decrease."""
@@ -207,7 +212,7 @@ class _Start(NamedTuple):
     """Whether the rule is given an AppendEntriesReply of an earlier term."""
 
     @classmethod
-    def of(cls, me: NodeState, request: Any) -> "_Start":
+    def of(cls, me: NodeState, request: Any) -> "_StartState":
         if isinstance(request, AppendEntries):
             new_index = request.prev_log_index + 1
             entry_count = len(request.entries)
@@ -216,13 +221,13 @@ class _Start(NamedTuple):
             entry_count = 1
         is_reply = isinstance(request, AppendEntriesReply)
         return cls(
-            sent=len(me.outbox),
-            emitted=len(me.events),
+            outbox_length=len(me.outbox),
+            event_count=len(me.events),
             deadline_ms=me.deadline_ms,
             written_from=me.log.changed_from,
             new_index=new_index,
             entry_count=entry_count,
-            refused=_refused_next_index(me, request) if is_reply else None,
+            refused_next_index=_refused_next_index(me, request) if is_reply else None,
             indexes=monotonic_indexes(me),
             is_stale=is_reply and request.term < me.current_term,
         )
@@ -230,25 +235,25 @@ class _Start(NamedTuple):
 
 def monotonic_indexes(me: NodeState) -> dict[str, Index]:
     """The indexes that "increase monotonically" (Figure 2), by their expression in Python."""
-    matched = {
-        f"me.progress[{to!r}].match_index": progress.match_index
-        for to, progress in me.progress.items()
+    match_indexes = {
+        f"me.progress[{follower!r}].match_index": progress.match_index
+        for follower, progress in me.progress.items()
     }
-    return {"me.commit_index": me.commit_index, **matched}
+    return {"me.commit_index": me.commit_index, **match_indexes}
 
 
-def _first_decrease(before: dict[str, Index], now: dict[str, Index]) -> str:
+def _first_decrease(before: dict[str, Index], after: dict[str, Index]) -> str:
     """The first index that has decreased, such as "me.commit_index from 3 to 2"; otherwise ""."""
-    for name, index in now.items():
+    for name, index in after.items():
         if index < before.get(name, 0):
             return f"{name} from {before[name]} to {index}"
     return ""
 
 
 def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[ServerId, Index] | None:
-    """A follower that does not have the entry before its nextIndex, and this nextIndex.
+    """The follower and its nextIndex, if the reply refuses the entry just before that index.
 
-    Raft always lowers it then (§5.3).
+    Raft then always lowers nextIndex (§5.3). Returns None for any other reply.
     """
     progress = me.progress.get(reply.follower_id)
     is_current = reply.term == me.current_term and reply.reason is not STALE_TERM
@@ -258,8 +263,10 @@ def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[Serve
     return (reply.follower_id, progress.next_index) if is_latest else None
 
 
-def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterator[tuple[str, Any]]:
-    """Each effect of a call: a description, which difference_text.py words, and a value."""
+def _list_effects(
+    answer: Any, me: NodeState | None, start: _StartState | None
+) -> Iterator[tuple[str, Any]]:
+    """Yield the name and value of each effect of a call. See effects.py for the names."""
     if isinstance(answer, str):  # a reason to object, which two correct rules may word differently
         yield "objected:", bool(answer)
     else:
@@ -267,34 +274,36 @@ def _effects(answer: Any, me: NodeState | None, start: _Start | None) -> Iterato
     if me is None or start is None:
         return
     yield DECREASED, _first_decrease(start.indexes, monotonic_indexes(me))
-    yield from _state(me)
+    yield from _state_effects(me)
     if me.role is not LEADER:
         yield TIMER, me.deadline_ms != start.deadline_ms
     log = me.log
-    rewritten = (
+    has_rewritten = (
         log.changed_from
         and log.changed_from < start.new_index
         and log.changed_from != start.written_from
     )
-    yield "wrote the log from index", log.changed_from if rewritten else start.new_index
-    written = log.after(max(start.new_index - 1, log.base_index), start.entry_count)
+    yield "wrote the log from index", log.changed_from if has_rewritten else start.new_index
+    new_entries = log.after(max(start.new_index - 1, log.base_index), start.entry_count)
     if me.role is LEADER:
-        written = tuple(replace(entry, at_ms=0.0) for entry in written)
-    yield NEW_ENTRIES, NewEntries(start.new_index - 1, written)
-    if start.refused:
-        follower, next_index = start.refused
+        new_entries = tuple(replace(entry, at_ms=0.0) for entry in new_entries)
+    yield NEW_ENTRIES, NewEntries(start.new_index - 1, new_entries)
+    if start.refused_next_index:
+        follower, next_index = start.refused_next_index
         yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
     if start.is_stale:
         yield (
             left("next_index"),
             {peer: progress.next_index for peer, progress in me.progress.items()},
         )
-    yield "sent", sorted(me.outbox[start.sent :], key=lambda envelope: envelope[0])
-    events = (event for event in me.events[start.emitted :] if not isinstance(event, _STATE_EVENTS))
+    yield "sent", sorted(me.outbox[start.outbox_length :], key=lambda envelope: envelope[0])
+    events = (
+        event for event in me.events[start.event_count :] if not isinstance(event, _STATE_EVENTS)
+    )
     yield "emitted", sorted({type(event).__name__ for event in events})
 
 
-def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
+def _state_effects(me: NodeState) -> Iterator[tuple[str, Any]]:
     """The state of Figure 2 that matters in this role, and that of the enabled extensions."""
     config = me.config
     leader_state = me.leader_state
@@ -326,7 +335,7 @@ def _state(me: NodeState) -> Iterator[tuple[str, Any]]:
         )
         for name in LEADER_FIELDS:
             yield left(name), attrgetter(name)(me)
-        # both count who has answered which round
+        # Check-quorum and reads both rely on which round each server has answered.
         if config.check_quorum or config.reads is not ReadMode.LOG:
             yield left("leader_state.answered"), leader_state.answered
 
@@ -340,7 +349,7 @@ _STATE_EVENTS = (
     ev.VoteCounted,
     ev.VoteGranted,
 )
-"""Events that follow from the state, which is compared itself."""
+"""Events that only repeat a change of the state. Comparing the state covers them."""
 
 _REPLIES = (AppendEntriesReply, InstallSnapshotReply, PreVoteReply, RequestVoteReply)
 _HINTS = ("reason", "conflict_term", "conflict_index")
@@ -366,5 +375,5 @@ def _compared_fields(reply: Struct) -> list[str]:
     if getattr(reply, "reason", None) is STALE_TERM:
         return [name for name in reply.__struct_fields__ if name in _VERDICT]
     # once a snapshot is installed, the leader sends no more chunks and ignores the offset
-    ignored = (*_HINTS, "offset") if getattr(reply, "installed", False) else _HINTS
-    return [name for name in reply.__struct_fields__ if name not in ignored]
+    ignored_fields = (*_HINTS, "offset") if getattr(reply, "installed", False) else _HINTS
+    return [name for name in reply.__struct_fields__ if name not in ignored_fields]

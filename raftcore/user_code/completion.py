@@ -1,10 +1,11 @@
-"""Fills in the fields that Figure 2 does not have, for the rules that can be exercises.
+"""Fills in the fields beyond Figure 2 after a rule that a student may write as an exercise.
 
-- Replies also say which request and heartbeat round they answer, and why they refuse.
-- A follower notes when it has heard its leader, and a candidate forgets that leader.
-- A leader pipelines, so it counts which entries and heartbeats are answered.
+A student writes only what Figure 2 describes. This Raft also needs the following:
+- Replies say which request and heartbeat round they answer, and why they refuse.
+- A follower records when it heard from its leader, and a candidate forgets that leader.
+- A leader pipelines entries, so it tracks which entries and heartbeats were answered.
 
-No field of Figure 2 is ever changed here. Every other rule must do everything that Raft's own does.
+No field of Figure 2 is ever changed here. Rules that can't be exercises get no such help.
 """
 
 from typing import Any
@@ -60,15 +61,15 @@ def complete(
 
 
 def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedState) -> None:
-    """Count what is no longer in flight, and the heartbeat round that the follower has answered."""
+    """Update the leader's entries in flight, and record the round that the follower answered."""
     progress = me.progress.get(reply.follower_id)
     leader_state = me.leader_state
     if progress is None or leader_state is None or reply.term != me.current_term:
         return
     if reply.reason is not STALE_TERM:  # otherwise it answers a request of an earlier term
         leader_state.note_answer(reply.follower_id, reply.round)
-    next_before = {follower: next_index for follower, next_index, *_ in before.progress}
-    is_lowered = progress.next_index < next_before.get(reply.follower_id, 1)
+    old_next_indexes = {follower: next_index for follower, next_index, *_ in before.progress}
+    is_lowered = progress.next_index < old_next_indexes.get(reply.follower_id, 1)
     if is_lowered and progress.state is not SNAPSHOT:
         progress.probe_from(progress.next_index)
     progress.forget_arrived()
@@ -76,14 +77,11 @@ def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedStat
         progress.start_pipelining()
 
 
-def _hear_leader(me: NodeState, request: AppendEntries, known_leader: ServerId | None) -> None:
-    """Note when the leader was heard, and in which of its heartbeat rounds.
-
-    known_leader: the one that was followed before.
-    """
+def _hear_leader(me: NodeState, request: AppendEntries, previous_leader: ServerId | None) -> None:
+    """Record when the leader was heard from, and in which of its heartbeat rounds."""
     is_current = request.term == me.current_term and request.leader_id == me.leader_id
     if is_current and me.leader_heard_ms != me.now_ms:
-        me.on_leader_heard(request.round, is_new=request.leader_id != known_leader)
+        me.on_leader_heard(request.round, is_new=request.leader_id != previous_leader)
 
 
 def _complete_append_reply(
@@ -93,18 +91,20 @@ def _complete_append_reply(
     if request.term < me.current_term:
         return reply if reply.success or reply.reason else replace(reply, reason=STALE_TERM)
     heartbeat_round = reply.round or request.round
-    tried = request.prev_log_index
+    prev_log_index = request.prev_log_index
     if reply.success:
         return replace(
             reply,
-            match_index=reply.match_index or tried + len(request.entries),
+            match_index=reply.match_index or prev_log_index + len(request.entries),
             round=heartbeat_round,
         )
-    reason = reply.reason or (Reason.LOG_GAP if tried > me.log.last_index else Reason.LOG_CONFLICT)
+    reason = reply.reason or (
+        Reason.LOG_GAP if prev_log_index > me.log.last_index else Reason.LOG_CONFLICT
+    )
     return replace(
         reply,
-        prev_log_index=reply.prev_log_index or tried,
-        conflict_index=reply.conflict_index or tried,
+        prev_log_index=reply.prev_log_index or prev_log_index,
+        conflict_index=reply.conflict_index or prev_log_index,
         reason=reason,
         round=heartbeat_round,
     )
@@ -120,9 +120,10 @@ def _complete_snapshot_reply(
 
 
 def _complete_refusal(me: NodeState, reply: ClientReply | None) -> ClientReply | None:
-    """Add why a request is refused: the server does not lead (§8), or hands over (thesis 3.10).
+    """Add the reason for a refusal: not the leader (§8), or transferring (thesis 3.10).
 
-    Any other refusal keeps no reason. It then counts as the result, which the checks report.
+    Any other refusal gets no reason. It then counts as the command's result, and the checks report
+    it as a wrong answer.
     """
     if reply is None or reply.ok or reply.reason:
         return reply

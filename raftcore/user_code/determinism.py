@@ -1,6 +1,6 @@
 """Finds custom rules that are not deterministic: a run with such a rule can't be repeated.
 
-Two repetitions of one run first differ at a call of such a rule.
+The run is repeated with every call recorded. The first call whose result differs is the culprit.
 """
 
 from collections.abc import Callable, Mapping
@@ -23,7 +23,7 @@ NONDETERMINISTIC = "Nondeterministic rule"
 """The name of this problem in hunts and in the model checker."""
 
 REPETITIONS = 10
-"""Some rules differ only in a few of many calls."""
+"""How often a run is repeated, since a rule may differ in only a few of its calls."""
 
 RuleCall = tuple[str, int]
 """The rule, and a hash of its result."""
@@ -36,11 +36,11 @@ def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object])
     """The first rule whose result changes when the run is repeated, if any."""
     if not any(table.custom for table in (rules.everywhere, *rules.by_server.values())):
         return {}
-    first = _recorded_calls(rules, repeat)
+    first_calls = _recorded_calls(rules, repeat)
     for _ in range(REPETITIONS):
-        for one, other in zip_longest(first, _recorded_calls(rules, repeat)):
-            if one != other:
-                title = (one or other)[0]
+        for first_call, repeated_call in zip_longest(first_calls, _recorded_calls(rules, repeat)):
+            if first_call != repeated_call:
+                title = (first_call or repeated_call)[0]
                 return {title: rules.custom_code()[title]}
     return {}
 
@@ -53,21 +53,25 @@ def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object])
         repeat(replace(rules, node_steps=steps))
         return steps
 
-    first = recorded_steps() if rules.nodes else []
-    if not first:
+    first_steps = recorded_steps() if rules.nodes else []
+    if not first_steps:
         return ""
     for _ in range(REPETITIONS):
-        for one, other in zip(first, recorded_steps(), strict=False):
-            if one.given != other.given:  # a custom rule has caused that
+        for first_step, repeated_step in zip(first_steps, recorded_steps(), strict=False):
+            if first_step.given != repeated_step.given:  # not this node's fault
                 break
-            if one.output != other.output:
-                return _different_output_message(one, other)
+            if first_step.output != repeated_step.output:
+                return _different_output_message(first_step, repeated_step)
     return ""
 
 
 def _different_output_message(original: NodeStep, replayed: NodeStep) -> str:
     pairs = enumerate(zip_longest(original.output, replayed.output))
-    first_difference = next(position for position, (one, other) in pairs if one != other)
+    first_difference = next(
+        position
+        for position, (original_char, replayed_char) in pairs
+        if original_char != replayed_char
+    )
     excerpt = slice(max(first_difference - 80, 0), first_difference + 40)
     return (
         f"{original.server}: {original.title} answered `…{replayed.output[excerpt]}…` in a replay, "

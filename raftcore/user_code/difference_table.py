@@ -1,4 +1,4 @@
-"""Lists what a custom rule did beside what Raft does, with a row for each value that differs."""
+"""Builds the table that compares a custom rule with Raft's own: a row for each difference."""
 
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
@@ -49,11 +49,11 @@ _CONSEQUENCES = (DECREASED, "emitted")
 
 
 def compared_values(
-    expected: Effects, actual: Effects, differing: Sequence[str]
+    expected: Effects, actual: Effects, differing_effects: Sequence[str]
 ) -> Iterator[ComparedValue]:
     """The rows for these effects, which both rules have."""
-    causes = [effect for effect in differing if effect not in _CONSEQUENCES]
-    for effect in causes or differing:
+    causes = [effect for effect in differing_effects if effect not in _CONSEQUENCES]
+    for effect in causes or differing_effects:
         if effect == "sent":
             yield from _sent_rows(actual[effect], expected[effect])
         elif effect == NEW_ENTRIES:
@@ -74,40 +74,42 @@ def _row_name(effect: str) -> str:
     return _ROW_NAMES.get(effect) or FIELD_OF_EFFECT[effect]
 
 
-def _rows(name: str, wrong: Any, right: Any) -> Iterator[ComparedValue]:
-    """One row if the two values read differently, or else the rows of their parts."""
-    if wrong == right:
+def _rows(name: str, actual: Any, expected: Any) -> Iterator[ComparedValue]:
+    """One row if the two values look different as text; otherwise rows for their parts."""
+    if actual == expected:
         return
-    if isinstance(wrong, dict) and isinstance(right, dict):
-        for key in right | wrong:
-            yield from _rows(f"{name} of {key}", wrong.get(key), right.get(key))
-    elif _cell_text(wrong) != _cell_text(right):
-        yield ComparedValue(name, _cell_text(wrong), _cell_text(right))
-    elif type(wrong) is not type(right):
-        yield ComparedValue(f"type of {name}", type(wrong).__name__, type(right).__name__)
-    elif isinstance(right, Struct):
-        for field, value in asdict(right).items():
-            yield from _rows(f"{name}.{field}", getattr(wrong, field), value)
-    elif isinstance(right, list | tuple | deque) and len(wrong) == len(right):
-        place = next(place for place, item in enumerate(right) if wrong[place] != item)
-        yield from _rows(f"{name}[{place}]", wrong[place], right[place])
+    if isinstance(actual, dict) and isinstance(expected, dict):
+        for key in expected | actual:
+            yield from _rows(f"{name} of {key}", actual.get(key), expected.get(key))
+    elif _cell_text(actual) != _cell_text(expected):
+        yield ComparedValue(name, _cell_text(actual), _cell_text(expected))
+    elif type(actual) is not type(expected):
+        yield ComparedValue(f"type of {name}", type(actual).__name__, type(expected).__name__)
+    elif isinstance(expected, Struct):
+        for field, value in asdict(expected).items():
+            yield from _rows(f"{name}.{field}", getattr(actual, field), value)
+    elif isinstance(expected, list | tuple | deque) and len(actual) == len(expected):
+        position = next(
+            position for position, element in enumerate(expected) if actual[position] != element
+        )
+        yield from _rows(f"{name}[{position}]", actual[position], expected[position])
     else:
-        yield ComparedValue(name, "another value", _cell_text(right))
+        yield ComparedValue(name, "another value", _cell_text(expected))
 
 
-def _sent_rows(wrong: Sequence[Envelope], right: Sequence[Envelope]) -> Iterator[ComparedValue]:
+def _sent_rows(actual: Sequence[Envelope], expected: Sequence[Envelope]) -> Iterator[ComparedValue]:
     """The messages that differ. Receivers with the same difference share its row."""
     receivers: dict[ComparedValue, list[str]] = {}
-    for target in sorted({target for target, _ in (*wrong, *right)}):
-        for row in _rows("message", _sent_to(target, wrong), _sent_to(target, right)):
+    for target in sorted({target for target, _ in (*actual, *expected)}):
+        for row in _rows("message", _sent_to(target, actual), _sent_to(target, expected)):
             receivers.setdefault(row, []).append(target)
     for row, targets in receivers.items():
         yield row._replace(name=f"{row.name} to {', '.join(targets)}")
 
 
-def _sent_to(target: str, sent: Iterable[Envelope]) -> object:
+def _sent_to(target: str, envelopes: Iterable[Envelope]) -> object:
     """The only message to this target, or else a list of them."""
-    messages = [message for receiver, message in sent if receiver == target]
+    messages = [message for receiver, message in envelopes if receiver == target]
     return messages[0] if len(messages) == 1 else messages
 
 
@@ -131,9 +133,9 @@ def _cell_text(value: Any) -> str:
         case deque():
             return _cell_text(list(value))
         case list() | tuple():
-            items = ", ".join(map(_cell_text, value[:MAX_VALUES])) or "none"
-            rest = len(value) - MAX_VALUES
-            return f"{items} and {rest:,} more" if rest > 0 else items
+            items_text = ", ".join(map(_cell_text, value[:MAX_VALUES])) or "none"
+            omitted_count = len(value) - MAX_VALUES
+            return f"{items_text} and {omitted_count:,} more" if omitted_count > 0 else items_text
         case _:
             return safe_repr(value, show=str) or "empty"
 

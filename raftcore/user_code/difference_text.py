@@ -33,41 +33,50 @@ MAX_VALUES = 10
 
 def difference_text(request: Any, expected: Effects, actual: Effects, effect: str) -> str:
     """Describe a difference, such as "left me.commit_index = 5; Raft leaves 3"."""
-    right = expected[effect]
-    wrong = actual[effect]
+    expected_value = expected[effect]
+    actual_value = actual[effect]
     if effect == "returned":
-        return _answers(request, right, wrong)
+        return _contrast_answers(request, expected_value, actual_value)
     if effect == TIMER:
-        if wrong:
+        if actual_value:
             return "restarted the election timer; Raft does not"
         return "did not restart the election timer; Raft does"
     if effect == LOWERED:
         return "did not lower nextIndex; Raft does"
     if effect == DECREASED:
-        return f"lowered {wrong}; Raft does not" if wrong else f"did not lower {right}; Raft does"
+        if actual_value:
+            return f"lowered {actual_value}; Raft does not"
+        return f"did not lower {expected_value}; Raft does"
     if effect == "sent":
-        return _sent(right, wrong)
+        return _contrast_messages(expected_value, actual_value)
     if effect in _READ_QUEUES:
         return (
             f"{_read_handling(request, actual).did}; Raft {_read_handling(request, expected).does}"
         )
     if effect == "wrote the log from index":
-        return f"wrote the log from index {wrong} on; Raft writes it from index {right} on"
-    if effect == NEW_ENTRIES:
-        show = value_text if _terms(wrong.entries) == _terms(right.entries) else _terms
         return (
-            f"left {show(wrong.entries)} after index {right.after_index} of the log; "
-            f"Raft leaves {show(right.entries)}"
+            f"wrote the log from index {actual_value} on; "
+            f"Raft writes it from index {expected_value} on"
         )
-    if isinstance(right, dict) and isinstance(wrong, dict):
-        differing = [name for name in right if wrong.get(name) != right[name]]
-        right = {name: right[name] for name in differing}
-        wrong = {name: wrong[name] for name in differing if name in wrong}
+    if effect == NEW_ENTRIES:
+        have_same_terms = _terms(actual_value.entries) == _terms(expected_value.entries)
+        describe = value_text if have_same_terms else _terms
+        return (
+            f"left {describe(actual_value.entries)} after index "
+            f"{expected_value.after_index} of the log; "
+            f"Raft leaves {describe(expected_value.entries)}"
+        )
+    if isinstance(expected_value, dict) and isinstance(actual_value, dict):
+        differing_keys = [
+            name for name in expected_value if actual_value.get(name) != expected_value[name]
+        ]
+        expected_value = {name: expected_value[name] for name in differing_keys}
+        actual_value = {name: actual_value[name] for name in differing_keys if name in actual_value}
     if effect == NEXT_ABOVE_MATCH:
-        names = ", ".join(sorted(set(right) ^ set(wrong)))
+        names = ", ".join(sorted(set(expected_value) ^ set(actual_value)))
         return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
     verb = "leaves " if effect in FIELD_OF_EFFECT else ""
-    return f"{effect} {value_text(wrong)}; Raft {verb}{value_text(right)}"
+    return f"{effect} {value_text(actual_value)}; Raft {verb}{value_text(expected_value)}"
 
 
 class _ReadHandling(NamedTuple):
@@ -111,51 +120,53 @@ def value_text(value: Any) -> str:
     if isinstance(value, bytes):
         return f"{len(value)} bytes"
     if isinstance(value, Struct):
-        usual = {field.name: field.default for field in fields(value)}
-        shown = (
-            f"{name}={value_text(part)}"
-            for name, part in asdict(value).items()
-            if name != "at_ms" and part != usual[name]
+        defaults = {field.name: field.default for field in fields(value)}
+        field_texts = (
+            f"{name}={value_text(field_value)}"
+            for name, field_value in asdict(value).items()
+            if name != "at_ms" and field_value != defaults[name]
         )
-        return safe_repr(f"{type(value).__name__}({', '.join(shown)})", show=str)
+        return safe_repr(f"{type(value).__name__}({', '.join(field_texts)})", show=str)
     if isinstance(value, tuple) and value and isinstance(value[0], Struct):
-        items = ", ".join(map(value_text, value[:MAX_VALUES]))
+        items_text = ", ".join(map(value_text, value[:MAX_VALUES]))
         comma = "," if len(value) == 1 else ""
-        return safe_repr(f"({items}{comma})", show=str)
+        return safe_repr(f"({items_text}{comma})", show=str)
     return safe_repr(value)
 
 
-def _answers(request: Any, right: Any, wrong: Any) -> str:
-    if isinstance(right, RequestVoteReply) and right.vote_granted != wrong.vote_granted:
-        did, does = ("granted", "refuses") if wrong.vote_granted else ("refused", "grants")
+def _contrast_answers(request: Any, expected: Any, actual: Any) -> str:
+    if isinstance(expected, RequestVoteReply) and expected.vote_granted != actual.vote_granted:
+        did, does = ("granted", "refuses") if actual.vote_granted else ("refused", "grants")
         return f"{did} {request.candidate_id} a vote in term {request.term}; Raft {does} it"
-    are_pre_votes = isinstance(right, PreVoteReply) and isinstance(wrong, PreVoteReply)
-    if are_pre_votes and right.vote_granted != wrong.vote_granted:
-        did, does = ("granted", "refuses") if wrong.vote_granted else ("refused", "grants")
+    are_pre_votes = isinstance(expected, PreVoteReply) and isinstance(actual, PreVoteReply)
+    if are_pre_votes and expected.vote_granted != actual.vote_granted:
+        did, does = ("granted", "refuses") if actual.vote_granted else ("refused", "grants")
         pre_vote = f"a pre-vote for term {request.next_term}"
         return f"{did} {request.candidate_id} {pre_vote}; Raft {does} it"
-    if isinstance(right, AppendEntriesReply) and right.success != wrong.success:
-        did, does = ("accepted", "refuses") if wrong.success else ("refused", "accepts")
+    if isinstance(expected, AppendEntriesReply) and expected.success != actual.success:
+        did, does = ("accepted", "refuses") if actual.success else ("refused", "accepts")
         if request.entries:
             entries = f"the entries after index {request.prev_log_index}"
             return f"{did} {entries} from {request.leader_id}; Raft {does} them"
         return f"{did} a heartbeat from {request.leader_id}; Raft {does} it"
-    return f"answered {_fields(wrong, right)}; Raft answers {_fields(right, wrong)}"
+    return f"answered {_fields(actual, expected)}; Raft answers {_fields(expected, actual)}"
 
 
-def _fields(one: Any, other: Any) -> str:
-    """The fields in which `one` differs from `other`, or all of it if their types differ.
+def _fields(answer: Any, other: Any) -> str:
+    """The fields in which `answer` differs from `other`, or all of it if their types differ.
 
     >>> _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True))
     'term=2'
     >>> _fields(RequestVoteReply(2, "S1", True), None)
     "RequestVoteReply(term=2, voter_id='S1', vote_granted=True)"
     """
-    if not isinstance(one, Struct) or type(one) is not type(other):
-        return value_text(one)
-    usual = asdict(other)
+    if not isinstance(answer, Struct) or type(answer) is not type(other):
+        return value_text(answer)
+    other_fields = asdict(other)
     return ", ".join(
-        f"{name}={value_text(value)}" for name, value in asdict(one).items() if value != usual[name]
+        f"{name}={value_text(value)}"
+        for name, value in asdict(answer).items()
+        if value != other_fields[name]
     )
 
 
@@ -170,11 +181,13 @@ def _terms(entries: Sequence[Entry]) -> str:
     return f"entries with terms {' '.join(str(entry.term) for entry in entries)}"
 
 
-def _sent(right: Sequence[Envelope], wrong: Sequence[Envelope]) -> str:
+def _contrast_messages(
+    expected_envelopes: Sequence[Envelope], actual_envelopes: Sequence[Envelope]
+) -> str:
     """Describe the first message that only one of the two rules sent."""
-    expected = dict(right)
-    actual = dict(wrong)
-    for target, message in right:
+    expected = dict(expected_envelopes)
+    actual = dict(actual_envelopes)
+    for target, message in expected_envelopes:
         if target not in actual:
             return f"sent nothing to {target}; Raft sends {type(message).__name__}"
         if actual[target] != message:
@@ -182,7 +195,7 @@ def _sent(right: Sequence[Envelope], wrong: Sequence[Envelope]) -> str:
                 f"sent {target} {_fields(actual[target], message)}; "
                 f"Raft sends {_fields(message, actual[target])}"
             )
-    extra = next((target for target, _ in wrong if target not in expected), None)
-    if extra:
-        return f"sent a message to {extra}; Raft sends none"
+    extra_target = next((target for target, _ in actual_envelopes if target not in expected), None)
+    if extra_target:
+        return f"sent a message to {extra_target}; Raft sends none"
     return "sent a message twice; Raft sends it once"

@@ -1,6 +1,7 @@
-"""The effects of a rule's call that are compared with those of Raft's own rule.
+"""Names the effects of a rule's call, which are compared with those of Raft's own rule.
 
-An effect's name is only a key. What it says about the state is looked up, never parsed.
+The names look like fragments of sentences, but they are only dictionary keys. Never parse one:
+FIELD_OF_EFFECT gives the field that it stands for.
 """
 
 from collections.abc import Mapping
@@ -28,7 +29,7 @@ class NewEntries(NamedTuple):
 
 
 def left(field: str) -> str:
-    """The name of the effect whose value is this field of the state after the call."""
+    """The name of the effect "the call left `me.<field>` with this value"."""
     return f"left me.{field} ="
 
 

@@ -23,8 +23,9 @@ from raftcore._support.source_lines import (
 from raftcore.vocabulary.errors import RuleError
 
 safe_repr = partial(short_repr, limit=200)
-"""A value that a custom rule created, as text; longer than in other errors, so that a message or an
-entry can be recognised.
+"""Formats a value that a custom rule created.
+
+The limit is higher than in other errors, so that a message or an entry can be recognised.
 """
 
 RULE_WRAPPERS: set[CodeType] = set()
@@ -52,8 +53,8 @@ def rule_title(name: str, rule: Callable[..., Any]) -> str:
 
 def rule_error(sentence: str, rule: Callable[..., Any]) -> RuleError:
     """An error with this sentence and the place where the rule is defined."""
-    where = definition_place(rule)
-    return RuleError(f"{sentence} (defined in {where})" if where else sentence)
+    place = definition_place(rule)
+    return RuleError(f"{sentence} (defined in {place})" if place else sentence)
 
 
 def error_at(sentence: str, place: str) -> RuleError:
@@ -65,29 +66,28 @@ def error_at(sentence: str, place: str) -> RuleError:
 
 
 def running_place(frames: Iterable[FrameType], code: CodeType | None) -> str:
-    """The line that the rule with this code executes; "" if none is known.
+    """The line that a rule is executing; "" if none is known.
 
-    frames: those of its thread, innermost first.
-
+    `frames` is the stack of the rule's thread, innermost first, and `code` is the rule's code.
     While the guard validates what the rule has done, the rule has no frame. The result is then the
     line of its definition.
     """
-    # without the code that has called the rule
-    own = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))
-    in_rule = [frame for frame in own if is_user_code(frame.f_code.co_filename)]
-    if not in_rule:  # the rule may be part of raftcore, as a planted bug is
-        in_rule = [frame for frame in own if frame.f_code is code]
-    if in_rule:
-        running = in_rule[0].f_code
+    # Leave out the frames of the rule's callers.
+    inner_frames = list(takewhile(lambda frame: frame.f_code not in RULE_WRAPPERS, frames))
+    user_frames = [frame for frame in inner_frames if is_user_code(frame.f_code.co_filename)]
+    if not user_frames:  # the rule may be part of raftcore, as a planted bug is
+        user_frames = [frame for frame in inner_frames if frame.f_code is code]
+    if user_frames:
+        running_code = user_frames[0].f_code
         # the jump at the end of a loop may have no line
-        line = in_rule[0].f_lineno or running.co_firstlineno
-        return line_of(running.co_filename, line)
+        line = user_frames[0].f_lineno or running_code.co_firstlineno
+        return line_of(running_code.co_filename, line)
     if code and is_user_code(code.co_filename):
         return line_of(code.co_filename, code.co_firstlineno)
     return ""
 
 
-FROZEN = "immutable type: "
+FROZEN_ERROR_PREFIX = "immutable type: "
 """How msgspec's error begins when a message or an entry is changed."""
 
 RECURSIVE_CALLS = 10
@@ -113,18 +113,21 @@ def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> R
         return error
     trace = error.__traceback__
     assert trace
-    inner = rule_frames(trace) or trace
-    frame = _recursive_call(inner) if isinstance(error, RecursionError) else user_frame(inner)
+    rule_trace = rule_frames(trace) or trace
+    if isinstance(error, RecursionError):
+        frame = _recursive_call(rule_trace)
+    else:
+        frame = user_frame(rule_trace)
     code = frame.tb_frame.f_code
     kind = type(error).__name__
     text = " ".join(safe_repr(error, show=str).split())  # on one line
-    raised = f"raised {kind}: {text}" if text else f"raised {kind}"
-    if isinstance(error, AttributeError) and text.startswith(FROZEN):
-        class_name = text.removeprefix(FROZEN).strip("'")
-        raised = f"changed a field of {class_name}, which is read-only"
+    description = f"raised {kind}: {text}" if text else f"raised {kind}"
+    if isinstance(error, AttributeError) and text.startswith(FROZEN_ERROR_PREFIX):
+        class_name = text.removeprefix(FROZEN_ERROR_PREFIX).strip("'")
+        description = f"changed a field of {class_name}, which is read-only"
     line = line_of(code.co_filename, frame.tb_lineno)
-    place = _calls(inner, frame) if is_node else line
-    failure = error_at(f"{name} {raised}", place)
+    place = _call_chain(rule_trace, frame) if is_node else line
+    failure = error_at(f"{name} {description}", place)
     if place:
         failure.line = line
     failure.finding = f"{kind} in {code.co_name}"
@@ -132,27 +135,28 @@ def raised_error(name: str, error: BaseException, *, is_node: bool = False) -> R
     was_stopped = not isinstance(error, Exception)  # by a timeout, for example
     if isinstance(error, MemoryError | RecursionError) or was_stopped:
         clear_frames(trace)  # their variables may hold what filled the memory
-    return failure.with_traceback(shortened_traceback(inner))
+    return failure.with_traceback(shortened_traceback(rule_trace))
 
 
-def _calls(trace: TracebackType, last: TracebackType) -> str:
-    """The line of `last` and the user's lines that led to it, innermost first.
+def _call_chain(trace: TracebackType, last_frame: TracebackType) -> str:
+    """The line of `last_frame` and the user's lines that led to it, innermost first.
 
-    "" if it is a line of the lab, as when a method has the wrong parameters.
+    Returns "" if that line is in raftcore itself, as when a method has the wrong parameters.
     """
-    file = last.tb_frame.f_code.co_filename
+    file = last_frame.tb_frame.f_code.co_filename
     if file.startswith(PACKAGE_DIR):
         return ""
-    places = [line_of(file, last.tb_lineno)]
-    for frame in reversed([*takewhile(lambda frame: frame is not last, frames_of(trace))]):
+    places = [line_of(file, last_frame.tb_lineno)]
+    for frame in reversed([*takewhile(lambda frame: frame is not last_frame, frames_of(trace))]):
         code = frame.tb_frame.f_code
         line = frame.tb_lineno
         if is_user_code(code.co_filename):
             place = f"line {line}" if code.co_filename == file else line_of(code.co_filename, line)
             places.append(f"{code.co_name} in {place}")
             file = code.co_filename
-    shown = places if len(places) <= MAX_CALLS else [*places[: MAX_CALLS - 2], "…", places[-1]]
-    return ", called from ".join(shown)
+    if len(places) > MAX_CALLS:
+        places = [*places[: MAX_CALLS - 2], "…", places[-1]]
+    return ", called from ".join(places)
 
 
 def _recursive_call(trace: TracebackType) -> TracebackType:
@@ -172,20 +176,22 @@ def _recursive_call(trace: TracebackType) -> TracebackType:
 
 def rule_frames(trace: TracebackType | None) -> TracebackType | None:
     """The part of a traceback that belongs to the rule itself; None if there is none."""
-    inner = None
+    rule_trace = None
     for frame in frames_of(trace):
         if frame.tb_frame.f_code in RULE_WRAPPERS:
-            inner = frame.tb_next
-    return inner
+            rule_trace = frame.tb_next
+    return rule_trace
 
 
 def shortened_traceback(trace: TracebackType | None) -> TracebackType | None:
     """Keep only the first two and last two frames, since endless recursion has thousands."""
     frames = list(frames_of(trace))
-    kept: TracebackType | None = None
-    for frame in reversed(frames if len(frames) <= 4 else [*frames[:2], *frames[-2:]]):
-        kept = TracebackType(kept, frame.tb_frame, frame.tb_lasti, frame.tb_lineno)
-    return kept
+    short_trace: TracebackType | None = None
+    if len(frames) > 4:
+        frames = [*frames[:2], *frames[-2:]]
+    for frame in reversed(frames):
+        short_trace = TracebackType(short_trace, frame.tb_frame, frame.tb_lasti, frame.tb_lineno)
+    return short_trace
 
 
 def hide_wrapper_frames(error: RuleError) -> None:

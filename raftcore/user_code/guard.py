@@ -39,8 +39,8 @@ from raftcore.vocabulary.messages import AppendEntries, Message
 
 def guarded(rules: Rules) -> Rules:
     """Wrap each custom rule, so that an invalid result raises RuleError."""
-    wrapped = {name: _guarded(name, getattr(rules, name)) for name in rules.custom}
-    return replace(rules, **wrapped) if wrapped else rules
+    guarded_rules = {name: _guarded(name, getattr(rules, name)) for name in rules.custom}
+    return replace(rules, **guarded_rules) if guarded_rules else rules
 
 
 def _guarded(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
@@ -59,13 +59,16 @@ def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
         failure = None
         answer = None
         try:
-            copies = [frozenset(it) if isinstance(it, set) else it for it in arguments]
+            copies = [
+                frozenset(argument) if isinstance(argument, set) else argument
+                for argument in arguments
+            ]
             answer = rule(*copies)
         except KeyboardInterrupt:
             raise
         except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit
             failure = raised_error(rule_title(name, rule), error)
-        if failure:  # raised out here, so that it does not keep the original as its context
+        if failure:  # raised outside `except`, so that it is not chained to the original
             raise failure
         check_result(answer)
         return answer
@@ -83,9 +86,9 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         failure = None
         answer = None
         before = reported_state(me)
-        applied = me.last_applied
-        emitted = len(me.events)
-        sent = len(me.outbox)
+        last_applied = me.last_applied
+        event_count = len(me.events)
+        outbox_length = len(me.outbox)
         outbox = me.outbox
         events = me.events
         votes = me.votes
@@ -98,23 +101,26 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
             failure = raised_error(rule_title(name, rule), error)
         finally:
             writes.stop()
-        if failure:  # raised out here, so that it does not keep the original as its context
+        if failure:  # raised outside `except`, so that it is not chained to the original
             raise failure
         check_result(answer)
-        known = arguments[0].entries if name == "answer_append_entries" else ()
-        if write := writes.first_invalid(me, known) or _write_to_reserved_field(me, applied):
+        received_entries = arguments[0].entries if name == "answer_append_entries" else ()
+        write = writes.first_invalid(me, received_entries)
+        if write is None:
+            write = _write_to_reserved_field(me, last_applied)
+        if write:
             failure = rule_error(f"{rule_title(name, rule)} {write.flaw}", rule)
             failure.field = write.field
             raise failure
-        if me.events is not events or len(events) < emitted:
+        if me.events is not events or len(events) < event_count:
             flaw = "removed events from me.events; add events with me.emit(event)"
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
         answer = complete(me, name, arguments, answer, before)
-        emit_lost_votes(me, before, emitted, votes)
-        emit_inferred_events(me, before, emitted)
+        emit_lost_votes(me, before, event_count, votes)
+        emit_inferred_events(me, before, event_count)
         if me.outbox is not outbox:  # the rule replaced the list, so check all of it
-            sent = 0
-        for flaw in _flaws_emitted(me, emitted, sent):
+            outbox_length = 0
+        for flaw in _flaws_emitted(me, event_count, outbox_length):
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
         return answer
 
@@ -130,18 +136,20 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], N
         if not mismatch:
             return
         if kind is NoneType:
-            wanted = "it must return nothing and write its decision to the state"
+            requirement = "it must return nothing and write its decision to the state"
         elif isinstance(mismatch, WrongValue):
-            wanted = f"it must return {mismatch.expected}"
+            requirement = f"it must return {mismatch.expected}"
         else:
-            wanted = str(mismatch)
-        raise rule_error(f"{rule_title(name, rule)} returned {safe_repr(answer)}; {wanted}", rule)
+            requirement = str(mismatch)
+        raise rule_error(
+            f"{rule_title(name, rule)} returned {safe_repr(answer)}; {requirement}", rule
+        )
 
     return check_result
 
 
-def _write_to_reserved_field(me: NodeState, applied: Index) -> InvalidWrite | None:
-    """The write, if the rule assigned what only the state's methods or the server may change."""
+def _write_to_reserved_field(me: NodeState, last_applied: Index) -> InvalidWrite | None:
+    """Detect a write to `role` or `last_applied`, which rules may not assign directly."""
     is_leader = me.role is LEADER
     has_leader_state = me.leader_state is not None
     if is_leader != has_leader_state:
@@ -150,20 +158,20 @@ def _write_to_reserved_field(me: NodeState, applied: Index) -> InvalidWrite | No
             "me.become_follower(term)"
         )
         return InvalidWrite(f"wrote me.role = {member_name(me.role)}; {advice}", "role")
-    if me.last_applied != applied and me.installed_snapshot is None:
+    if me.last_applied != last_applied and me.installed_snapshot is None:
         advice = "set me.commit_index instead, and the server will apply the entries"
         return InvalidWrite(f"wrote me.last_applied; {advice}", "last_applied")
     return None
 
 
-def _flaws_emitted(me: NodeState, emitted: int, sent: int) -> Iterator[str]:
-    """What is wrong with the events and messages of this rule."""
-    for event in me.events[emitted:]:
+def _flaws_emitted(me: NodeState, event_count: int, outbox_length: int) -> Iterator[str]:
+    """Yield the flaws of the events and messages that the rule added after these counts."""
+    for event in me.events[event_count:]:
         if mismatch := _check_event(event):
             yield f"produced {safe_repr(event)}; {mismatch}"
         elif event.at_ms != me.now_ms:
             yield f"produced {safe_repr(event)}; its at_ms must be me.now_ms"
-    for envelope in me.outbox[sent:]:
+    for envelope in me.outbox[outbox_length:]:
         if type(envelope) is not tuple or len(envelope) != 2:
             yield f"put {safe_repr(envelope)} into me.outbox; use me.send(target, message)"
             return
@@ -194,8 +202,8 @@ def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> st
     A follower must not install a state that never existed.
     """
     end = chunk.offset + len(chunk.data)
-    being_sent = me.progress[target].snapshot if target in me.progress else None
-    for snapshot in (me.snapshot, being_sent):
+    snapshot_in_transfer = me.progress[target].snapshot if target in me.progress else None
+    for snapshot in (me.snapshot, snapshot_in_transfer):
         if snapshot is None:
             continue
         is_done_too_early = chunk.done and end != len(snapshot.data)

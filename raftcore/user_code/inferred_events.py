@@ -38,14 +38,17 @@ class ReportedState(NamedTuple):
     snapshot: Snapshot | None
     progress: list[tuple[ServerId, Index, Index, FollowerState]]
     """Each follower with its next_index, match_index and state."""
-    wanted: Configuration | None
+    target_configuration: Configuration | None
     """The goal of the leader's membership change, while one is in progress."""
-    target: ServerId | None
+    transfer_target: ServerId | None
     """The server to which the leader is transferring its leadership."""
 
 
 def reported_state(me: NodeState) -> ReportedState:
-    progress = [(peer, it.next_index, it.match_index, it.state) for peer, it in me.progress.items()]
+    progress = [
+        (peer, follower.next_index, follower.match_index, follower.state)
+        for peer, follower in me.progress.items()
+    ]
     change = me.leader_state.change if me.leader_state else None
     transfer = me.leader_state.transfer if me.leader_state else None
     return ReportedState(
@@ -62,68 +65,69 @@ def reported_state(me: NodeState) -> ReportedState:
     )
 
 
-def emit_inferred_events(me: NodeState, before: ReportedState, emitted: int) -> None:
+def emit_inferred_events(me: NodeState, before: ReportedState, event_count: int) -> None:
     """Emit an event for each change since `before` that the rule did not emit itself.
 
-    `emitted`: number of events before the rule ran.
+    `event_count` is the length of `me.events` before the rule ran.
     """
-    now = reported_state(me)
-    if now == before:
+    after = reported_state(me)
+    if after == before:
         return
-    _insert_role_event(me, before, now, emitted)
-    in_effect = _events_in_effect(me, before, emitted)
-    for event in _events_within_role(me, now):
-        if event not in in_effect:
+    _insert_role_event(me, before, after, event_count)
+    reported_events = _events_in_effect(me, before, event_count)
+    for event in _events_within_role(me, after):
+        if event not in reported_events:
             me.emit(event)
-    _emit_snapshot(me, before.snapshot, emitted)
+    _emit_snapshot(me, before.snapshot, event_count)
     if me.leader_state:  # the end of a leadership emits these itself
-        _emit_ends(me, before, now, emitted)
+        _emit_endings(me, before, after, event_count)
     me.on_leader_known()
 
 
 def emit_lost_votes(
-    me: NodeState, before: ReportedState, emitted: int, votes: set[ServerId]
+    me: NodeState, before: ReportedState, event_count: int, votes: set[ServerId]
 ) -> None:
     """Emit the votes that the rule counted before a role change reset `me.votes`."""
     if me.votes is not votes:
-        counted = [
+        vote_events = [
             VoteCounted(me.now_ms, me.id, voter, before.term)
             for voter in sorted(votes - before.votes, key=repr)
         ]
-        me.events[emitted:emitted] = [
-            event for event in counted if event not in me.events[emitted:]
+        me.events[event_count:event_count] = [
+            event for event in vote_events if event not in me.events[event_count:]
         ]
 
 
 def _insert_role_event(
-    me: NodeState, before: ReportedState, now: ReportedState, emitted: int
+    me: NodeState, before: ReportedState, after: ReportedState, event_count: int
 ) -> None:
     """Add the missing event if the rule assigned the role or the term directly.
 
     It goes before the events that belong to the new role, since it would reset their values.
     """
-    position = _after_latest_role(me.events, emitted)
-    has_role_event = position > emitted
-    reported = me.events[position - 1] if has_role_event else _role_event(me, before)
-    actual = _role_event(me, now)
-    if actual != reported:
-        me.events.insert(position, actual)
+    position = _after_latest_role(me.events, event_count)
+    has_role_event = position > event_count
+    reported_event = me.events[position - 1] if has_role_event else _role_event(me, before)
+    actual_event = _role_event(me, after)
+    if actual_event != reported_event:
+        me.events.insert(position, actual_event)
 
 
-def _events_in_effect(me: NodeState, before: ReportedState, emitted: int) -> list[Event]:
-    """The events whose values the trace still has. A role event resets all but the vote."""
-    events = [*_events_within_role(me, before), *me.events[emitted:]]
+def _events_in_effect(me: NodeState, before: ReportedState, event_count: int) -> list[Event]:
+    """The events whose values still hold. A RoleChanged event resets all except the vote."""
+    events = [*_events_within_role(me, before), *me.events[event_count:]]
     position = _after_latest_role(events, 0)
     votes = [event for event in events[:position] if isinstance(event, VoteGranted)]
     return [*votes, *events[position:]]
 
 
-def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None:
+def _emit_snapshot(me: NodeState, before: Snapshot | None, event_count: int) -> None:
     """Emit the missing event if the rule assigned `me.snapshot` directly."""
     snapshot = me.snapshot
     if snapshot is before or snapshot is None:
         return
-    if any(isinstance(event, SnapshotInstalled | SnapshotTaken) for event in me.events[emitted:]):
+    new_events = me.events[event_count:]
+    if any(isinstance(event, SnapshotInstalled | SnapshotTaken) for event in new_events):
         return
     index = snapshot.last_included_index
     term = snapshot.last_included_term
@@ -137,22 +141,26 @@ def _emit_snapshot(me: NodeState, before: Snapshot | None, emitted: int) -> None
         me.emit(SnapshotTaken(me.now_ms, me.id, index, term, len(snapshot.data)))
 
 
-def _emit_ends(me: NodeState, before: ReportedState, now: ReportedState, emitted: int) -> None:
+def _emit_endings(
+    me: NodeState, before: ReportedState, after: ReportedState, event_count: int
+) -> None:
     """Emit the missing event if the rule set a membership change or a transfer to None."""
-    kinds = set(map(type, me.events[emitted:]))
-    if before.wanted and not now.wanted and MembershipChangeEnded not in kinds:
-        problem = "" if me.configuration == before.wanted else "a custom rule has ended it"
+    kinds = set(map(type, me.events[event_count:]))
+    has_change_ended = before.target_configuration and not after.target_configuration
+    if has_change_ended and MembershipChangeEnded not in kinds:
+        is_complete = me.configuration == before.target_configuration
+        problem = "" if is_complete else "a custom rule has ended it"
         me.emit(MembershipChangeEnded(me.now_ms, me.id, problem))
-    if before.target and not now.target and TransferEnded not in kinds:
-        me.emit(TransferEnded(me.now_ms, me.id, before.target, done=False))
+    if before.transfer_target and not after.transfer_target and TransferEnded not in kinds:
+        me.emit(TransferEnded(me.now_ms, me.id, before.transfer_target, done=False))
 
 
-def _after_latest_role(events: list[Event], emitted: int) -> int:
-    """The position after the latest role event, or `emitted` if there was none."""
-    for position in reversed(range(emitted, len(events))):
+def _after_latest_role(events: list[Event], event_count: int) -> int:
+    """The position after the latest RoleChanged from `event_count` on, or else `event_count`."""
+    for position in reversed(range(event_count, len(events))):
         if isinstance(events[position], RoleChanged):
             return position + 1
-    return emitted
+    return event_count
 
 
 def _role_event(me: NodeState, state: ReportedState) -> RoleChanged:

@@ -1,6 +1,6 @@
 """Converts custom rules to names and back: a scenario contains names, and a run contains functions.
 
-A scenario file may come from anybody, so only rules of this package are imported by name.
+A scenario file may come from anybody, so only raftcore's own rules are imported by name.
 """
 
 from collections.abc import Callable, Collection
@@ -28,42 +28,52 @@ def name_rule(server: ServerId | None, rule: str, function: Callable[..., Any]) 
     It is importable if the import returns this very function.
     """
     module = getattr(function, "__module__", None)
-    called = getattr(function, "__qualname__", None)
-    if is_dotted_name(module) and is_dotted_name(called) and module != "__main__":
-        name = CustomRule(server, rule, f"{module}{COLON}{called}", importable=True)
+    qualified_name = getattr(function, "__qualname__", None)
+    if is_dotted_name(module) and is_dotted_name(qualified_name) and module != "__main__":
+        name = CustomRule(server, rule, f"{module}{COLON}{qualified_name}", importable=True)
         with suppress(ImportError, AttributeError, ValueError):
             if resolve_rule(name) is function:
                 return name
     return CustomRule(
-        server, rule, f"{module or '?'}{COLON}{called or short_repr(function)}", importable=False
+        server,
+        rule,
+        f"{module or '?'}{COLON}{qualified_name or short_repr(function)}",
+        importable=False,
     )
 
 
 def import_rule(name: CustomRule) -> Any:
-    """The function or server class of this package with this name. Raises UnknownRulesError."""
+    """Import raftcore's function or server class with this name. Raises UnknownRulesError."""
     check_place(name)
     refuse_foreign([name])
     try:
-        found = resolve_rule(name)
+        function = resolve_rule(name)
     except (ImportError, AttributeError, ValueError) as error:
         raise UnknownRulesError(
-            f"{_whose(name)} was {name.display_name}, which can't be imported here ({error}); "
+            f"{_rule_subject(name)} was {name.display_name}, "
+            f"which can't be imported here ({error}); "
             f"{_ADVICE}"
         ) from None
-    if name.rule == SERVER_CLASS and not (isinstance(found, type) and issubclass(found, Server)):
+    if name.rule == SERVER_CLASS and not (
+        isinstance(function, type) and issubclass(function, Server)
+    ):
         raise UnknownRulesError(
-            f"{_whose(name)} was {name.display_name}, which is not a subclass of Server; {_ADVICE}"
+            f"{_rule_subject(name)} was {name.display_name}, "
+            f"which is not a subclass of Server; {_ADVICE}"
         )
-    if not is_definition_of(name, found) or (name.rule != SERVER_CLASS and isinstance(found, type)):
+    if not is_definition_of(name, function) or (
+        name.rule != SERVER_CLASS and isinstance(function, type)
+    ):
         raise UnknownRulesError(
-            f"{_whose(name)} was {name.display_name}, which is not a function defined there; "
+            f"{_rule_subject(name)} was {name.display_name}, "
+            "which is not a function defined there; "
             f"{_ADVICE}"
         )
-    if not is_written_as_rule(name, found):
+    if not is_written_as_rule(name, function):
         raise UnknownRulesError(
-            f"{_whose(name)} was {name.display_name}, which is not such a rule; {_ADVICE}"
+            f"{_rule_subject(name)} was {name.display_name}, which is not such a rule; {_ADVICE}"
         )
-    return found
+    return function
 
 
 def check_place(name: CustomRule) -> None:
@@ -75,7 +85,7 @@ def check_place(name: CustomRule) -> None:
         )
 
 
-def _whose(name: CustomRule) -> str:
+def _rule_subject(name: CustomRule) -> str:
     if name.rule == SERVER_CLASS:
         return "the server class"
     return f"{name.server}'s rule {name.rule}" if name.server else f"the rule {name.rule}"
@@ -88,11 +98,12 @@ def refuse_nodes(names: Collection[CustomRule]) -> None:
     """Raise UnknownRulesError for any node, since loading a file must never start one."""
     nodes = [name for name in names if name.rule == NODE]
     if nodes:
-        was = ", ".join(
+        description = ", ".join(
             f"{node.server or 'every server'} ran {node.display_name}" for node in nodes
         )
         raise UnknownRulesError(
-            f"{was}. A scenario never starts a node automatically. If you trust it, pass it "
+            f"{description}. A scenario never starts a node automatically. "
+            "If you trust it, pass it "
             "yourself: Cluster.from_scenario(scenario, node=…)"
         )
 
@@ -107,25 +118,26 @@ def refuse_missing(argument: str, names: Collection[str]) -> None:
 
 
 def refuse_foreign(names: Collection[CustomRule], swapped: bool = False) -> None:
-    """Raise UnknownRulesError for rules that are not part of this package.
+    """Raise UnknownRulesError for rules outside raftcore, saying how to pass them.
 
-    The message says how to pass them.
-
-    swapped: whether a SwapRules action names them, and not the scenario itself.
+    `swapped` is True if a SwapRules action names the rules, rather than the scenario itself.
     """
-    foreign = [name for name in names if not name.is_builtin]
-    if not foreign:
+    foreign_rules = [name for name in names if not name.is_builtin]
+    if not foreign_rules:
         return
-    was = ", ".join(f"{_whose(name)} was {name.display_name}" for name in foreign[:3])
+    description = ", ".join(
+        f"{_rule_subject(name)} was {name.display_name}" for name in foreign_rules[:3]
+    )
     code_names = RuleNames(trusted=True)
     imports = "".join(
-        f"{code_names.definition(name)}; " for name in foreign[:3] if name.has_valid_name
+        f"{code_names.definition(name)}; " for name in foreign_rules[:3] if name.has_valid_name
     )
     functions = ", ".join(
-        f"{short_repr(name.function)}: {code_names.of(name)}" for name in foreign[:3]
+        f"{short_repr(name.function)}: {code_names.of(name)}" for name in foreign_rules[:3]
     )
     rules = f"Rulebook(functions={{{functions}}})" if swapped else rules_code(names, code_names)
     raise UnknownRulesError(
-        f"{was}. Only raftcore's own rules are imported by name. If you trust the other rules, "
+        f"{description}. Only raftcore's own rules are imported by name. "
+        "If you trust the other rules, "
         f"pass them yourself: {imports}Cluster.from_scenario(scenario, rules={rules})"
     )

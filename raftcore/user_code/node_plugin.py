@@ -23,7 +23,7 @@ if TYPE_CHECKING:  # a live server loads neither checks nor traces
 Emit: TypeAlias = Callable[[Event], None] | None
 
 MAX_QUOTED = 500
-"""The characters of an input that an error shows."""
+"""The maximum number of characters of a node's input that an error quotes."""
 
 
 class NodeType(Protocol):
@@ -65,7 +65,7 @@ class NodeStep(NamedTuple):
 
 
 class NodeOptions(NamedTuple):
-    """How a node is run. `Rulebook` describes the fields."""
+    """The settings for running a node. They are copied from `Rulebook`, which describes them."""
 
     timeout_s: float
     node_steps: list[NodeStep] | None
@@ -77,7 +77,7 @@ class NodeDiagnosis(Protocol):
     """Explains the failure of a run from its trace, whichever types of nodes it has."""
 
     def with_last_message(self, trace: "Trace", found: "Violation") -> "Violation":
-        """The violation with the message that led up to it, if a node's step has caused it."""
+        """Add the message that led to the violation, if a node's step has caused it."""
 
     def likely_cause(self, trace: "Trace", failure: "Violation") -> "Cause | None":
         """Why the run is stuck or sends too much; None for other failures, or if it is unknown."""
@@ -100,7 +100,7 @@ class NodePlugin(Protocol):
         """A function that makes an adapter from the arguments of `RaftNode`."""
 
     def diagnosis(self) -> NodeDiagnosis:
-        """What explains the failures of runs with this node."""
+        """Return the object that explains failed runs with this node."""
 
 
 def is_node_type(value: object) -> bool:

@@ -27,7 +27,10 @@ _TYPE_NAMES = {
 
 
 class Parameters:
-    """The parameters of a function after the store. Raises ConfigError if words can't fill them."""
+    """The parameters of a custom command's function, after the first one, the store.
+
+    Raises ConfigError if they can't be filled from the words of a typed command.
+    """
 
     def __init__(self, verb: str, function: Callable[..., Any]) -> None:
         self._verb = verb
@@ -40,13 +43,15 @@ class Parameters:
         ]
         self._names = [parameter.name for parameter in parameters]
         self._types = [_type_of(verb, function, parameter) for parameter in parameters]
-        self._required = sum(map(_is_required, parameters))
-        self._takes_more = any(one.kind is Parameter.VAR_POSITIONAL for one in parameters)
+        self._required_count = sum(map(_is_required, parameters))
+        self._is_variadic = any(
+            parameter.kind is Parameter.VAR_POSITIONAL for parameter in parameters
+        )
         self.hints = tuple(map(_hint, parameters))
         self._usage = " ".join([verb, *self.hints])
 
     def bind(self, arguments: Sequence[object], keywords: Mapping[str, object]) -> tuple[str, ...]:
-        """The texts from which `convert` gets these Python arguments. Raises CommandError."""
+        """Encode Python arguments as texts that `convert` turns back. Raises CommandError."""
         texts = []
         for position, value in enumerate(self._by_position(arguments, keywords)):
             text = encode_value(value)
@@ -59,8 +64,8 @@ class Parameters:
     def convert(self, words: tuple[str, ...]) -> list[Any]:
         """The arguments for these words. Raises CommandError."""
         last = len(self._names) - 1
-        has_too_many = len(words) > len(self._names) and not self._takes_more
-        if has_too_many or len(words) < self._required:
+        has_too_many = len(words) > len(self._names) and not self._is_variadic
+        if has_too_many or len(words) < self._required_count:
             amount = "many" if has_too_many else "few"
             raise CommandError(f"{self._verb} got too {amount} arguments; write {self._usage}")
         return [self._argument(min(position, last), word) for position, word in enumerate(words)]
@@ -77,12 +82,12 @@ class Parameters:
                 )
         try:
             self._signature.bind_partial(*arguments, **keywords)  # names a misspelled keyword
-            bound = self._signature.bind(*arguments, **keywords)
+            bound_arguments = self._signature.bind(*arguments, **keywords)
         except TypeError as error:
             raise CommandError(f"{self._verb}: {error}; the command is {self._usage}") from None
-        bound.apply_defaults()
+        bound_arguments.apply_defaults()
         count = max((self._names.index(name) + 1 for name in keywords), default=len(arguments))
-        return bound.args[:count]
+        return bound_arguments.args[:count]
 
     def _argument(self, position: int, word: str) -> Any:
         try:
@@ -92,9 +97,9 @@ class Parameters:
 
     def _wrong_type(self, position: int, value: object) -> CommandError:
         kind = self._types[position]
-        wanted = _TYPE_NAMES.get(kind) or inspect.formatannotation(kind)
+        type_name = _TYPE_NAMES.get(kind) or inspect.formatannotation(kind)
         return CommandError(
-            f"{self._verb} needs {wanted} for {self._names[position]}, not {short_repr(value)}"
+            f"{self._verb} needs {type_name} for {self._names[position]}, not {short_repr(value)}"
         )
 
 
@@ -109,7 +114,7 @@ def _has_type(value: object, kind: Any) -> bool:
 
 
 def _convert(text: str, kind: Any) -> Any:
-    """The value of the text if it has this type, or else the typed word read as this type."""
+    """Convert an encoded argument to this type, or else parse it as a word that a user typed."""
     word = as_string(text)
     if kind is str or kind is int:
         return kind(word)
@@ -138,7 +143,8 @@ def _after_store(verb: str, function: Callable[..., Any]) -> list[Parameter]:
                 f"{verb} gets its arguments by position, so its keyword-only parameter "
                 f"{parameter.name} needs a default; or move it before the *"
             )
-    return [one for one in parameters[1:] if one.kind in (*_POSITIONAL, Parameter.VAR_POSITIONAL)]
+    fillable_kinds = (*_POSITIONAL, Parameter.VAR_POSITIONAL)
+    return [parameter for parameter in parameters[1:] if parameter.kind in fillable_kinds]
 
 
 def _type_of(verb: str, function: Callable[..., Any], parameter: Parameter) -> Any:

@@ -27,19 +27,21 @@ class PrintRecorder:
         self._emit = emit
 
     def call(self, function: Callable[..., Result], *arguments: Any) -> Result:
-        """Return `function(*arguments)`. Its lines are emitted even if it fails."""
+        """Return `function(*arguments)`, and emit the lines that it prints, even if it raises."""
         capture = Capture()
         try:
             return capture.call(function, *arguments)
         finally:
             if capture.printed and self._emit:
-                kind = ClientPrinted if is_client_name(self._address) else Printed
+                event_type = ClientPrinted if is_client_name(self._address) else Printed
                 for line in printed_lines(capture.printed):
-                    self._emit(kind(self._clock.now_ms, self._address, line))
+                    self._emit(event_type(self._clock.now_ms, self._address, line))
 
 
 def called_through(call: Callable[..., Any], rules: Rules) -> Rules:
-    """A table in which each custom rule is called as `call(rule, *arguments)`."""
-    custom = {name: getattr(rules, name) for name in rules.custom}
-    wrapped = {name: update_wrapper(partial(call, rule), rule) for name, rule in custom.items()}
-    return replace(rules, **wrapped) if wrapped else rules
+    """Return rules in which each custom rule is called as `call(rule, *arguments)`."""
+    custom_rules = {name: getattr(rules, name) for name in rules.custom}
+    wrapped_rules = {
+        name: update_wrapper(partial(call, rule), rule) for name, rule in custom_rules.items()
+    }
+    return replace(rules, **wrapped_rules) if wrapped_rules else rules

@@ -1,4 +1,4 @@
-"""Writes custom rules as Python: their names, the lines that import them, and their tables.
+"""Generates the Python code that names, imports and passes the custom rules of a scenario.
 
 A scenario may come from anybody, so rules of other packages are imported only if they are trusted.
 """
@@ -45,22 +45,22 @@ def resolve_rule(rule: CustomRule) -> Any:
     Raises ImportError, AttributeError and ValueError.
     """
     root, *members = rule.name.split(".")
-    found = getattr(import_module(rule.module), root)
+    target = getattr(import_module(rule.module), root)
     for member in members:
-        # a library may import a package when it is asked for it
-        found = getattr(found, member) if isinstance(found, type) else None
-    return found
+        # Look up members only on classes: on a module, getattr may import another package.
+        target = getattr(target, member) if isinstance(target, type) else None
+    return target
 
 
-def is_definition_of(rule: CustomRule, found: object) -> bool:
-    """Whether `found` was defined under the rule's name, rather than imported there."""
-    module = getattr(found, "__module__", None)
-    name = getattr(found, "__qualname__", None)
-    return callable(found) and module == rule.module and name == rule.name
+def is_definition_of(rule: CustomRule, target: object) -> bool:
+    """Whether `target` was defined under the rule's name, rather than imported there."""
+    module = getattr(target, "__module__", None)
+    name = getattr(target, "__qualname__", None)
+    return callable(target) and module == rule.module and name == rule.name
 
 
 def is_written_as_rule(rule: CustomRule, function: Callable[..., Any]) -> bool:
-    """Whether this function or class can take the place that `rule` names.
+    """Whether this function or class can serve as the rule that `rule` names.
 
     A class must be a Server, and a function's first parameter must have the same type as in Raft's
     own rule. This keeps a file from naming other functions, which may fork or end the process.
@@ -83,8 +83,8 @@ def _is_defined_in_package(rule: CustomRule) -> bool:
     if not rule.is_builtin:
         return False
     try:
-        found = resolve_rule(rule)
-        return is_definition_of(rule, found) and is_written_as_rule(rule, found)
+        target = resolve_rule(rule)
+        return is_definition_of(rule, target) and is_written_as_rule(rule, target)
     except (ImportError, AttributeError, ValueError):
         return False
 
@@ -94,7 +94,7 @@ class RuleNames:
 
     An imported rule keeps its name. Any other is named after the rule that it replaces.
 
-    trusted: import rules even if they are not part of this package. No two rules get the same name.
+    No two rules get the same name. With `trusted`, even rules outside raftcore are imported.
     """
 
     def __init__(
@@ -103,7 +103,7 @@ class RuleNames:
         self._trusted = trusted
         self._programs = programs or {}
         self.reference = reference
-        self._meaning = dict.fromkeys(USED_NAMES, "")
+        self._owner_of = dict.fromkeys(USED_NAMES, "")
         """The function for which each name is reserved; "" for the code's own names."""
 
     def is_imported(self, rule: CustomRule) -> bool:
@@ -123,11 +123,13 @@ class RuleNames:
             root = rule.name.partition(".")[0]
             alias = name.partition(".")[0]
             return f"from {rule.module} import {root}" + (f" as {alias}" if alias != root else "")
-        what = "The node" if rule.rule == NODE else f"The rule {rule.rule}"
+        subject = "The node" if rule.rule == NODE else f"The rule {rule.rule}"
         if rule.has_valid_name:
-            return f"# {what} was {rule.display_name}. If you trust it, import it as {name} first."
+            return (
+                f"# {subject} was {rule.display_name}. If you trust it, import it as {name} first."
+            )
         return (
-            f"# {what} was {rule.display_name}, which cannot be imported: define it as {name} "
+            f"# {subject} was {rule.display_name}, which cannot be imported: define it as {name} "
             "first."
         )
 
@@ -153,7 +155,7 @@ class RuleNames:
         return f"# Define {self.of_function(function)} first. It was {function.display_name}."
 
     def of_program(self, name: str) -> str:
-        """The name of a client program. As for a command, only a trusted one keeps its own."""
+        """The name of a client program. Only a trusted program keeps its original name."""
         keeps_name = self._trusted and is_dotted_name(name)
         safe_name = f"my_{name}" if name.isidentifier() else "my_program"
         return self._reserve(name if keeps_name else safe_name, f"the program {name}")
@@ -167,23 +169,22 @@ class RuleNames:
         root, dot, _ = source.name.partition(".")
         if dot:
             return f"{self.definition(source)}\n{variable} = {self.of(source)}"
-        return f"from {source.module} import {root}" + (
-            f" as {variable}" if variable != root else ""
-        )
+        alias_clause = f" as {variable}" if variable != root else ""
+        return f"from {source.module} import {root}{alias_clause}"
 
-    def _reserve(self, name: str, meaning: str) -> str:
-        """Take the first of "name", "name_2", "name_3" … that means nothing else."""
-        unique = name
+    def _reserve(self, name: str, owner: str) -> str:
+        """Reserve the first of "name", "name_2", "name_3" … that has no other owner."""
+        unique_name = name
         number = 1
-        while unique in self._meaning and self._meaning[unique] != meaning:
+        while unique_name in self._owner_of and self._owner_of[unique_name] != owner:
             number += 1
-            unique = f"{name}_{number}"
-        self._meaning[unique] = meaning
-        return unique
+            unique_name = f"{name}_{number}"
+        self._owner_of[unique_name] = owner
+        return unique_name
 
 
 def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
-    """The argument `rules`: one table, tables by server, or a Rulebook; "" for Raft's own rules."""
+    """Code for `rules=`: one table, tables by server, or a Rulebook; "" for Raft's own rules."""
     tables: dict[ServerId | None, list[CustomRule]] = {}
     parts: dict[str, str] = {}
     for rule in custom:
@@ -205,7 +206,7 @@ def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
 
 
 def node_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
-    """The argument `node`; "" for the built-in Raft."""
+    """Code for the argument `node`; "" for the built-in Raft."""
     nodes = {rule.server: rule_names.of(rule) for rule in custom if rule.rule == NODE}
     if None in nodes:
         return nodes[None]
@@ -214,19 +215,26 @@ def node_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
 
 
 def commands_code(commands: Iterable[CustomCommand], rule_names: RuleNames) -> str:
-    """The argument `commands`: the functions of all servers, or functions by server."""
+    """Code for the argument `commands`: the functions of all servers, or functions by server."""
     by_server: dict[str, dict[str, str]] = {}
     for command in commands:
         functions = by_server.setdefault(command.source.server or "*", {})
         functions[command.name.lower()] = rule_names.of_function(command.source)
     if list(by_server) == ["*"]:
         return _functions_code(by_server["*"])
-    return _dict_code({server: _functions_code(one) for server, one in by_server.items()})
+    return _dict_code(
+        {
+            server: _functions_code(functions_by_name)
+            for server, functions_by_name in by_server.items()
+        }
+    )
 
 
 def invariants_code(invariants: Iterable[CustomRule], rule_names: RuleNames) -> str:
-    """The argument `invariants`."""
-    return _functions_code({one.rule: rule_names.of_function(one) for one in invariants})
+    """Code for the argument `invariants`."""
+    return _functions_code(
+        {invariant.rule: rule_names.of_function(invariant) for invariant in invariants}
+    )
 
 
 def _functions_code(functions: dict[str, str]) -> str:
@@ -241,5 +249,5 @@ def _dict_code(code_by_key: dict[str, str]) -> str:
 
 
 def table_code(rules: Iterable[CustomRule], rule_names: RuleNames) -> str:
-    """One table of rules: `Rules(…)`."""
+    """Code for one table of rules: `Rules(…)`."""
     return f"Rules({', '.join(f'{rule.rule}={rule_names.of(rule)}' for rule in rules)})"

@@ -1,4 +1,4 @@
-"""Which code each server of a cluster runs: Raft's own rules, custom rules, or another Raft.
+"""Says which code each server of a cluster runs: Raft's own rules, custom rules, or another Raft.
 
 A table is one `Rules` object, with a function for each rule. A rulebook assigns tables and nodes to
 servers, wraps custom rules in their checks, and converts them to and from the names in a scenario.
@@ -174,10 +174,10 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
                 "without a dictionary: node=MyRaft"
             )
 
-    def _require(self, field: str, is_valid: Callable[[object], bool], wanted: str) -> None:
+    def _require(self, field: str, is_valid: Callable[[object], bool], requirement: str) -> None:
         value = getattr(self, field)
         if not is_valid(value):
-            raise ConfigError(f"{field}={short_repr(value)} must be {wanted}")
+            raise ConfigError(f"{field}={short_repr(value)} must be {requirement}")
 
     def _gives_rules_to_a_node(self) -> bool:
         if self.node is None:
@@ -199,17 +199,17 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         workload: AnyPrograms = None,
     ) -> "Rulebook":
         """Combine these arguments of `Cluster` into a rulebook."""
-        given: dict[str, Any] = {}
+        overrides: dict[str, Any] = {}
         if node is not None:
-            given["node"] = node
+            overrides["node"] = node
         if commands is not None:
-            given["commands"] = commands_by_server(commands)
+            overrides["commands"] = commands_by_server(commands)
         if invariants is not None:
-            given["invariants"] = invariants_by_name(invariants)
+            overrides["invariants"] = invariants_by_name(invariants)
         if workload is not None:
-            given["programs"], _ = name_programs(workload, {})
-        if given:
-            return cls(**asdict(cls.of(rules)) | given)
+            overrides["programs"], _ = name_programs(workload, {})
+        if overrides:
+            return cls(**asdict(cls.of(rules)) | overrides)
         if rules is None:
             return CORRECT
         if isinstance(rules, Rulebook):
@@ -237,14 +237,14 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         everywhere = RAFT
         server_class = Server
         for name in names:
-            imported = import_rule(name)
+            function = import_rule(name)
             if name.rule == SERVER_CLASS:
-                server_class = imported
+                server_class = function
             elif name.server is None:
-                everywhere = replace(everywhere, **{name.rule: imported})
+                everywhere = replace(everywhere, **{name.rule: function})
             else:
                 table = by_server.get(name.server, RAFT)
-                by_server[name.server] = replace(table, **{name.rule: imported})
+                by_server[name.server] = replace(table, **{name.rule: function})
         return cls(by_server=by_server, everywhere=everywhere, server=server_class)
 
     # ---- other Rafts
@@ -267,7 +267,7 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         return known_of_node(self.is_opaque) if self.nodes else Facts.ALL
 
     def node_diagnosis(self) -> NodeDiagnosis | None:
-        """What explains the failures of runs with these nodes; None without nodes."""
+        """The object that explains failed runs with these nodes; None without nodes."""
         node = next(iter(self.nodes.values()), None)
         return None if node is None else plugin_of(node).diagnosis()
 
@@ -290,7 +290,7 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         )
         return plugin_of(node).adapter_factory(options, emit)
 
-    def fitted(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
+    def supported_config(self, config: Config, snapshot_bytes: int = MAX_COUNT) -> Config:
         """Return the Config without the features that another Raft may not support.
 
         A node accepts a snapshot only in one piece, of at most `snapshot_bytes`. It may vote while
@@ -307,15 +307,15 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     def of_server(self, name: ServerId) -> Rules:
         """The table of this server, in which custom rules are validated and have a timeout."""
-        return self._supervised(self.by_server.get(name, self.everywhere))
+        return self._with_supervision(self.by_server.get(name, self.everywhere))
 
     def supervised_reference(self) -> Rules | None:
         """The reference rules, with the same validation and timeout, and without any output."""
         if self.reference is None:
             return None
-        return called_through(call_unattended, self._supervised(self.reference))
+        return called_through(call_unattended, self._with_supervision(self.reference))
 
-    def _supervised(self, rules: Rules) -> Rules:
+    def _with_supervision(self, rules: Rules) -> Rules:
         return with_timeout(with_timer_check(guarded(rules)), self.timeout_s)
 
     def with_server_limits(self, act: Callable[..., Any]) -> Callable[..., Any]:
@@ -323,9 +323,9 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         return act if self.server is Server else limited(act, self.timeout_s, self.server_title)
 
     def note_server_error(self, error: RaftLabError) -> None:
-        """Mark an error that was raised while servers ran, so that it is not taken for a refusal.
+        """Mark an error as having interrupted a step, if the server class is custom.
 
-        A custom server class may raise any of our errors.
+        Such a class may raise any RaftLabError, which StepGuard would take for a refused action.
         """
         if self.server is not Server:
             error.is_mid_step = True
@@ -360,7 +360,9 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             for server, verbs in self.commands.items()
             for verb, function in verbs.items()
         )
-        invariants = tuple(name_rule(None, name, one) for name, one in self.invariants.items())
+        invariants = tuple(
+            name_rule(None, name, invariant) for name, invariant in self.invariants.items()
+        )
         return Application(commands, invariants) if commands or invariants else UNSET
 
     def with_correct_raft(self) -> "Rulebook":
@@ -374,7 +376,9 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     def program_sources(self) -> dict[str, CustomRule]:
         """Where each client program is defined, so that generated code can import it."""
-        return {name: name_rule(None, "program", one) for name, one in self.programs.items()}
+        return {
+            name: name_rule(None, "program", program) for name, program in self.programs.items()
+        }
 
     def program_code(self) -> dict[str, Callable[..., Any]]:
         """The client programs, by their names in error messages."""
@@ -385,7 +389,9 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         code = self.program_code()
         for verbs in self.commands.values():
             code |= {f"the command {verb}": function for verb, function in verbs.items()}
-        return code | {f"the invariant {name}": one for name, one in self.invariants.items()}
+        return code | {
+            f"the invariant {name}": invariant for name, invariant in self.invariants.items()
+        }
 
     def reference_names(self) -> tuple[CustomRule, ...] | None:
         """The names of the custom rules among the reference rules, or None without a reference."""
@@ -461,25 +467,25 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         )
 
     def as_taken(self, actions: Iterable[Action]) -> tuple[Action, ...]:
-        """These actions, corrected for the functions that `SwapRules` really used.
+        """Return the actions, with each `SwapRules` corrected for the functions that it used.
 
-        If `functions` maps a name to a function with another name, it is marked as not importable.
-        Otherwise generated code would import the wrong function.
+        If `functions` maps a name to a function with another name, the rule is marked as not
+        importable. Otherwise generated code would import the wrong function.
         """
         if not self.functions:
             return tuple(actions)
-        taken: list[Action] = []
+        corrected_actions: list[Action] = []
         for action in actions:
             if type(action) is SwapRules:
-                names = tuple(self._as_used(name) for name in action.rules)
-                taken.append(replace(action, rules=names))
+                names = tuple(self._correct_importable(name) for name in action.rules)
+                corrected_actions.append(replace(action, rules=names))
             else:
-                taken.append(action)
-        return tuple(taken)
+                corrected_actions.append(action)
+        return tuple(corrected_actions)
 
-    def _as_used(self, name: CustomRule) -> CustomRule:
-        used = self.functions.get(name.function)
-        if used is None or name_rule(None, name.rule, used).function == name.function:
+    def _correct_importable(self, name: CustomRule) -> CustomRule:
+        function = self.functions.get(name.function)
+        if function is None or name_rule(None, name.rule, function).function == name.function:
             return name
         return replace(name, importable=False)
 

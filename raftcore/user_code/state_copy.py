@@ -1,8 +1,7 @@
 """Copies a server's state, so that a rule can be tried without changing the run.
 
 The copy shares the entries of a long log until it writes some, so its cost does not grow with the
-log. It copies what a leader knows of each follower, pending reads, and a snapshot as far as it has
-been received.
+log. The followers' progress, pending reads and a partly received snapshot are copied in full.
 """
 
 from collections.abc import Iterable
@@ -35,49 +34,49 @@ class EntriesView:
     ([1, 1, 3, 4], 3, 4)
     """
 
-    __slots__ = ("_own", "_shared", "_shared_count")
+    __slots__ = ("_own_entries", "_shared_count", "_shared_entries")
 
     def __init__(self, shared: list[Entry]) -> None:
-        self._shared = shared
+        self._shared_entries = shared
         self._shared_count = len(shared)
-        """The log is this many entries of `_shared`, followed by `_own`."""
-        self._own: list[Entry] = []
+        """The log is this many entries of `_shared_entries`, followed by `_own_entries`."""
+        self._own_entries: list[Entry] = []
 
     def __len__(self) -> int:
-        return self._shared_count + len(self._own)
+        return self._shared_count + len(self._own_entries)
 
     @overload
-    def __getitem__(self, at: int) -> Entry: ...
+    def __getitem__(self, key: int) -> Entry: ...
     @overload
-    def __getitem__(self, at: slice) -> list[Entry]: ...
-    def __getitem__(self, at: int | slice) -> Entry | list[Entry]:
+    def __getitem__(self, key: slice) -> list[Entry]: ...
+    def __getitem__(self, key: int | slice) -> Entry | list[Entry]:
         count = self._shared_count
-        if isinstance(at, slice):
-            start, stop, _ = at.indices(len(self))
+        if isinstance(key, slice):
+            start, stop, _ = key.indices(len(self))
             return (
-                self._shared[start : min(stop, count)]
-                + self._own[max(start - count, 0) : max(stop - count, 0)]
+                self._shared_entries[start : min(stop, count)]
+                + self._own_entries[max(start - count, 0) : max(stop - count, 0)]
             )
-        at = at if at >= 0 else len(self) + at
-        return self._shared[at] if at < count else self._own[at - count]
+        key = key if key >= 0 else len(self) + key
+        return self._shared_entries[key] if key < count else self._own_entries[key - count]
 
-    def __delitem__(self, at: slice) -> None:
-        start, stop, _ = at.indices(len(self))
-        if stop < len(self):  # a compaction, which takes as long as the rest of the log in any case
-            self._shared = self[:start] + self[stop:]
-            self._shared_count = len(self._shared)
-            self._own = []
+    def __delitem__(self, key: slice) -> None:
+        start, stop, _ = key.indices(len(self))
+        if stop < len(self):  # a compaction; a list would copy the remaining entries too
+            self._shared_entries = self[:start] + self[stop:]
+            self._shared_count = len(self._shared_entries)
+            self._own_entries = []
         elif start < self._shared_count:
             self._shared_count = start
-            self._own = []
+            self._own_entries = []
         else:
-            del self._own[start - self._shared_count :]
+            del self._own_entries[start - self._shared_count :]
 
     def extend(self, entries: Iterable[Entry]) -> None:
-        self._own.extend(entries)
+        self._own_entries.extend(entries)
 
     def append(self, entry: Entry) -> None:
-        self._own.append(entry)
+        self._own_entries.append(entry)
 
 
 def copy_state(me: NodeState) -> NodeState:
@@ -97,13 +96,13 @@ def copy_state(me: NodeState) -> NodeState:
     for progress in state.progress.values():
         progress.in_flight = progress.in_flight.copy()
     if me.leader_state:
-        leading = copy(me.leader_state)
-        leading.answered = leading.answered.copy()
-        leading.sent = leading.sent.copy()
-        leading.early_reads = leading.early_reads.copy()
-        leading.reads = leading.reads.copy()
-        leading.change = copy(leading.change)
-        state.leader_state = leading
+        leader_state = copy(me.leader_state)
+        leader_state.answered = leader_state.answered.copy()
+        leader_state.sent = leader_state.sent.copy()
+        leader_state.early_reads = leader_state.early_reads.copy()
+        leader_state.reads = leader_state.reads.copy()
+        leader_state.change = copy(leader_state.change)
+        state.leader_state = leader_state
     if me.incoming_snapshot:
         state.incoming_snapshot = copy(me.incoming_snapshot)
         state.incoming_snapshot.data = bytearray(me.incoming_snapshot.data)
@@ -111,18 +110,18 @@ def copy_state(me: NodeState) -> NodeState:
 
 
 def _copy_log(log: Log) -> Log:
-    copied = _copy_fields(log, LogStore.__slots__)
+    log_copy = _copy_fields(log, LogStore.__slots__)
     if len(log.entries) <= LONG_LOG:
-        copied.entries = log.entries[:]
+        log_copy.entries = log.entries[:]
     else:
-        copied.entries = cast("list[Entry]", EntriesView(log.entries))
-    copied.configurations = log.configurations.copy()
-    copied.changed_from = 0
-    return copied
+        log_copy.entries = cast("list[Entry]", EntriesView(log.entries))
+    log_copy.configurations = log.configurations.copy()
+    log_copy.changed_from = 0
+    return log_copy
 
 
-def _copy_fields(thing: T, names: Iterable[str]) -> T:
-    copied: Any = object.__new__(type(thing))
+def _copy_fields(original: T, names: Iterable[str]) -> T:
+    duplicate: Any = object.__new__(type(original))
     for name in names:
-        setattr(copied, name, getattr(thing, name))
-    return cast("T", copied)
+        setattr(duplicate, name, getattr(original, name))
+    return cast("T", duplicate)

@@ -52,7 +52,7 @@ class InvalidWrite(NamedTuple):
 class StateWrites:
     """Remembers the state before a rule runs, to find and check what the rule writes.
 
-    Until `stop`, the log records separately the first index that this rule writes.
+    Until `stop` is called, `log.changed_from` reflects only this rule's writes.
     """
 
     def __init__(self, me: NodeState) -> None:
@@ -75,24 +75,26 @@ class StateWrites:
         if self._changed_from and log.entries is self._entries:  # otherwise the log was reset
             log.changed_from = min(self._written_from or self._changed_from, self._changed_from)
 
-    def first_invalid(self, me: NodeState, known: tuple[Entry, ...]) -> InvalidWrite | None:
+    def first_invalid(
+        self, me: NodeState, received_entries: tuple[Entry, ...]
+    ) -> InvalidWrite | None:
         """The first invalid write, or None.
 
-        known: entries received from another server, which are valid already.
+        `received_entries` came from another server, so they need not be checked again.
         """
-        for name, was, now in zip(
+        for name, old_value, new_value in zip(
             READ_ONLY_FIELDS, self._read_only, _read_only_values(me), strict=True
         ):
-            if was is not now:
-                flaw = f"wrote me.{name} = {safe_repr(now)}; rules must not write it"
+            if old_value is not new_value:
+                flaw = f"wrote me.{name} = {safe_repr(new_value)}; rules must not write it"
                 return InvalidWrite(flaw, name)
-        for name, was, now in zip(
+        for name, old_value, new_value in zip(
             _WRITABLE_FIELDS, self._writable, _writable_values(me), strict=True
         ):
-            may_have_changed = was is not now or name in _MUTABLE_FIELDS
+            may_have_changed = old_value is not new_value or name in _MUTABLE_FIELDS
             if not may_have_changed:
                 continue
-            if flaw := _flaw_of_field(me, name, was, now):
+            if flaw := _flaw_of_field(me, name, old_value, new_value):
                 return InvalidWrite(flaw, name)
         if me.deadline_ms != self._deadline_ms and me.deadline_ms < me.now_ms:
             flaw = (
@@ -102,27 +104,27 @@ class StateWrites:
             return InvalidWrite(flaw, "deadline_ms")
         if type(me.log.entries) not in (list, type(self._entries)):
             return InvalidWrite(LOG_ADVICE, "log")
-        flaw = _flaw_of_log(me, self._written_from, known)
+        flaw = _flaw_of_log(me, self._written_from, received_entries)
         return InvalidWrite(flaw, "log") if flaw else None
 
 
-def _flaw_of_field(me: NodeState, name: str, was: Any, now: Any) -> str:
-    kind = FIELD_TYPES.get(name) or type(was)
-    if isinstance(now, LeaderState):  # a custom rule may use a subclass
-        kind = type(now)
-    mismatch = type_check(kind)(now)
-    if name == "progress" and type(now) is dict:
-        for follower, progress in now.items():
+def _flaw_of_field(me: NodeState, name: str, old_value: Any, new_value: Any) -> str:
+    kind = FIELD_TYPES.get(name) or type(old_value)
+    if isinstance(new_value, LeaderState):  # a custom rule may use a subclass
+        kind = type(new_value)
+    mismatch = type_check(kind)(new_value)
+    if name == "progress" and type(new_value) is dict:
+        for follower, progress in new_value.items():
             if problem := _flaw_of_follower(progress, me.log.last_index):
                 return f"wrote into me.progress[{safe_repr(follower)}]: {problem}"
         return str(mismatch) if mismatch else ""
-    if not mismatch and isinstance(now, Snapshot):
-        return _flaw_of_snapshot(name, now, me.log.last_index)
+    if not mismatch and isinstance(new_value, Snapshot):
+        return _flaw_of_snapshot(name, new_value, me.log.last_index)
     if not mismatch:
         return ""
     if isinstance(mismatch, WrongField):
         return f"wrote into me.{name}: {mismatch}"
-    return f"wrote me.{name} = {safe_repr(now)}; {mismatch}"
+    return f"wrote me.{name} = {safe_repr(new_value)}; {mismatch}"
 
 
 def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
@@ -155,23 +157,28 @@ def _flaw_of_follower(progress: Any, last_index: Index) -> str:
         )
     if progress.next_index >= 1 and progress.match_index >= 0:
         return ""
-    found = f"its next_index is {progress.next_index} and its match_index {progress.match_index}"
-    return f"{found}; next_index must stay above match_index, even after a late refusal: use max"
+    indexes_text = (
+        f"its next_index is {progress.next_index} and its match_index {progress.match_index}"
+    )
+    return (
+        f"{indexes_text}; next_index must stay above match_index, "
+        "even after a late refusal: use max"
+    )
 
 
 _check_progress = type_check(Progress)
 
 
-def _flaw_of_log(me: NodeState, written_from: Index, known: tuple[Entry, ...]) -> str:
+def _flaw_of_log(me: NodeState, written_from: Index, received_entries: tuple[Entry, ...]) -> str:
     """What is wrong with the entries that were written, or with the log's own count of them."""
     log = me.log
     if log.base_index + len(log.entries) != log.last_index:
         return LOG_ADVICE
-    written = log.after(written_from - 1, log.last_index) if written_from else ()
-    if written and written == known[-len(written) :]:
+    written_entries = log.after(written_from - 1, log.last_index) if written_from else ()
+    if written_entries and written_entries == received_entries[-len(written_entries) :]:
         return ""
     check_entry = type_check(Entry)
-    for entry in written:
+    for entry in written_entries:
         if flaw := check_entry(entry):
             return f"wrote {safe_repr(entry)} into me.log; {flaw}"
     return ""

@@ -28,23 +28,26 @@ FAILURES = (
     DiskFullError,
     DiskReadError,
 )
-"""The errors of this project that come from the middle of a step."""
+"""The errors that interrupt a step. Other RaftLabErrors refuse an action and change nothing."""
 
 
 class StepGuard:
-    """`with step_guard:` encloses everything that changes the simulation.
+    """A context manager that encloses everything that changes the simulation.
 
-    Raises IncompleteStepError after an interrupted step.
+    After an interrupted step, entering it raises IncompleteStepError.
 
-    explain: returns the exception to raise for one that interrupts a step.
-    cause: the error that has interrupted a step; "" if none has.
+    Args:
+        explain: Takes an exception that interrupts a step, and returns the one to raise instead.
+
+    Attributes:
+        cause: The text of the error that has interrupted a step; "" if none has.
     """
 
     def __init__(self, clock: Clock, explain: Callable[[BaseException], BaseException]) -> None:
         self._clock = clock
         self._explain = explain
         self._state: Literal["idle", "in step", "closed"] = "idle"
-        """After any error but a refusal, the step never ends and this stays "in step"."""
+        """This stays "in step" for good after any error other than a refused action."""
         self.cause = ""
 
     def close(self) -> None:
@@ -86,7 +89,7 @@ class StepGuard:
 
 
 def is_refusal(error: BaseException) -> bool:
-    """Whether an error within a step refuses an action, which changes nothing."""
+    """Whether an error only means that an action was refused, so that nothing has changed."""
     if not isinstance(error, RaftLabError) or isinstance(error, FAILURES):
         return False
     return not error.is_mid_step

@@ -1,7 +1,8 @@
 """Reports custom rules that leave an invalid state behind, or never let simulated time pass.
 
 A call is one callback of the simulated clock, such as a delivery or a timer. The limits below apply
-only to runs with custom code. Some grow with the run's causes of traffic: its actions and links.
+only to runs with custom code. Some grow with the number of "causes": the run's actions and links,
+each of which can cause legitimate traffic.
 """
 
 from collections.abc import Callable, Collection, Mapping
@@ -22,17 +23,19 @@ MAX_PER_INSTANT = 100_000
 """The limit on calls at one simulated time, without an action between them."""
 
 MAX_PER_INTERVAL = 500_000
+"""The basic limit on calls within one heartbeat interval."""
 PER_INTERVAL_AND_CAUSE = 100
-"""The limit on calls within one heartbeat interval, and what each cause adds to it."""
+"""The additional calls per heartbeat interval that each cause allows."""
 
 MAX_SCHEDULED = 200_000
 """The limit on messages in flight and timers together."""
 
 SCHEDULED_AT_FIRST = 20_000
+"""The limit on messages in flight and timers in a run without causes."""
 SCHEDULED_PER_CAUSE = 20
-"""The lower limit on these in a small run, and what each cause adds to it.
+"""The additional messages and timers that each cause allows, up to MAX_SCHEDULED.
 
-It takes a minute to reach MAX_SCHEDULED, and correct rules need that many only with many causes.
+Small runs get a lower limit because a runaway rule takes a minute to reach MAX_SCHEDULED.
 """
 
 PER_CATCH_UP_MESSAGE = 10
@@ -43,7 +46,7 @@ Without delays, it receives all of them in one instant.
 
 
 def needs_blame(error: BaseException) -> bool:
-    """Whether custom code must have caused this exception, which does not yet say so."""
+    """Whether an exception comes from custom code, but does not name that code yet."""
     if isinstance(error, RuleError | KeyboardInterrupt | SystemExit | RuleTimeout):
         return False
     return not is_refusal(error)
@@ -53,7 +56,7 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     """The error for an exception that a server class raised, or that an invalid state caused.
 
     It names the line of a custom server class if the exception came through one, and otherwise
-    where the rules are defined. rules: the custom ones, by title.
+    where the rules are defined. `rules` has the custom rules by title.
     """
     assert error.__traceback__
     frame = user_frame(error.__traceback__)
@@ -62,14 +65,14 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     server_class = next((title for title, rule in rules.items() if isinstance(rule, type)), None)
     if server_class and is_user_code(code.co_filename) and frame.tb_next is None:
         return raised_error(server_class, error)
-    where = line_of(code.co_filename, frame.tb_lineno)
+    place = line_of(code.co_filename, frame.tb_lineno)
     if not is_user_code(code.co_filename):
         places = " and ".join(filter(None, map(definition_place, rules.values())))
         if places:
-            where = f"defined in {places}"
+            place = f"defined in {places}"
     failure = RuleError(
         f"{' and '.join(rules)} left an invalid state behind: {kind}: "
-        f"{safe_repr(error, show=str)} ({where})"
+        f"{safe_repr(error, show=str)} ({place})"
     )
     failure.finding = f"{kind} in {code.co_name}"
     failure.raised = kind
@@ -95,8 +98,9 @@ class _CallCounter:
 class RuleSupervisor:
     """Reports mistakes in custom rules as a RuleError.
 
-    rules: all custom rules of the run, by title; more may be added. catch_up_messages: the most
-    that followers could need now.
+    Args:
+        rules: All custom rules of the run, by title. The caller may add more later.
+        catch_up_messages: Returns how many messages lagging followers could need at most.
     """
 
     def __init__(
@@ -118,35 +122,44 @@ class RuleSupervisor:
     def check_runaway(
         self, now_ms: float, pending: int, limit: int, causes: int, heartbeat_ms: float
     ) -> None:
-        """Check after up to `limit` calls of the clock that time still passes. Raises RuleError.
+        """Raise RuleError if custom rules keep simulated time from advancing.
 
-        pending: messages in flight and timers. causes: the run's actions and links. Slow links may
-        hold any number of heartbeats and retries of correct rules, but these arrive at the pace of
-        the timers. In a storm, more arrive within one heartbeat interval than the causes allow.
+        Many pending messages alone prove nothing: slow links may hold any number of heartbeats and
+        retries. But those arrive at the pace of the timers, whereas a runaway rule also causes more
+        calls within one heartbeat interval than the causes allow.
+
+        Args:
+            now_ms: The simulated time.
+            pending: The number of messages in flight and timers.
+            limit: The maximum number of calls that the clock has made since the last check.
+            causes: The number of the run's actions and links.
+            heartbeat_ms: The length of a heartbeat interval.
         """
         if not self._rules:
             return
-        # without delays, any number of commands fit into one instant
-        in_instant = self._in_instant.add((now_ms, causes), limit)
-        in_interval = self._in_interval.add(now_ms // heartbeat_ms, limit)
-        if self._exceeds(in_instant, MAX_PER_INSTANT):
+        # Without delays, any number of commands fit into one instant, so each new action restarts
+        # the count.
+        instant_calls = self._in_instant.add((now_ms, causes), limit)
+        interval_calls = self._in_interval.add(now_ms // heartbeat_ms, limit)
+        if self._exceeds(instant_calls, MAX_PER_INSTANT):
             raise self._runaway_error(
                 f"{MAX_PER_INSTANT:,} things happened at the same time, and time has stopped "
                 "advancing"
             )
-        most = MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes
-        if self._exceeds(in_interval, most):
+        max_calls = MAX_PER_INTERVAL + PER_INTERVAL_AND_CAUSE * causes
+        if self._exceeds(interval_calls, max_calls):
             raise self._runaway_error(
-                f"{most:,} things happened within one heartbeat interval, and time is barely "
+                f"{max_calls:,} things happened within one heartbeat interval, and time is barely "
                 "advancing"
             )
-        most = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
-        if pending > most and in_interval > min(most, PER_INTERVAL_AND_CAUSE * causes):
-            raise self._runaway_error(f"{most:,} messages and timers are pending")
+        max_pending = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
+        is_storm = interval_calls > min(max_pending, PER_INTERVAL_AND_CAUSE * causes)
+        if pending > max_pending and is_storm:
+            raise self._runaway_error(f"{max_pending:,} messages and timers are pending")
 
-    def _exceeds(self, calls: int, most: int) -> bool:
-        """Whether `calls` exceeds `most` plus catch-up traffic, which is slow to count."""
-        return calls > most and calls > most + PER_CATCH_UP_MESSAGE * self._catch_up_messages()
+    def _exceeds(self, calls: int, limit: int) -> bool:
+        """Whether `calls` exceeds `limit` plus the catch-up traffic, which is slow to count."""
+        return calls > limit and calls > limit + PER_CATCH_UP_MESSAGE * self._catch_up_messages()
 
     def _runaway_error(self, fact: str) -> RuleError:
         failure = RuleError(runaway_sentence(self._rules, fact))
@@ -156,8 +169,8 @@ class RuleSupervisor:
 
 def runaway_sentence(rules: Collection[str], fact: str) -> str:
     """An error message that blames these rules for an endless run, citing `fact`."""
-    cause = "cause" if len(rules) > 1 else "causes"
+    verb = "cause" if len(rules) > 1 else "causes"
     return (
-        f"{' and '.join(rules)} {cause} an endless run: {fact}; send each message once, "
+        f"{' and '.join(rules)} {verb} an endless run: {fact}; send each message once, "
         "and set deadlines in the future"
     )

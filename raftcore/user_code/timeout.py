@@ -2,7 +2,8 @@
 
 A watchdog thread measures each call. After the timeout it raises RuleTimeout in the calling thread.
 Where Python has no threads (Pyodide), sys.monitoring does so in the loop itself, from 3.12 on.
-Code that sleeps or loops in C, swallows BaseException or fills the memory needs a kernel restart.
+Code that sleeps or loops in C, swallows BaseException or fills the memory can't be stopped this
+way; the user must restart the kernel.
 
 A timeout always ends the run, so no trace depends on the speed of the machine.
 """
@@ -65,14 +66,14 @@ class TimedCall:
         self.error: RuleError | None = None
         """Set once the call has timed out."""
         self._began_s: float | None = None
-        """The processor time when the count began, or None until the watchdog next looks."""
+        """The processor time when measuring began; None until the watchdog's next tick."""
         self._waited_s = 0.0
-        """The real time since the count began."""
+        """The real time since measuring began."""
 
     def advance(self, thread: int, passed_s: float) -> bool:
         """Add real time that has passed, and return whether the call must now be stopped.
 
-        If so, this sets `error`. The count then restarts, in case the rule catches RuleTimeout.
+        If so, this sets `error`. Measuring then restarts, in case the rule catches RuleTimeout.
         """
         if self._began_s is None:
             self._began_s = time.process_time()
@@ -84,7 +85,7 @@ class TimedCall:
         if used_s < self._timeout_s and self._waited_s < WAITING * self._timeout_s:
             return False
         self._began_s = None
-        innermost = sys._current_frames().get(thread)  # noqa: SLF001  it is documented
+        innermost = sys._current_frames().get(thread)  # noqa: SLF001  a documented API
         frames = [frame for frame, _ in walk_stack(innermost)] if innermost else []
         if any(frame.f_globals.get("__name__") in DEBUGGERS for frame in frames):
             return False  # the timeout starts again
@@ -138,7 +139,7 @@ class Watchdog:
                 del self._calls[get_ident()]
 
     def _tick(self) -> float:
-        """Real seconds since the last tick, without those in which this process was stopped."""
+        """Return the real seconds since the last tick, capped in case the process was suspended."""
         before_s = self._ticked_s
         self._ticked_s = time.monotonic()
         return min(self._ticked_s - before_s, 2 * TICK_S)
@@ -194,12 +195,13 @@ if hasattr(os, "register_at_fork"):
 
 
 def with_timeout(rules: Rules, timeout_s: float) -> Rules:
-    """A table in which the custom rules raise RuleError after the timeout."""
-    custom = {name: getattr(rules, name) for name in rules.custom}
-    timed = {
-        name: limited(rule, timeout_s, rule_title(name, rule)) for name, rule in custom.items()
+    """Return rules in which each custom rule raises RuleError after the timeout."""
+    custom_rules = {name: getattr(rules, name) for name in rules.custom}
+    timed_rules = {
+        name: limited(rule, timeout_s, rule_title(name, rule))
+        for name, rule in custom_rules.items()
     }
-    return replace(rules, **timed) if timed else rules
+    return replace(rules, **timed_rules) if timed_rules else rules
 
 
 def limited(rule: Callable[..., Any], timeout_s: float, title: str) -> Callable[..., Any]:
@@ -219,7 +221,7 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str) -> Callable[
             finally:
                 WATCHDOG.end(call)
         except BaseException as error:
-            WATCHDOG.end(call)  # a timeout or an interrupt may have broken off the first attempt
+            WATCHDOG.end(call)  # a timeout or an interrupt may have aborted the `end` above
             if isinstance(error, SystemExit):
                 failure = raised_error(title, error)
             elif not call.error:

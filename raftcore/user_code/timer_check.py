@@ -2,8 +2,8 @@
 
 The timer would run out again immediately, forever.
 
-This is not part of the guard: grading compares single calls, and there this mistake must not cost
-the points of other criteria.
+This check is separate from guard.py because grading also uses the guard, on single calls. There,
+this mistake must not cost a student the points for other criteria.
 """
 
 from collections.abc import Callable
@@ -22,15 +22,15 @@ TIMER_NOT_RESET = "Election timer not reset"
 
 def with_timer_check(rules: Rules) -> Rules:
     """Wrap the custom election rules to raise RuleError if they leave the timer expired."""
-    checked = {
-        name: _checked(name, rules)
+    checked_rules = {
+        name: _check_timer_after(name, rules)
         for name in rules.custom
         if name in ("start_election", "start_pre_vote")
     }
-    return replace(rules, **checked) if checked else rules
+    return replace(rules, **checked_rules) if checked_rules else rules
 
 
-def _checked(name: str, rules: Rules) -> Callable[[NodeState], None]:
+def _check_timer_after(name: str, rules: Rules) -> Callable[[NodeState], None]:
     rule = getattr(rules, name)
 
     @rule_wrapper

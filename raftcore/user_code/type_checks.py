@@ -19,7 +19,7 @@ from raftcore.vocabulary.config import MAX_COUNT
 
 
 class WrongValue(Struct, frozen=True):
-    """A value that is not what it must be. expected: a description, such as "an int"."""
+    """A value of the wrong type or range. `expected` describes a right one, such as "an int"."""
 
     expected: str
 
@@ -43,26 +43,26 @@ class Negative(Struct, frozen=True):
 
 
 class WrongField(Struct, frozen=True):
-    """A struct of the right type with an invalid field. shown: the field's value as text."""
+    """A struct of the right type with an invalid field."""
 
     name: str
-    shown: str
+    value_text: str
     mismatch: "Mismatch"
 
     def __str__(self) -> str:
         inner = self.mismatch
         clause = inner.demand if isinstance(inner, WrongValue | Negative) else inner
-        return f"its {self.name} is {self.shown}, and {clause}"
+        return f"its {self.name} is {self.value_text}, and {clause}"
 
 
 class WrongItem(Struct, frozen=True):
-    """A container of the right type with an invalid item. shown: the item as text."""
+    """A container of the right type with an invalid item."""
 
-    shown: str
+    value_text: str
     mismatch: "Mismatch"
 
     def __str__(self) -> str:
-        return f"the item {self.shown} is invalid: {self.mismatch}"
+        return f"the item {self.value_text} is invalid: {self.mismatch}"
 
 
 Mismatch: TypeAlias = WrongValue | Negative | WrongField | WrongItem
@@ -126,9 +126,9 @@ def _check_signed_int(value: Any) -> Mismatch | None:
 
 
 def _check_server_name(value: Any) -> Mismatch | None:
-    return (
-        None if value is None or is_server_name(value) else WrongValue("a server's name: S1, S2 …")
-    )
+    if value is None or is_server_name(value):
+        return None
+    return WrongValue("a server's name: S1, S2 …")
 
 
 def _check_client_name(value: Any) -> Mismatch | None:
@@ -146,9 +146,9 @@ def _check_str(value: str) -> Mismatch | None:
 
 _TYPE_CHECKS: dict[type, TypeCheck] = {int: _check_int, str: _check_str}
 
-_SERVERS = ("server", "leader", "candidate", "voter", "follower", "voted_for")
+_SERVER_FIELDS = ("server", "leader", "candidate", "voter", "follower", "voted_for")
 _FIELD_CHECKS: dict[str, TypeCheck] = {
-    **{name: _check_server_name for server in _SERVERS for name in (server, f"{server}_id")},
+    **{name: _check_server_name for server in _SERVER_FIELDS for name in (server, f"{server}_id")},
     "client_id": _check_client_name,
     "sequence_num": _check_signed_int,  # negative in requests for a session
 }
@@ -158,27 +158,28 @@ _FIELD_CHECKS: dict[str, TypeCheck] = {
 def _union_check(kind: Any) -> TypeCheck:
     options = get_args(kind)
     mismatch = _must_be(kind)
-    known = {option: type_check(option) for option in options if isinstance(option, type)}
-    if float in known:
-        known[int] = known[float]
-    others = [type_check(option) for option in options if not isinstance(option, type)]
+    checks_by_type = {option: type_check(option) for option in options if isinstance(option, type)}
+    if float in checks_by_type:
+        checks_by_type[int] = checks_by_type[float]
+    generic_checks = [type_check(option) for option in options if not isinstance(option, type)]
 
     def check(value: Any) -> Mismatch | None:
-        check_part = known.get(type(value))
+        check_part = checks_by_type.get(type(value))
         if check_part:
             return check_part(value)
-        return None if any(not other(value) for other in others) else mismatch
+        is_valid = any(not generic_check(value) for generic_check in generic_checks)
+        return None if is_valid else mismatch
 
     return check
 
 
 def _container_check(kind: Any, origin: type) -> TypeCheck:
-    """Check a container's type and items; of a list or deque, only the first and last."""
+    """Check a container's type and items. In a list or deque, check only the first and last."""
     parts = get_args(kind)
     mismatch = _must_be(kind)
     if origin is tuple and parts[-1] is not ...:
         return _tuple_check(kind)
-    check_part = type_check(parts[0] if origin is tuple else parts[-1])  # of a dict, its values
+    check_part = type_check(parts[0] if origin is tuple else parts[-1])  # for a dict, the values
     checked_items = _CHECKED_ITEMS.get(origin, iter)
 
     def check(value: Any) -> Mismatch | None:
@@ -207,8 +208,8 @@ def _tuple_check(kind: Any) -> TypeCheck:
     return check
 
 
-def _first_and_last(row: Any) -> Iterable[Any]:
-    return (row[0], row[-1]) if row else ()
+def _first_and_last(sequence: Any) -> Iterable[Any]:
+    return (sequence[0], sequence[-1]) if sequence else ()
 
 
 _CHECKED_ITEMS: dict[type, Callable[[Any], Iterable[Any]]] = {
@@ -225,7 +226,8 @@ def _struct_check(kind: type[Struct]) -> TypeCheck:
     def check(value: Any) -> Mismatch | None:
         if type(value) is not kind:
             return mismatch
-        if not part_checks:  # not earlier: a struct may contain its own type
+        # The checks are built on first use, since a struct may contain its own type.
+        if not part_checks:
             part_checks.extend(
                 (name, type_check(hint))
                 for name, hint in get_type_hints(kind).items()
@@ -238,8 +240,8 @@ def _struct_check(kind: type[Struct]) -> TypeCheck:
             )
         for name, check_part in part_checks:
             if flaw := check_part(getattr(value, name)):
-                shown = safe_repr(getattr(value, name))
-                return WrongField(name, shown, flaw)
+                value_text = safe_repr(getattr(value, name))
+                return WrongField(name, value_text, flaw)
         return None
 
     return check

@@ -259,7 +259,7 @@ def test_the_copy_of_a_state_shares_the_entries_of_a_long_log(
     monkeypatch.setattr(state_copy, "LONG_LOG", 1)
     copied = copy_state(me)
     # it stands in for the list
-    assert copied.log.entries._shared is me.log.entries  # type: ignore[attr-defined]
+    assert copied.log.entries._shared_entries is me.log.entries  # type: ignore[attr-defined]
     copied.log.replace_from(2, ())
     copied.log.compact(1)
     copied.votes.add("S9")

@@ -141,7 +141,7 @@ def test_interrupts_of_cells_beside_a_lab_that_plays_change_no_run():
 def test_a_lab_that_was_interrupted_while_it_read_new_events_reads_each_once(run: Cluster):
     def read(branch: Branch) -> object:
         report = branch.checker.report_at(len(run.trace), paused=False)
-        return report, branch.checker._history.first(99), branch.notable_events._found
+        return report, branch.checker._history.first(99), branch.notable_events._by_kind
 
     expected = read(Branch(1, run))
     for line in moments(lambda: read(Branch(1, run)), 30):

@@ -1,4 +1,4 @@
-"""The checks of a user's application, and from when on a run has exercised them."""
+"""Tracks which checks of a user's application a run has exercised, and since when."""
 
 from collections.abc import Sequence
 from math import inf
@@ -22,16 +22,16 @@ class ApplicationCheck(Struct, frozen=True):
 class ApplicationChecks:
     """Finds the first verdict of each invariant, and the first command that ran a second time."""
 
-    __slots__ = ("_first_positions", "_last_called", "_names", "_programs_position")
+    __slots__ = ("_first_positions", "_highest_called_index", "_names", "_programs_position")
 
     def __init__(self, scenario: Scenario) -> None:
         self._names = [invariant.rule for invariant in scenario.invariants]
         if scenario.commands:
             self._names.append(DeterministicCommands.name)
         self._first_positions: dict[str, int] = {}
-        self._last_called: Index = 0
+        self._highest_called_index: Index = 0
         self._programs_position: float = inf
-        """Where the first client program started."""
+        """The trace position at which the first client program started; infinity until then."""
 
     def absorb(self, events: Sequence[Event], first_position: int) -> None:
         """Read the next events of the trace."""
@@ -43,13 +43,13 @@ class ApplicationChecks:
             if type(event) is InvariantChecked:
                 self._first_positions.setdefault(event.name, position)
             elif type(event) is Called:
-                if event.index > self._last_called:
-                    self._last_called = event.index
+                if event.index > self._highest_called_index:
+                    self._highest_called_index = event.index
                 else:
                     self._first_positions.setdefault(DeterministicCommands.name, position)
 
     def at(self, position: int) -> tuple[ApplicationCheck, ...]:
-        """The checks after this many events."""
+        """The state of each check after the first `position` events."""
         checks = tuple(
             ApplicationCheck(name, self._first_positions.get(name, inf) < position)
             for name in self._names

@@ -36,10 +36,10 @@ class Branch:
 
     Attributes:
         number: Counted from 1.
-        run: It stays the same run, whichever its owner stands for.
-        owner: The user's cluster or recording, which stands for this run while it is selected.
+        run: The run itself. Unlike `owner`, it never switches to another run.
+        owner: The user's cluster or recording, which points at this run while it is selected.
         parent: The branch from which it was forked at `at_ms`, or None.
-        title: Its name until its first action.
+        title: The branch's name until its first action.
         inherited: How many actions the run already had when the branch began.
         seed: None for a run in real time.
         is_undo: Whether Undo created it.
@@ -74,10 +74,10 @@ class Branch:
         self._notable_events = NotableEvents(run.trace)
 
     def inherit(self, origin: Self) -> None:
-        """Take what `origin` has computed from the past that this new fork shares with it."""
-        shared = self.run.trace.inherited
-        self.checker.inherit(origin.checker, shared)
-        self._notable_events.inherit(origin._notable_events, shared)
+        """Reuse what `origin` has computed from the past that it shares with this new fork."""
+        shared_event_count = self.run.trace.inherited
+        self.checker.inherit(origin.checker, shared_event_count)
+        self._notable_events.inherit(origin._notable_events, shared_event_count)
 
     def read_past(self) -> None:
         """Do most of the work for the first frame, with progress in the cell if it takes long."""
@@ -126,9 +126,9 @@ class Branch:
         gesture = requests[position].gesture
         start = bisect_left(requests, gesture.at_ms, key=lambda request: request.requested_ms)
         positions = [
-            place for place in range(start, len(requests)) if requests[place].gesture is gesture
+            index for index in range(start, len(requests)) if requests[index].gesture is gesture
         ]
-        actions = [requests[place].action for place in positions if not requests[place].is_void]
+        actions = [requests[index].action for index in positions if not requests[index].is_void]
         settings = set(map(slider_setting, actions))
         is_slider = len(settings) == 1 and None not in settings
         text = action_text(actions[-1]) if is_slider else gesture.text or actions_text(actions)
@@ -153,7 +153,7 @@ class Branch:
 
     @property
     def ancestry(self) -> "tuple[Branch, ...]":
-        """The branch, its parent, and so on to the first."""
+        """The branch, its parent, and so on up to the root."""
         return (self, *self.parent.ancestry) if self.parent else (self,)
 
 
@@ -163,11 +163,11 @@ class Divergence:
     Each call compares only the events since the last one.
     """
 
-    def __init__(self, one: Branch, other: Branch) -> None:
-        self.branches = (one, other)
-        unshared = set(one.ancestry) ^ set(other.ancestry)
+    def __init__(self, first: Branch, second: Branch) -> None:
+        self.branches = (first, second)
+        unshared = set(first.ancestry) ^ set(second.ancestry)
         forked_ms = min((branch.at_ms for branch in unshared), default=0.0)
-        traces = (one.run.trace, other.run.trace)
+        traces = (first.run.trace, second.run.trace)
         self._cursors = [Cursor(trace, trace.position_before(forked_ms)) for trace in traces]
         self._difference: Difference | None = None
 
@@ -186,25 +186,25 @@ class Divergence:
 
 def event_at(run: Run, position: object) -> AnyEvent:
     """The event at this position of the trace. Raises ConfigError."""
-    place = as_int(position)
+    index = as_int(position)
     count = len(run.trace)
-    if place is None or not 0 <= place < count:
+    if index is None or not 0 <= index < count:
         raise ConfigError(
             f"there is no event {short_repr(position)} in this run; "
             f"its events are numbered from 0 to {count - 1:,}"
         )
-    return cast("AnyEvent", run.trace[place])
+    return cast("AnyEvent", run.trace[index])
 
 
 def moment_before(run: Run, at_ms: float) -> float:
     """The time of the last event before the one shown at `at_ms`; 0 at the beginning."""
-    happened = run.trace.position_at(at_ms)
-    latest_ms = run.trace[happened - 1].at_ms if happened else 0.0
-    before = run.trace.position_before(latest_ms)
-    return run.trace[before - 1].at_ms if before else 0.0
+    position = run.trace.position_at(at_ms)
+    latest_ms = run.trace[position - 1].at_ms if position else 0.0
+    previous_position = run.trace.position_before(latest_ms)
+    return run.trace[previous_position - 1].at_ms if previous_position else 0.0
 
 
 def moment_after(run: Run, at_ms: float) -> float:
     """The time of the next event after `at_ms`; the run's end if there is none."""
-    happened = run.trace.position_at(at_ms)
-    return min(run.trace[happened].at_ms, run.now_ms) if happened < len(run.trace) else run.now_ms
+    position = run.trace.position_at(at_ms)
+    return min(run.trace[position].at_ms, run.now_ms) if position < len(run.trace) else run.now_ms

@@ -1,4 +1,4 @@
-"""The commands that the browser sends: actions on a cluster, and what a lab offers besides.
+"""The commands that the browser sends: actions on a cluster, and controls of the player.
 
 `parse_command` validates them.
 
@@ -27,13 +27,13 @@ UiCommand: TypeAlias = Mapping[str, Any]
 
 
 class AddServer(Struct, frozen=True, tag=True):
-    """Create one more server. With `voter` it joins the cluster."""
+    """Create one more server. If `voter` is true, it also joins the cluster."""
 
     voter: bool
 
 
 class SetMembership(Struct, frozen=True, tag=True):
-    """Make these servers voters or learners, or remove them: one change of membership for all."""
+    """Make these servers voters or learners, or remove them, in a single membership change."""
 
     servers: tuple[ServerId, ...]
     become: Literal["voter", "learner", "outsider"]
@@ -85,7 +85,7 @@ class SetSpeed(Struct, frozen=True, tag=True):
 
 
 class StepBack(Struct, frozen=True, tag=True):
-    """Show the moment of the event before."""
+    """Show the moment of the previous event."""
 
 
 class StepForward(Struct, frozen=True, tag=True):
@@ -93,7 +93,7 @@ class StepForward(Struct, frozen=True, tag=True):
 
 
 class PreviousNotable(Struct, frozen=True, tag=True):
-    """Show the moment of the latest notable event before."""
+    """Show the moment of the previous notable event."""
 
 
 class NextNotable(Struct, frozen=True, tag=True):
@@ -237,26 +237,28 @@ PlayerCommand: TypeAlias = (
 ACTION_TYPES = tuple(kind.__name__ for kind in get_args(Action))
 
 
-def parse_command(data: UiCommand) -> ClusterCommand | PlayerCommand:
-    """The command in this data of the browser. Raises ControlError."""
+def parse_command(ui_command: UiCommand) -> ClusterCommand | PlayerCommand:
+    """Validate what the browser sent, and convert it to a command. Raises ControlError."""
     try:
-        return convert(_with_times(data), type=ClusterCommand | PlayerCommand)  # type: ignore[no-any-return]
+        return convert(_with_times(ui_command), type=ClusterCommand | PlayerCommand)  # type: ignore[no-any-return]
     except (ValidationError, UnicodeError) as error:  # JSON text may have half of a surrogate pair
         raise ControlError(
-            f"{short_repr(dict(data))} is not a command of the lab: {clip(str(error), 150)}"
+            f"{short_repr(dict(ui_command))} is not a command of the lab: {clip(str(error), 150)}"
         ) from None
 
 
-def _with_times(data: UiCommand) -> UiCommand:
+def _with_times(ui_command: UiCommand) -> UiCommand:
     """The command with an `at_ms` of 0 in each action that has none."""
-    if data.get("type") in ACTION_TYPES:
-        return {"at_ms": 0.0, **data}
-    actions = data.get("actions")
+    if ui_command.get("type") in ACTION_TYPES:
+        return {"at_ms": 0.0, **ui_command}
+    actions = ui_command.get("actions")
     if not isinstance(actions, list):
-        return data
+        return ui_command
     return {
-        **data,
-        "actions": [_with_times(one) if isinstance(one, dict) else one for one in actions],
+        **ui_command,
+        "actions": [
+            _with_times(action) if isinstance(action, dict) else action for action in actions
+        ],
     }
 
 
@@ -266,11 +268,11 @@ def free_client(view: ClusterView, preferred: ClientId) -> ClientId:
     return next(client for client in clients if client not in view.pending)
 
 
-def changed_membership(now: Configuration, command: SetMembership) -> ChangeMembership:
+def changed_membership(current: Configuration, command: SetMembership) -> ChangeMembership:
     """The membership change that gives these servers their new status and keeps the others."""
     servers = set(command.servers)
-    voters = set(now.voters) - servers
-    learners = set(now.learners) - servers
+    voters = set(current.voters) - servers
+    learners = set(current.learners) - servers
     if command.become == "voter":
         voters |= servers
     elif command.become == "learner":
@@ -285,10 +287,10 @@ def describe_command(command: ClusterCommand) -> str:
             return "add a server" if command.voter else "create a server"
         case SetMembership():
             names = " and ".join(command.servers)
-            several = len(command.servers) > 1
+            is_plural = len(command.servers) > 1
             if command.become == "outsider":
                 return f"remove {names} from the cluster"
-            status = f"{command.become}s" if several else f"a {command.become}"
+            status = f"{command.become}s" if is_plural else f"a {command.become}"
             return f"make {names} {status}"
         case SubmitText():  # no client is named, because another sends it if this one is waiting
             return f"submit {clip(command.text, 60)}"

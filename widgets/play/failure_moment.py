@@ -11,7 +11,7 @@ from widgets.play.message_meaning import is_about_votes, is_reply
 def opening_ms(trace: Trace, failure: Diagnosis) -> float:
     """The moment that explains a failure.
 
-    This is the wrong step, if one is known. A stuck run looks healthy at its last progress, so it
+    This is the faulty step, if one is known. A stuck run looks healthy at its last progress, so it
     opens after the next attempt: an election, or an election timeout's worth of replication. But if
     a server has applied nothing since a snapshot, it opens at that snapshot.
     """
@@ -25,8 +25,9 @@ def opening_ms(trace: Trace, failure: Diagnosis) -> float:
     view = trace.view_at(violation.at_ms)
     shortest_ms, longest_ms = view.config.election_timeout_ms
     if violation.property == NO_LEADER or not view.leaders:
-        later = trace[trace.position_at(cause.at_ms) : trace.position_at(violation.at_ms)]
-        if end_ms := _end_of_election_ms(later, shortest_ms):
+        later_events = trace[trace.position_at(cause.at_ms) : trace.position_at(violation.at_ms)]
+        end_ms = _end_of_election_ms(later_events, shortest_ms)
+        if end_ms:
             return end_ms
     return min(cause.at_ms + longest_ms, violation.at_ms)
 

@@ -1,7 +1,7 @@
-"""Forks of a run.
+"""Creates forks of a run.
 
-A fork replays its run from a savepoint, which may be time 0. It does so in portions: meanwhile the
-lab continues, and a person can cancel it.
+A fork replays its run from a savepoint, which may be time 0. The replay is done in slices, so that
+the lab stays responsive and the user can cancel it.
 """
 
 import time
@@ -25,11 +25,10 @@ SLICE_MS = 100.0
 
 
 class PendingAction(Struct, frozen=True):
-    """An action on a run that can't take it at the moment shown.
+    """An action that the user requested in the past or on a recording.
 
-    It is taken in a fork, if the person agrees.
-
-    Raises ControlError for a live cluster, which has no forks.
+    It is taken in a fork, if the user agrees. Raises ControlError for a live cluster, which can't
+    be forked.
     """
 
     moment: RunMoment
@@ -44,11 +43,11 @@ class PendingAction(Struct, frozen=True):
     @property
     def fork_prompt(self) -> str:
         """The question that offers the user a fork."""
-        at = f"{self.moment.at_ms:,.0f} ms"
-        end = f"Fork here and {describe_command(self.command)} in the fork?"
+        time_text = f"{self.moment.at_ms:,.0f} ms"
+        question = f"Fork here and {describe_command(self.command)} in the fork?"
         if self.moment.branch.cluster is None:
-            return f"This is a recording at {at}. It can't change. {end}"
-        return f"You are viewing {at}. The past can't change. {end}"
+            return f"This is a recording at {time_text}. It can't change. {question}"
+        return f"You are viewing {time_text}. The past can't change. {question}"
 
 
 class ForkBuilder:
@@ -71,8 +70,8 @@ class ForkBuilder:
         self.at_ms = at_ms
         self.pending_action = pending_action
         self.undone = undone
-        left_out = undone.positions if undone else ()
-        self.cluster = origin.adapter.begin_fork(at_ms, left_out)
+        omitted_positions = undone.positions if undone else ()
+        self.cluster = origin.adapter.begin_fork(at_ms, omitted_positions)
 
     def complete(self) -> None:
         """Replay the past in one call, which shows its progress in the cell if it takes long."""
@@ -95,56 +94,56 @@ class ForkBuilder:
         )
 
 
-def undo_fork(shown: RunMoment) -> ForkBuilder:
-    """The fork of this run just before the latest gesture up to this moment, without it.
+def undo_fork(moment: RunMoment) -> ForkBuilder:
+    """Begin a fork that leaves out the latest gesture up to this moment.
 
-    Raises ControlError if nothing was done.
+    The fork starts just before that gesture. Raises ControlError if there is none.
     """
-    if shown.branch.run.scenario.live:
+    if moment.branch.run.scenario.live:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
-    requests = shown.branch.adapter.requested_actions
+    requests = moment.branch.adapter.requested_actions
     for position in reversed(range(len(requests))):
         request = requests[position]
         begins_gesture = request.requested_ms == request.gesture.at_ms
-        if begins_gesture and not request.is_void and request.requested_ms <= shown.at_ms:
-            gesture = shown.branch.gesture_at(position)
-            first_ms = min(requests[place].action.at_ms for place in gesture.positions)
+        if begins_gesture and not request.is_void and request.requested_ms <= moment.at_ms:
+            gesture = moment.branch.gesture_at(position)
+            first_ms = min(requests[index].action.at_ms for index in gesture.positions)
             # An action that is still scheduled is cancelled without going back in time.
-            return ForkBuilder(shown.branch, min(first_ms, shown.at_ms), undone=gesture)
+            return ForkBuilder(moment.branch, min(first_ms, moment.at_ms), undone=gesture)
     raise ControlError("nothing has been done in this run yet")
 
 
 class Forks:
-    """The fork that a lab is making, if any, and the action that waits for the person's answer.
+    """The fork that a lab is making, if any, and the action that the user must confirm.
 
-    Its owner does the locking.
+    The player that owns this object holds its lock when it changes the fork.
     """
 
     def __init__(self) -> None:
         self.pending: PendingAction | None = None
         self.builder: ForkBuilder | None = None
 
-    def begin(self, shown: RunMoment) -> None:
-        """Begin a fork where the pending action was wanted, otherwise at the moment shown.
+    def begin(self, moment: RunMoment) -> None:
+        """Begin a fork where the pending action was requested, otherwise at the moment shown.
 
-        ControlError while another one is being made.
+        Raises ControlError while another one is being made.
         """
         self.require_none()
         pending = self.pending
         if pending:
             self.builder = ForkBuilder(pending.moment.branch, pending.moment.at_ms, pending.command)
         else:
-            self.builder = ForkBuilder(shown.branch, shown.at_ms)
+            self.builder = ForkBuilder(moment.branch, moment.at_ms)
         self.pending = None
 
-    def begin_undo(self, shown: RunMoment) -> None:
+    def begin_undo(self, moment: RunMoment) -> None:
         """Begin the fork that takes back the latest gesture. Raises ControlError."""
         self.require_none()
-        self.builder = undo_fork(shown)
+        self.builder = undo_fork(moment)
         self.pending = None
 
     def forget_deleted(self, branches: list[Branch]) -> None:
-        """Forget the pending action unless its run is one of these."""
+        """Forget the pending action if its run is no longer among `branches`."""
         pending = self.pending
         if pending and pending.moment.branch not in branches:
             self.pending = None
@@ -163,16 +162,16 @@ class Forks:
         if builder is None:
             return
         try:
-            complete = builder.advance(FORK_SLICE_S)
+            is_complete = builder.advance(FORK_SLICE_S)
         except Exception:
             with lock:
                 self._finish(builder)
             raise
-        if not complete:
+        if not is_complete:
             return
         with lock:
             if self._finish(builder):
-                add(builder)  # with the lock, since nobody may delete its origin now
+                add(builder)  # the lock keeps its origin from being deleted meanwhile
 
     def _finish(self, builder: ForkBuilder) -> bool:
         """Forget this fork, which is complete or failed; False if it was cancelled before."""

@@ -8,9 +8,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.user_code.application import CommandSet
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.custom_rule import CustomCommand
-from raftcore.vocabulary.events import (
-    AnyEvent,
-)
+from raftcore.vocabulary.events import AnyEvent
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
 from widgets.play.speed import DEFAULT_SPEED
@@ -37,7 +35,7 @@ class BranchInfo(Struct, frozen=True):
 class ForkProgress(Struct, frozen=True):
     """A fork that is being made at `at_ms`.
 
-    done: the share of its past that has been executed, from 0 to 1.
+    `done` is the share of its past that has been replayed, from 0 to 1.
     """
 
     at_ms: float
@@ -51,7 +49,7 @@ class ForkProgress(Struct, frozen=True):
 
 
 class AnsweredQuestion(Struct, frozen=True):
-    """A person's question, and its answer at this moment."""
+    """The user's question, and its answer at this moment."""
 
     question: str
     answer: str
@@ -103,7 +101,7 @@ class LabState(Struct, frozen=True, kw_only=True):
 
         Code can advance the selected cluster alone, and the compared one is then behind.
         """
-        end_ms = round(next(one.end_ms for one in self.branches if one.number == run))
+        end_ms = round(next(branch.end_ms for branch in self.branches if branch.number == run))
         return end_ms if end_ms < round(self.shown_ms) else None
 
 
@@ -111,10 +109,10 @@ class Frame(Struct, frozen=True, kw_only=True):
     """A run at one moment, with the changes since the previous frame.
 
     Attributes:
-        number: Consecutive, but a view that is not watched misses some frames.
+        number: Counts the frames. A view that is not watched misses some frames.
         run: The run's number in the lab.
         seed: None for a run in real time.
-        command_set: Checks the arguments of `custom_commands`. A recording has none.
+        command_set: Checks the arguments of `custom_commands`. None for a recording.
         trace: Covers the whole run, as do `notable_events` and `end_ms`.
         past: Whether the moment is before the end of the run.
         can_continue: Whether the run can advance beyond its current end.
@@ -155,4 +153,4 @@ class Frame(Struct, frozen=True, kw_only=True):
 
     @property
     def run_name(self) -> str:
-        return next((one.name for one in self.lab.branches if one.number == self.run), "")
+        return next((branch.name for branch in self.lab.branches if branch.number == self.run), "")

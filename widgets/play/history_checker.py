@@ -1,7 +1,8 @@
 """Checks a growing history for linearizability, without searching all of it each time.
 
-The start of the last legal order is kept, and only the other operations are searched. If they can
-follow it, the history is linearizable. If not, that proves nothing, and all of it is searched.
+A prefix of the last legal order is kept, and only the remaining operations are searched. If they
+can follow the prefix, the history is linearizable. If they can't, that proves nothing, so the whole
+history is searched.
 """
 
 from collections.abc import Mapping, Sequence
@@ -18,10 +19,10 @@ from raftcore.checks.reference_kv import KeyState
 from raftcore.vocabulary.commands import Call, Set
 
 BUDGET = 100_000
-"""Steps of the linearizability checker for one history: about 50 ms."""
+"""The maximum number of checker steps for one history, which take about 50 ms."""
 
 RECENT_OPERATIONS = 200
-"""This many operations at the end of an order are searched again: new answers may reorder them."""
+"""How many operations at the end of an order are searched again. New answers may reorder them."""
 
 
 class _Prefix(Struct, frozen=True):
@@ -31,7 +32,7 @@ class _Prefix(Struct, frozen=True):
     store: Mapping[str, KeyState] = {}
     latest_call: float = -inf
 
-    def extended(self, operations: tuple[Operation, ...]) -> "_Prefix":
+    def followed_by(self, operations: tuple[Operation, ...]) -> "_Prefix":
         store = dict(self.store)
         latest_call = self.latest_call
         for operation in operations:
@@ -44,14 +45,17 @@ class _Prefix(Struct, frozen=True):
 
     def complete(self, history: Sequence[Operation]) -> LinearizabilityResult | None:
         """A legal order of the history that starts with this prefix; None if none is found."""
-        ordered = set(self.order)
+        prefix_operations = set(self.order)
         # An operation that has been answered since then is no longer equal to the ordered one.
-        if not ordered or ordered.difference(history):
+        if not prefix_operations or prefix_operations.difference(history):
             return None
-        rest = [operation for operation in history if operation not in ordered]
+        remaining_operations = [
+            operation for operation in history if operation not in prefix_operations
+        ]
 
+        # These writes stand in for the prefix: they give each key the value that it left.
         initial_writes = {}
-        for operation in rest:
+        for operation in remaining_operations:
             if operation.stale:
                 continue
             if isinstance(operation.command, Call) or operation.ended < self.latest_call:
@@ -61,7 +65,7 @@ class _Prefix(Struct, frozen=True):
             if value is not None:
                 initial_writes[key] = Operation(EARLIER_CLIENTS, Set(key, value), -inf, -inf, True)
 
-        result = check([*initial_writes.values(), *rest], BUDGET)
+        result = check([*initial_writes.values(), *remaining_operations], BUDGET)
         if result.verdict is not Verdict.LINEARIZABLE:
             return None
         order = self.order + result.longest_prefix[len(initial_writes) :]
@@ -77,7 +81,7 @@ class HistoryChecker:
         self._prefix = _Prefix()
 
     def inherit(self, parent: Self) -> None:
-        """Try the order that `parent` has found first."""
+        """Start from the prefix that `parent` has found."""
         self._prefix = parent._prefix
 
     def check(self, operations: tuple[Operation, ...]) -> LinearizabilityResult:
@@ -94,6 +98,6 @@ class HistoryChecker:
             prefix = _Prefix()
             result = check(operations, BUDGET)
         if result.verdict is Verdict.LINEARIZABLE and not result.by_log_order:
-            older = result.longest_prefix[len(prefix.order) : -RECENT_OPERATIONS]
-            self._prefix = prefix.extended(older)
+            settled_operations = result.longest_prefix[len(prefix.order) : -RECENT_OPERATIONS]
+            self._prefix = prefix.followed_by(settled_operations)
         return result

@@ -20,9 +20,10 @@ from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.play.story_steps import PARTS, Step, StoryProgress
 
 READING_MS_PER_LETTER = 80
-"""In real milliseconds: about half the speed of reading, since the reader also watches the ring."""
+"""Real milliseconds. This is half the usual reading speed, since the reader watches the ring too.
+"""
 LONGEST_WAIT_MS = 2_000
-"""Simulated time, for each step of the rehearsal."""
+"""The maximum simulated time that the rehearsal waits for each step."""
 KEY = "mykey"
 VALUE = "myvalue"
 WRITE = f"SET {KEY} {VALUE}"
@@ -33,9 +34,9 @@ WRITE_STEP = 2
 class Introduction:
     """Plays from step to step, at a speed that leaves time to read each caption."""
 
-    def __init__(self, head: Playhead, cluster: Cluster, steps: tuple[Step, ...]) -> None:
-        self._head = head
-        self._branch = head.main.branch
+    def __init__(self, playhead: Playhead, cluster: Cluster, steps: tuple[Step, ...]) -> None:
+        self._playhead = playhead
+        self._branch = playhead.main.branch
         self._cluster = cluster
         self._action_count = len(simulation_of(cluster).requested_actions)
         self.story = StoryProgress("Introduction", steps, "introduction")
@@ -49,43 +50,41 @@ class Introduction:
     def speed(self) -> float:
         """The playback speed for the current step."""
         step = self.story.step
-        following = self._next_step
-        if following is None:
+        next_step = self._next_step
+        if next_step is None:
             return DEFAULT_SPEED
         reading_ms = READING_MS_PER_LETTER * len(step.caption)
-        return clamp_speed((following.at_ms - step.at_ms) / reading_ms)
+        return clamp_speed((next_step.at_ms - step.at_ms) / reading_ms)
 
     @property
     def is_over(self) -> bool:
-        """Whether somebody has acted or shows something else, or the leader to crash is gone."""
-        head = self._head
-        following = self._next_step
-        if following is not None and self._cluster.now_ms > following.at_ms:  # a cell ran past it
+        """Whether the user has taken over, or the leader that they should crash no longer leads."""
+        playhead = self._playhead
+        next_step = self._next_step
+        if next_step is not None and self._cluster.now_ms > next_step.at_ms:  # a cell ran past it
             return True
-        return (
-            head.main.branch is not self._branch
-            or not head.accepts_actions(head.main)
-            or len(simulation_of(self._cluster).requested_actions) != self._action_count
-            or (
-                self._next_step is None and self._cluster.view.leader not in self.story.step.servers
-            )
-        )
+        if playhead.main.branch is not self._branch or not playhead.accepts_actions(playhead.main):
+            return True
+        if len(simulation_of(self._cluster).requested_actions) != self._action_count:
+            return True
+        is_last_step = self._next_step is None
+        return is_last_step and self._cluster.view.leader not in self.story.step.servers
 
     def advance(self, span_ms: float) -> None:
         """Let this simulated time pass, but no more than up to the next step."""
-        following = self._next_step
-        if following is None or self._cluster.now_ms + span_ms < following.at_ms:
-            self._head.advance(span_ms)
+        next_step = self._next_step
+        if next_step is None or self._cluster.now_ms + span_ms < next_step.at_ms:
+            self._playhead.advance(span_ms)
             return
-        with self._head.own_clocks() as is_owner:
+        with self._playhead.own_clocks() as is_owner:
             if is_owner and not self.is_over:  # a call may have just run past the step
-                self._reach(following)
+                self._reach(next_step)
 
-    def _reach(self, following: Step) -> None:
-        self._cluster.run_to(following.at_ms)
+    def _reach(self, next_step: Step) -> None:
+        self._cluster.run_to(next_step.at_ms)
         self.story = replace(self.story, index=self.story.index + 1)
         if self.story.index == WRITE_STEP:
-            self._branch.adapter.execute(_write(following.servers[0]))
+            self._branch.adapter.execute(_write_command(next_step.servers[0]))
             self._action_count = len(simulation_of(self._cluster).requested_actions)
 
 
@@ -97,15 +96,15 @@ def rehearse(cluster: Cluster) -> tuple[Step, ...]:
         return ()
 
 
-def _write(leader: str) -> SubmitText:
+def _write_command(leader: str) -> SubmitText:
     return SubmitText("C1", WRITE, through=leader)
 
 
 def _steps(cluster: Cluster) -> Iterator[Step]:
-    def wait_for(holds: Callable[[ServerView], object]) -> ServerView:
+    def wait_for(condition: Callable[[ServerView], object]) -> ServerView:
         for _ in range(LONGEST_WAIT_MS):
             for server in cluster.view.servers.values():
-                if holds(server):
+                if condition(server):
                     return server
             cluster.run_for(1)
         raise TimeoutError
@@ -118,10 +117,14 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
     yield step(f"{name}'s timer ran out first, so it asks the others to vote for it.", name)
     leader = wait_for(lambda server: server.role is Role.LEADER)
     name = leader.id
-    entries = leader.log.last_index
-    no_op = " It begins its log with an empty entry, the no-op." if entries else ""
-    yield step(f"A majority voted for {name}, so it leads.{no_op}", name, entry=entries or None)
-    ClusterAdapter(cluster).execute(_write(name))
+    entry_count = leader.log.last_index
+    no_op_sentence = " It begins its log with an empty entry, the no-op." if entry_count else ""
+    yield step(
+        f"A majority voted for {name}, so it leads.{no_op_sentence}",
+        name,
+        entry=entry_count or None,
+    )
+    ClusterAdapter(cluster).execute(_write_command(name))
     index = wait_for(_ends_with_the_write).log.last_index
     yield step(
         f"Client C1 sends {WRITE}. {name} adds it to its log as entry {index}, "
@@ -142,5 +145,7 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
 
 
 def _ends_with_the_write(server: ServerView) -> bool:
-    last = server.log.last_index
-    return any(entry.command == Set(KEY, VALUE) for entry in server.log.window(last, last))
+    last_index = server.log.last_index
+    return any(
+        entry.command == Set(KEY, VALUE) for entry in server.log.window(last_index, last_index)
+    )

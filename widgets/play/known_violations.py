@@ -6,7 +6,7 @@ from widgets.text.error_text import violation_text
 
 
 class KnownViolations:
-    """How many violations of one run, `branch`, are known."""
+    """Counts the violations of one run, `branch`, that the user has seen."""
 
     def __init__(self) -> None:
         self.branch: Branch | None = None
@@ -15,7 +15,7 @@ class KnownViolations:
     def accept(self, moment: RunMoment) -> str:
         """Mark the violations up to this moment as seen. Returns the first new one, or ""."""
         violations = moment.branch.checker.violations_at(moment.position)
-        new = violations[self._count :] if moment.branch is self.branch else ()
+        new_violations = violations[self._count :] if moment.branch is self.branch else ()
         self.branch = moment.branch
         self._count = len(violations)
-        return violation_text(new[0].violation) if new else ""
+        return violation_text(new_violations[0].violation) if new_violations else ""

@@ -1,4 +1,4 @@
-"""Checks liveness: soon after the last fault, servers must agree and clients have their answers."""
+"""Checks liveness: soon after the last fault, servers must agree and clients be answered."""
 
 from bisect import bisect_right
 from collections.abc import Sequence
@@ -25,12 +25,12 @@ from raftcore.vocabulary.events import (
 )
 
 MAX_VIEWS = 4 * PAST_SAMPLES
-"""Earlier views that are cached for the next frames."""
+"""The maximum number of earlier views that are cached for the next frames."""
 
 FAULTS = frozenset({Crashed, Halted, LinkChanged, Paused, Restarted, Resumed, TransferStarted})
-"""Events after which the time limits begin again.
+"""The events that restart the time limits.
 
-The trace of a live cluster has these, and no actions.
+Actions restart them too, but the trace of a live cluster has only these events.
 """
 
 
@@ -55,18 +55,20 @@ class LivenessChecker:
     def absorb(self, events: Sequence[Event]) -> None:
         for event in events:
             kind = type(event)
-            # Acted has an action
+            # mypy can't tell from `kind` that the event has an action.
             if (kind is Acted and type(event.action) is not Submit) or kind in FAULTS:  # type: ignore[attr-defined]
                 self._fault_times_ms.append(event.at_ms)
 
     def overdue_at(self, view: ClusterView) -> NotConverged | None:
         """What should have converged by the moment of this view and has not, or None."""
-        before = bisect_right(self._fault_times_ms, view.at_ms)
-        since_ms = self._fault_times_ms[before - 1] if before else 0.0
+        fault_count = bisect_right(self._fault_times_ms, view.at_ms)
+        since_ms = self._fault_times_ms[fault_count - 1] if fault_count else 0.0
         step_ms = convergence_limit_ms(view.config) / PAST_SAMPLES
-        return overdue(view, since_ms, view.config, partial(self._past, step_ms), self._view_at)
+        return overdue(
+            view, since_ms, view.config, partial(self._sampled_view, step_ms), self._view_at
+        )
 
-    def _past(self, step_ms: float, at_ms: float) -> ClusterView:
+    def _sampled_view(self, step_ms: float, at_ms: float) -> ClusterView:
         """The view at `at_ms`, rounded down to a multiple of `step_ms`."""
         return self._view_at(max(at_ms, 0.0) // step_ms * step_ms)
 

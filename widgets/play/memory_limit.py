@@ -48,13 +48,13 @@ class MemoryLimit:
         self._limit_mb = _configured_limit_mb()
 
     def take_warning(self) -> str:
-        """If the limit is reached, raise it and return the reason to pause. Otherwise ""."""
-        now_mb = used_mb()
-        if now_mb < self._limit_mb:
+        """If the limit is reached, increase it and return the reason to pause; otherwise ""."""
+        current_mb = used_mb()
+        if current_mb < self._limit_mb:
             return ""
-        self._limit_mb = now_mb * GROWTH
+        self._limit_mb = current_mb * GROWTH
         return (
-            f"Paused, because the kernel uses {now_mb:,.0f} MB of memory, and a run grows as it "
-            "plays. If the memory runs out, an unsaved run is lost. "
+            f"Paused, because the kernel uses {current_mb:,.0f} MB of memory, and a run grows as "
+            "it plays. If the memory runs out, an unsaved run is lost. "
             f"The next pause is at {self._limit_mb:,.0f} MB."
         )

@@ -1,7 +1,7 @@
-"""What a message means, whichever Raft has sent it.
+"""Classifies messages, whether they come from the built-in Raft or from another one.
 
-The built-in messages say it with their types. Of an opaque message, the lab knows only the label
-and the notes that its node's adapter has added.
+A built-in message is classified by its type. For an opaque message, the lab has only the label and
+the notes that its node's adapter has added.
 """
 
 from collections.abc import Hashable

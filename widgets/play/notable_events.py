@@ -39,7 +39,7 @@ NotableKind: TypeAlias = Literal[
     "membership",
     "violation",
 ]
-"""Of two kinds that an event has, the earlier one in this list counts."""
+"""If an event has two kinds, the one that comes first in this list is used."""
 
 KINDS: dict[type[Event], NotableKind] = {
     events.Invoked: "request",
@@ -92,7 +92,7 @@ class _InheritedEntries(Struct):
     """The highest index that any leader has committed. The inherited entries come after it."""
     no_op: Index = 0
     """The index of the leader's no-op, or 0 if it has none. The inherited entries precede it."""
-    copied: dict[ServerId, Index] = field(default_factory=dict)
+    confirmed_index: dict[ServerId, Index] = field(default_factory=dict)
     """For each follower, the last inherited entry that it has confirmed."""
 
     def __contains__(self, index: Index) -> bool:
@@ -100,9 +100,9 @@ class _InheritedEntries(Struct):
 
     def record_copy(self, follower: ServerId, match_index: Index) -> bool:
         """Record a matchIndex, and return whether it newly confirms an inherited entry."""
-        if match_index not in self or self.copied.get(follower) == match_index:
+        if match_index not in self or self.confirmed_index.get(follower) == match_index:
             return False
-        self.copied[follower] = match_index
+        self.confirmed_index[follower] = match_index
         return True
 
     def record_commit(self, index: Index) -> bool:
@@ -169,15 +169,15 @@ class _CatchUps(Struct):
         return False
 
     def _commits_on_arrival(self, commit: events.Committed) -> bool:
-        """Whether the follower has just got entries that were committed without it."""
-        appended = self.appended.get(commit.server)
-        if appended is None:
+        """Whether the follower has just received entries that were committed without it."""
+        append_event = self.appended.get(commit.server)
+        if append_event is None:
             return False
-        return appended.at_ms == commit.at_ms and appended.first_index <= commit.index
+        return append_event.at_ms == commit.at_ms and append_event.first_index <= commit.index
 
 
 class _Context(Struct):
-    """What earlier events decide about whether the next one is notable."""
+    """The state from earlier events that decides whether the next event is notable."""
 
     faults: FaultTracker
     leaderships: LeadershipTracker = field(default_factory=LeadershipTracker)
@@ -211,31 +211,31 @@ class NotableEvents(TraceReader[_Savepoint]):
 
     def __init__(self, trace: Trace) -> None:
         super().__init__(trace)
-        self._found: dict[NotableKind, list[NotableEvent]] = {
+        self._by_kind: dict[NotableKind, list[NotableEvent]] = {
             kind: [] for kind in get_args(NotableKind)
         }
         first = trace.view_after(0)
         self._context = _Context(FaultTracker(first.servers, first.config))
 
     def update(self, end: int, violations: Iterable[ViolationReport] = ()) -> None:
-        """Read the events up to this position. violations: all that are known."""
+        """Read the events up to position `end`. `violations` are all violations known so far."""
         self.read_to(end)
-        found = (
-            NotableEvent(violation.detected_at_position, violation.violation.at_ms, "violation")
-            for violation in violations
+        violation_events = (
+            NotableEvent(report.detected_at_position, report.violation.at_ms, "violation")
+            for report in violations
         )
-        self._found["violation"] = sorted(found, key=_position)
+        self._by_kind["violation"] = sorted(violation_events, key=_position)
 
     def _savepoint(self) -> _Savepoint:
         counts: dict[NotableKind, int] = {
-            kind: len(found) for kind, found in self._found.items() if kind != "violation"
+            kind: len(notables) for kind, notables in self._by_kind.items() if kind != "violation"
         }
         return _Savepoint(copy_state(self._context), counts)
 
     def _restore(self, parent: Self, savepoint: _Savepoint) -> None:
         self._context = copy_state(savepoint.context)
         for kind, count in savepoint.counts.items():
-            self._found[kind] = parent._found[kind][:count]
+            self._by_kind[kind] = parent._by_kind[kind][:count]
 
     def _absorb(self, batch: Sequence[Event]) -> None:
         context = self._context
@@ -256,7 +256,7 @@ class NotableEvents(TraceReader[_Savepoint]):
                 if catches_up and not kind:
                     kind = "catch-up"
             if kind:
-                self._found[kind].append(NotableEvent(position, event.at_ms, kind))
+                self._by_kind[kind].append(NotableEvent(position, event.at_ms, kind))
             if type(event) in FAULT_EVENTS and context.faults.absorb(event):
                 self._add_fault(event, position)
 
@@ -267,22 +267,23 @@ class NotableEvents(TraceReader[_Savepoint]):
             event.role is not Role.FOLLOWER or event.server in context.leaderships.current
         )
         if is_election:
-            self._found["election"].append(NotableEvent(position, event.at_ms, "election"))
+            self._by_kind["election"].append(NotableEvent(position, event.at_ms, "election"))
         if context.leaderships.absorb(event):
             context.inherited = _InheritedEntries(context.inherited.committed)
 
     def _add_fault(self, event: Event, position: int) -> None:
-        """Add the event that began a fault, or else the action that describes it as a whole.
+        """Add a fault, at the position of the action that caused it if there is one.
 
-        That action stays in the list of actions too, because savepoints need lists that only grow.
+        A crash or a halt keeps its own position. The action stays in the list of actions too,
+        because savepoints need lists that only grow.
         """
-        taken = self._found["action"]
+        notable_actions = self._by_kind["action"]
         is_stop = isinstance(event, events.Crashed | events.Halted)
-        if not is_stop and taken and taken[-1].at_ms == event.at_ms:
-            position = taken[-1].position
+        if not is_stop and notable_actions and notable_actions[-1].at_ms == event.at_ms:
+            position = notable_actions[-1].position
         fault = NotableEvent(position, event.at_ms, "fault")
-        if fault not in self._found["fault"][-1:]:
-            self._found["fault"].append(fault)
+        if fault not in self._by_kind["fault"][-1:]:
+            self._by_kind["fault"].append(fault)
 
     def _absorb_cluster_event(self, event: Event) -> NotableKind | None:
         """Track refusals, and return the event's kind if it is notable."""
@@ -290,10 +291,10 @@ class NotableEvents(TraceReader[_Savepoint]):
         match event:
             case events.VoteDenied(pre_vote=False):
                 return "refusal"
-            case events.AppendRefused(server=server, prev_log_index=prev) if (
-                context.refused.get(server) != prev
+            case events.AppendRefused(server=server, prev_log_index=prev_log_index) if (
+                context.refused.get(server) != prev_log_index
             ):
-                context.refused[server] = prev
+                context.refused[server] = prev_log_index
                 return "refusal"
             case events.ConfigurationChanged(server=server, index=index) if (
                 index and server in context.leaderships.current
@@ -329,7 +330,7 @@ class NotableEvents(TraceReader[_Savepoint]):
                 return "apply" if is_first_to_apply else None
         return None
 
-    def _add_reply(self, sent: events.MessageSent, reply: ClientReply, position: int) -> None:
+    def _add_reply(self, send_event: events.MessageSent, reply: ClientReply, position: int) -> None:
         """Add a refusal that names the leader, or the commit that an answer follows from.
 
         Replies about a session are not notable.
@@ -337,36 +338,36 @@ class NotableEvents(TraceReader[_Savepoint]):
         if reply.sequence_num <= 0:
             return
         if reply.reason is Reason.NOT_LEADER and reply.leader_id:
-            self._found["refusal"].append(NotableEvent(position, sent.at_ms, "refusal"))
+            self._by_kind["refusal"].append(NotableEvent(position, send_event.at_ms, "refusal"))
         context = self._context
-        commit = context.write.commit_that_caused(sent)
-        is_listed = commit in self._found["commit"][-1:]
+        commit = context.write.commit_that_caused(send_event)
+        is_listed = commit in self._by_kind["commit"][-1:]
         if commit and reply.is_answer and not is_listed:
-            self._found["commit"].append(commit)
+            self._by_kind["commit"].append(commit)
             context.write.answered_index = context.inherited.committed
 
     def before(self, position: int) -> NotableEvent | None:
         """The latest notable event before this position of the trace; None if there is none."""
         candidates = []
-        for found in self._found.values():
-            place = bisect_left(found, position, key=_position)
-            if place > 0:
-                candidates.append(found[place - 1])
+        for notables in self._by_kind.values():
+            index = bisect_left(notables, position, key=_position)
+            if index > 0:
+                candidates.append(notables[index - 1])
         return max(candidates, key=_position, default=None)
 
     def after(self, position: int) -> NotableEvent | None:
         """The first notable event at this position or later; None if there is none."""
         candidates = []
-        for found in self._found.values():
-            place = bisect_left(found, position, key=_position)
-            if place < len(found):
-                candidates.append(found[place])
+        for notables in self._by_kind.values():
+            index = bisect_left(notables, position, key=_position)
+            if index < len(notables):
+                candidates.append(notables[index])
         return min(candidates, key=_position, default=None)
 
     def all(self) -> Iterator[NotableEvent]:
         """All notable events, by kind."""
-        faults = {fault.position for fault in self._found["fault"]}
-        for event in chain.from_iterable(self._found.values()):
+        faults = {fault.position for fault in self._by_kind["fault"]}
+        for event in chain.from_iterable(self._by_kind.values()):
             if event.kind != "action" or event.position not in faults:
                 yield event
 
@@ -374,11 +375,11 @@ class NotableEvents(TraceReader[_Savepoint]):
         self, start_ms: float, end_ms: float, kind: NotableKind, most: int
     ) -> tuple[NotableEvent, ...]:
         """The events of this kind in a span of time, thinned out to at most `most`."""
-        found = self._found[kind]
-        first = bisect_left(found, start_ms, key=_time)
-        end = bisect_left(found, end_ms, key=_time)
-        places = thinned(range(first, end), most, lambda place: found[place].at_ms)
-        return tuple(found[place] for place in places)
+        notables = self._by_kind[kind]
+        first = bisect_left(notables, start_ms, key=_time)
+        end = bisect_left(notables, end_ms, key=_time)
+        indexes = thinned(range(first, end), most, lambda index: notables[index].at_ms)
+        return tuple(notables[index] for index in indexes)
 
 
 def _position(event: NotableEvent) -> int:

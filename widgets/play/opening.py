@@ -3,10 +3,10 @@
 from raftcore import Cluster
 
 LEAD_MS = 20.0
-"""Simulated time before the first election timeout.
+"""How long before the first election timeout the lab opens, in simulated time.
 
-An election takes up to 80 ms, so a leader appears within 2 s at the default speed, unless the
-vote is split.
+An election takes up to 80 ms, so a leader appears within 2 s at the default speed, unless the vote
+is split.
 """
 
 MAX_SKIP_MS = 60_000.0

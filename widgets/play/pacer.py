@@ -2,7 +2,7 @@
 
 It uses a thread, or an asyncio task where Python has no threads (Pyodide). The function does a
 short piece of work, and returns how many seconds may pass before the next call, or None to stop.
-No cell waits for these calls, so a user's code is unattended in them.
+No cell waits for these calls, so a user's code runs non-interactively in them (`unattended`).
 """
 
 import asyncio
@@ -20,7 +20,7 @@ Tick: TypeAlias = Callable[[bool], float | None]
 """A pacer's function. Its argument says whether `wake` was called since the previous tick."""
 
 LOCK_RELEASE_S = 0.0002
-"""Pause after each call: a lock that is taken again at once is never free for another thread."""
+"""The pause after each call, which gives other threads a chance to take the player's lock."""
 
 
 class Pacer(Protocol):
@@ -92,7 +92,7 @@ class AsyncioPacer:
             self._loop.call_soon_threadsafe(self._wakeup.set)
 
     def join(self) -> None:
-        """Return at once: in the thread of the event loop no call is under way."""
+        """Return at once, since no call can be in progress while the loop's thread is here."""
 
     async def _run(self) -> None:
         woken = False

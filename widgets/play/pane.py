@@ -16,11 +16,11 @@ from widgets.play.branch import Branch
 from widgets.play.frame import Frame, LabState
 
 MAX_EVENTS = 4_000
-"""The maximum per frame. A longer jump, or one back in time, is a discontinuity."""
+"""The most events in one frame. A longer jump, or one back in time, is a discontinuity."""
 
 
 class FrameObserver:
-    """Receives frames. `watched` is False once a person has closed its last view."""
+    """Receives frames. `watched` is False once the user has closed its last view."""
 
     @property
     def watched(self) -> bool:
@@ -79,7 +79,7 @@ def without_fates(view: ClusterView) -> ClusterView:
 class Pane:
     """Shows one run, at any moment, to its observers.
 
-    `branch` changes when a person selects another run.
+    `branch` changes when the user selects another run.
     """
 
     def __init__(self, branch: Branch) -> None:
@@ -89,11 +89,11 @@ class Pane:
         self._frame = Frame(view=branch.run.trace.view_after(0))
         self._latest_branch: Branch | None = None
         """The branch of the latest frame; None before the first frame."""
-        self._skipped: list[FrameObserver] = []
+        self._skipped_observers: list[FrameObserver] = []
         """The observers that did not get the latest frame, because no browser showed them."""
 
     def moment_at(self, at_ms: float | None) -> RunMoment:
-        """The state of the run at this time; at its end if it has not got that far, or for None."""
+        """The run at this time, or at its end if `at_ms` is None or later than that."""
         branch = self.branch
         end_ms = branch.adapter.end_ms
         shown_ms = end_ms if at_ms is None else min(at_ms, end_ms)
@@ -103,23 +103,27 @@ class Pane:
     @property
     def is_reopened(self) -> bool:
         """Whether an observer needs frames again, and has missed the latest."""
-        return any(observer.watched for observer in self._skipped)
+        return any(observer.watched for observer in self._skipped_observers)
 
     def publish(
         self, moment: RunMoment, lab: LabState, guard: Callable[[Callable[[], None]], None]
     ) -> None:
         """Send the next frame to all observers that need one.
 
-        `guard` calls each, and handles what it raises.
+        Each observer is called through `guard`, which handles its errors.
         """
         if moment.branch.cluster:
             simulation_of(moment.branch.cluster).expects_undo = True
-        watched = [observer for observer in self.observers if observer.watched]
+        watched_observers = [observer for observer in self.observers if observer.watched]
         self._frame = self._next_frame(
-            moment, lab, reopened=any(observer in self._skipped for observer in watched)
+            moment,
+            lab,
+            reopened=any(observer in self._skipped_observers for observer in watched_observers),
         )
-        self._skipped = [observer for observer in self.observers if observer not in watched]
-        for observer in watched:
+        self._skipped_observers = [
+            observer for observer in self.observers if observer not in watched_observers
+        ]
+        for observer in watched_observers:
             guard(partial(observer.show, self._frame))
 
     def prepare_undo(self) -> None:
@@ -129,10 +133,12 @@ class Pane:
 
     def detach(self, observer: FrameObserver) -> None:
         self.observers = [other for other in self.observers if other is not observer]
-        self._skipped = [other for other in self._skipped if other is not observer]
+        self._skipped_observers = [
+            other for other in self._skipped_observers if other is not observer
+        ]
 
     def end(self, reason: str, guard: Callable[[Callable[[], None]], None]) -> None:
-        """Tell all observers why no frame will follow, and forget them. `guard` calls each."""
+        """Tell each observer, through `guard`, why no frame will follow, and remove them all."""
         observers = self.observers
         self.observers = []
         for observer in observers:
@@ -150,27 +156,27 @@ class Pane:
         """Build the next frame, as a discontinuity if an observer missed some (`reopened`)."""
         branch = moment.branch
         position = moment.position
-        before = self._frame
-        jumped = (
+        previous = self._frame
+        has_jumped = (
             reopened
             or branch is not self._latest_branch
-            or not 0 <= position - before.position <= MAX_EVENTS
+            or not 0 <= position - previous.position <= MAX_EVENTS
         )
-        if jumped:
+        if has_jumped:
             events = latest_events(branch.run, position)
         else:
-            new_events = branch.run.trace[before.position : position]
+            new_events = branch.run.trace[previous.position : position]
             events = cast("tuple[AnyEvent, ...]", tuple(new_events))
         view = moment.view
-        moved_forward = branch is self._latest_branch and position >= before.position
+        has_moved_forward = branch is self._latest_branch and position >= previous.position
         paused_position = 0
-        if moved_forward:
-            stepped = before.is_paused_at_event
-            paused_position = before.position if stepped else before.paused_position
+        if has_moved_forward:
+            was_paused = previous.is_paused_at_event
+            paused_position = previous.position if was_paused else previous.paused_position
         self._latest_branch = branch
         return Frame(
             view=view,
-            number=before.number + 1,
+            number=previous.number + 1,
             lab=lab,
             run=branch.number,
             seed=branch.seed,
@@ -186,7 +192,7 @@ class Pane:
             events=events,
             position=position,
             paused_position=paused_position,
-            discontinuity=before.discontinuity + 1 if jumped else before.discontinuity,
+            discontinuity=previous.discontinuity + 1 if has_jumped else previous.discontinuity,
         )
 
 

@@ -9,7 +9,7 @@ Rules
     - Other players may show the same cluster, but only one plays it: the one that was started last.
       A pause stops them all. If one switches the cluster to another run, the others follow.
     - Commands and notebook cells act from any thread, between two slices. After `pause` has
-      returned, no slice runs. Every slice ends, since custom rules have a timeout.
+      returned, no slice runs. Custom rules time out, so every slice finishes.
 
 Locks, in the order in which they are taken
     1. LIFECYCLE_LOCK, one for the process, is held while a player, lab or view opens or closes.
@@ -17,13 +17,14 @@ Locks, in the order in which they are taken
        shown. No thread holds those of two playheads.
     3. The cluster's lock is taken by the cluster itself, while it advances, takes an action or is
        switched to another run.
-    A call that lets time pass owns the cluster's clock before all of these, since its condition may
-    use a lab. So a player never waits for the clock: it skips the slice (`Playhead.own_clocks`).
+    A call such as `run_until` takes the cluster's clock before any of these locks, because its
+    condition may use a lab. To avoid a deadlock, a player never waits for the clock, and skips the
+    slice instead (`Playhead.own_clocks`).
 
 Errors
     - If a command or a view fails, the error becomes the `notice`, and the lab continues.
     - A custom rule that a cell executes must not call a lab: it holds the cluster's lock already.
-    - A closed player ignores commands from the browser. Whatever needs its run raises ControlError.
+    - A closed player ignores commands from the browser. Using its run raises ControlError.
 """
 
 from _thread import RLock
@@ -131,14 +132,14 @@ class Player:
         self._memory_warning = ""
         """Why the memory limit has paused the lab, or "". It stays until `play` or `dismiss`."""
         self._open_question: OpenQuestion | None = None
-        self._submitted = 0
+        self._submission_count = 0
         """Counts the typed commands. When it changes, views scroll to their newest data."""
         self.clipboard = ClipboardText()
         self.challenge_of: Callable[[Scenario], str] = lambda _: ""
         """Returns the name of a scenario's challenge, or "", for the link that the user copies."""
 
         # Frames. The pacer comes last, because it calls `tick` at once.
-        self._last_sent: tuple[tuple[RunMoment, ...], LabState] | None = None
+        self._last_frame_inputs: tuple[tuple[RunMoment, ...], LabState] | None = None
         """The inputs of the latest frames. While they stay equal, no new frame is needed."""
         self._schedule = Schedule()
         self._pacer = start_pacer(self.tick)
@@ -167,8 +168,8 @@ class Player:
     @property
     def _lock(self) -> RLock:
         """The playhead's lock. A closed player has nothing to guard, so any lock will do."""
-        head = self._playhead
-        return head.lock if head else RLock()
+        playhead = self._playhead
+        return playhead.lock if playhead else RLock()
 
     @property
     def cluster(self) -> Cluster:
@@ -181,8 +182,8 @@ class Player:
     @property
     def clusters(self) -> list[Cluster]:
         """The clusters that advance while the player plays."""
-        head = self._playhead
-        return head.clusters if head else []
+        playhead = self._playhead
+        return playhead.clusters if playhead else []
 
     @property
     def is_running(self) -> bool:
@@ -194,11 +195,11 @@ class Player:
     def play(self) -> None:
         """Let time pass, and pause other players of its clusters.
 
-        The violations up to the moment shown do not stop it again.
+        Violations up to the moment shown count as seen, so they don't pause it again.
         """
         for other in players_showing(self.clusters):
             if other is not self:
-                other._stop(PLAYED_ELSEWHERE)  # noqa: SLF001  of the same class
+                other._stop(PLAYED_ELSEWHERE)  # noqa: SLF001  another Player
         with self._lock:
             self._known_violations.accept(self.playhead.moments[0])
             self._forks.pending = None
@@ -212,7 +213,7 @@ class Player:
     def pause(self) -> None:
         """Pause every player of these clusters, and wait for the current slice."""
         for player in (self, *players_showing(self.clusters)):
-            player._stop()  # noqa: SLF001  of the same class
+            player._stop()  # noqa: SLF001  another Player
 
     def _stop(self, notice: str = "") -> None:
         """Pause this player only, and wait for its slice. The notice is shown if it was playing."""
@@ -228,14 +229,14 @@ class Player:
 
         A paused player stays paused.
         """
-        wanted = PlayState.PLAYING if visible else PlayState.SUSPENDED
+        target_state = PlayState.PLAYING if visible else PlayState.SUSPENDED
         # This is called for each frame that a browser confirms, which must not wait for the lock.
-        nothing_to_do = self._state in (PlayState.PAUSED, wanted)
+        nothing_to_do = self._state in (PlayState.PAUSED, target_state)
         if nothing_to_do:
             return
         with self._lock:
             if self._state is not PlayState.PAUSED:  # another thread may have paused meanwhile
-                self._state = wanted
+                self._state = target_state
         self._pacer.wake()
 
     def set_speed(self, speed: float) -> None:
@@ -255,8 +256,8 @@ class Player:
             self.cancel_fork()
             self.story = story
             self.speed = speed
-            head = self.playhead
-            head.switch_to(head.branches[0].run, from_ms if play else story.step.at_ms)
+            playhead = self.playhead
+            playhead.switch_to(playhead.branches[0].run, from_ms if play else story.step.at_ms)
         if play and from_ms < story.step.at_ms:
             self.play()
 
@@ -278,7 +279,7 @@ class Player:
     # ---- what is shown
 
     def hide_fates(self, until_ms: float) -> None:
-        """Up to this moment, show neither the fates of entries nor who can win; -inf: never."""
+        """Hide the fates of entries, and who can win, up to this moment. -inf hides nothing."""
         with self._lock:
             for pane in self.playhead.panes:
                 pane.hides_fates_until_ms = until_ms
@@ -358,10 +359,10 @@ class Player:
             self._forks.pending = None
             pane.branch.adapter.execute(command)
             if isinstance(command, SubmitText):
-                self._submitted += 1
+                self._submission_count += 1
 
     def ask(self, question: Question, pane: Pane) -> None:
-        """Answer this at the moment shown, and at all later ones until `close_answer`."""
+        """Show the answer to this question at every moment that is shown, until `close_answer`."""
         self._open_question = OpenQuestion(question, pane, self.playhead.moment_of(pane))
 
     def close_answer(self) -> None:
@@ -370,8 +371,8 @@ class Player:
     @property
     def why(self) -> AnsweredQuestion | None:
         """The open question, with its answer at the moment shown."""
-        asked = self._open_question
-        return asked.answer(self.playhead.moment_of(asked.pane)) if asked else None
+        question = self._open_question
+        return question.answer(self.playhead.moment_of(question.pane)) if question else None
 
     @property
     def fork_prompt(self) -> str:
@@ -390,14 +391,14 @@ class Player:
     def detach(self, observer: FrameObserver) -> None:
         """Send this observer no more frames. The player closes when there is no other."""
         with LIFECYCLE_LOCK:
-            head = self._playhead
-            if head is None:
+            playhead = self._playhead
+            if playhead is None:
                 return
             with self._lock:
-                self.guard(self._publish_if_changed)  # it keeps its last frame
-                for pane in head.panes:
+                self.guard(self._publish_if_changed)  # the observer keeps showing this frame
+                for pane in playhead.panes:
                     pane.detach(observer)
-            if not head.observers:
+            if not playhead.observers:
                 self.close()
 
     def close(self, reason: str = "") -> None:
@@ -424,7 +425,7 @@ class Player:
     def _release_runs(self) -> None:
         """Drop every reference to a run, since the widgets of a closed lab keep their player."""
         self._known_violations = KnownViolations()
-        self._last_sent = None
+        self._last_frame_inputs = None
         self._forks = Forks()
         self._playhead = None
         self._first_run = None
@@ -434,10 +435,10 @@ class Player:
     def _end_views(self, reason: str) -> None:
         """Send the last frame and the reason. No frame follows, even if a fork is being made."""
         with self._lock:
-            head = self._playhead
-            if head is not None:
+            playhead = self._playhead
+            if playhead is not None:
                 self.guard(self.publish)
-                for pane in head.panes:
+                for pane in playhead.panes:
                     pane.end(reason, self.guard)
 
     # ---- the pacer's thread
@@ -457,9 +458,9 @@ class Player:
         schedule.update(woken, self.speed if self.playing else 0.0, self._draw_s)
         self.advance(schedule.take_slice_ms())
         self.guard(lambda: self._forks.advance(self._lock, self._add_fork))
-        head = self._playhead  # None if a rule has closed the player
-        if head and schedule.take_frame():
-            if any(observer.is_behind for observer in head.main.observers):
+        playhead = self._playhead  # None if a rule has closed the player
+        if playhead and schedule.take_frame():
+            if any(observer.is_behind for observer in playhead.main.observers):
                 schedule.postpone_frame()
             else:
                 self.guard(self._publish_if_changed)
@@ -472,8 +473,8 @@ class Player:
     @property
     def _draw_s(self) -> float:
         """The seconds that the slowest browser needs to draw a frame."""
-        head = self._playhead
-        observers = head.main.observers if head else []
+        playhead = self._playhead
+        observers = playhead.main.observers if playhead else []
         return max((observer.draw_s for observer in observers), default=0.0)
 
     def advance(self, span_ms: float) -> None:
@@ -539,8 +540,8 @@ class Player:
             self._introduction.advance(span_ms)
             self.speed = self._introduction.speed
         else:
-            continues = self.playhead.advance(span_ms)
-            if not continues:
+            can_continue = self.playhead.advance(span_ms)
+            if not can_continue:
                 self._state = PlayState.PAUSED
 
         new_violation = self._known_violations.accept(self.playhead.moments[0])
@@ -582,13 +583,13 @@ class Player:
             moments = self.playhead.moments
             self._announce_unseen_action()
             lab = self.lab_state(moments)
-            has_changed = (moments, lab) != self._last_sent
+            has_changed = (moments, lab) != self._last_frame_inputs
             shown_panes = self.playhead.panes[: len(moments)]
             if has_changed or any(pane.is_reopened for pane in shown_panes):
                 self._send(moments, lab)
 
     def _announce_unseen_action(self) -> None:
-        """Confirm an action from a cell while the past is shown, where it changes nothing."""
+        """Announce an action that a cell took while the past is shown, where it is not visible."""
         action = self.playhead.take_unseen_action()
         if action is not None:
             self.confirmation = (
@@ -598,7 +599,7 @@ class Player:
 
     def _send(self, moments: tuple[RunMoment, ...], lab: LabState) -> None:
         """Send the compared run first, so its frame is ready when its views are created."""
-        self._last_sent = moments, lab
+        self._last_frame_inputs = moments, lab
         for pane, moment in reversed([*zip(self.playhead.panes, moments, strict=False)]):
             pane.publish(moment, lab, self.guard)
 
@@ -606,13 +607,13 @@ class Player:
         with self._lock:
             for observer in self.playhead.observers:
                 observer.beat(number)
-            # in a faster run, the savepoint would be too old by the time of a click
+            # At higher speeds, the savepoint would be too old by the time the user clicks.
             if not self.playing or self.speed <= 1:
                 self.playhead.main.prepare_undo()
 
     def lab_state(self, moments: tuple[RunMoment, ...]) -> LabState:
-        """What the frames of all runs have in common."""
-        head = self.playhead
+        """The state that the frames of all runs have in common."""
+        playhead = self.playhead
         builder = self._forks.builder
         return LabState(
             playing=self.playing,
@@ -624,12 +625,12 @@ class Player:
             story=self._introduction.story if self._introduction else self.story,
             fork_progress=builder.progress if builder else None,
             clipboard=self.clipboard,
-            submitted=self._submitted,
-            branches=tuple(branch.info for branch in head.branches),
+            submitted=self._submission_count,
+            branches=tuple(branch.info for branch in playhead.branches),
             selected_run=moments[0].branch.number,
             compared_run=moments[1].branch.number if len(moments) > 1 else None,
             shown_ms=moments[0].at_ms,
-            first_difference=head.first_difference(moments),
+            first_difference=playhead.first_difference(moments),
             why=self.why,
         )
 
@@ -640,7 +641,7 @@ class Player:
         try:
             act()
         except Exception as error:  # noqa: BLE001
-            # an error of one view must not keep the others from their frame
+            # An error in one view must not keep the other views from getting their frame.
             self._report_error(error)
 
     def _report_error(self, error: Exception) -> None:

@@ -21,26 +21,28 @@ from widgets.play.story_steps import StoryProgress
 from widgets.text.error_text import violation_text
 
 
-def handle_command(player: Player, data: commands.UiCommand, *, compared: bool = False) -> None:
+def handle_command(
+    player: Player, ui_command: commands.UiCommand, *, compared: bool = False
+) -> None:
     """Execute a command for the selected run, or for the compared one."""
-    handle_request(player, lambda: _dispatch(player, data, compared))
+    handle_request(player, lambda: _dispatch(player, ui_command, compared))
 
 
 def handle_request(player: Player, act: Callable[[], None]) -> None:
-    """Do what a person has asked for. An error becomes the notice. A closed player does nothing."""
+    """Carry out a request of the user, unless the player is closed. Errors become the notice."""
     if player.closed:
         return
     player.notice = ""
     player.confirmation = ""
     player.end_introduction()
-    player.guard(lambda: player.playhead.follow_handle())  # noqa: PLW0108  it may have closed
+    player.guard(lambda: player.playhead.follow_handle())  # noqa: PLW0108  `playhead` may raise
     player.guard(act)
     player.wake()
 
 
-def _dispatch(player: Player, data: commands.UiCommand, compared: bool) -> None:
+def _dispatch(player: Player, ui_command: commands.UiCommand, compared: bool) -> None:
     pane = player.playhead.compared if compared else player.playhead.main
-    command = commands.parse_command(data)
+    command = commands.parse_command(ui_command)
     if isinstance(command, commands.Question):
         player.ask(command, pane)
     elif isinstance(command, commands.ClusterCommand):
@@ -49,10 +51,12 @@ def _dispatch(player: Player, data: commands.UiCommand, compared: bool) -> None:
         PLAYER_HANDLERS[type(command)](player, command)
 
 
-def copy_run(player: Player, what: str, caption: str) -> None:
+def copy_run(player: Player, text_format: str, caption: str) -> None:
     """Offer the selected run up to the moment shown as text: "link", "code" or "test"."""
-    shown = player.playhead.moments[0]
-    text = share.run_as_text(shown.branch.run, shown.at_ms, what, caption, player.challenge_of)
+    moment = player.playhead.moments[0]
+    text = share.run_as_text(
+        moment.branch.run, moment.at_ms, text_format, caption, player.challenge_of
+    )
     player.clipboard = ClipboardText(text, player.clipboard.number + 1)
 
 
@@ -87,7 +91,7 @@ def open_recipe(player: Player, name: str) -> None:
 
 
 def show_from_start(player: Player, cluster: Cluster, name: str) -> None:
-    """Pause, and select this new run. A fork that is being made is given up."""
+    """Pause, and select this new run. A fork that is being made is cancelled."""
     player.cancel_fork()
     player.seek(lambda: player.playhead.add_recipe(cluster, name))
 
@@ -105,9 +109,9 @@ def switch_to_run(player: Player, run: Run, at_ms: float, *, playing: bool = Tru
 def _select(
     player: Player, select: Callable[[Run, float], None], run: Run, at_ms: float, playing: bool
 ) -> None:
-    """Select a run, and play it if `playing`. A fork that is being made is given up."""
+    """Select a run, and play it if `playing`. A fork that is being made is cancelled."""
     require_run(run)
-    # refuses an invalid time and a cluster without a trace, before anything changes
+    # Raise for an invalid time, or a cluster without a trace, before anything changes.
     run.trace.position_at(at_ms)
     player.cancel_fork()
     player.dismiss()
@@ -123,19 +127,19 @@ def open_run(player: Player, run: Run, *, playing: bool) -> None:
 
     A run with a violation or a failure opens paused, at the likely cause if one is known.
     """
-    head = player.playhead
-    with head.lock:
-        # a view that had this player before has selected another one
-        if head.run is not run:
-            head.show(run, run.now_ms)
-        shown = head.moments[0]
-        violations = shown.branch.checker.report_at(shown.position, paused=True).violations
-        failure = shown.branch.adapter.failure
+    playhead = player.playhead
+    with playhead.lock:
+        # The player is shared, and an earlier view may have selected another run.
+        if playhead.run is not run:
+            playhead.show(run, run.now_ms)
+        moment = playhead.moments[0]
+        violations = moment.branch.checker.report_at(moment.position, paused=True).violations
+        failure = moment.branch.adapter.failure
         if failure and run.now_ms > failure.violation.at_ms:  # somebody has continued the run
             failure = None
         cause = failure.cause if failure else None
         if failure and cause:
-            head.go_to(opening_ms(run.trace, failure))
+            playhead.go_to(opening_ms(run.trace, failure))
     if violations and not cause:
         player.notice = violation_text(violations[0].violation)
     elif failure:

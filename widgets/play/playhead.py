@@ -6,7 +6,7 @@ All others only change what is shown. No cluster is continued while a call from 
 of them (`own_clocks`).
 
 Each run has an owner: the cluster or recording that the user gave for it, or for the run that it
-was made from. `_control` points the owner at the run that a person selects, and `follow_handle`
+was made from. `_control` points the owner at the run that the user selects, and `follow_handle`
 selects the run that another playhead has pointed it at.
 """
 
@@ -42,22 +42,22 @@ if TYPE_CHECKING:
     from raftcore.recording import Recording
 
 CATCH_UP_MS = 200.0
-"""Simulated time that the compared run may catch up at once, if it is behind the selected one."""
+"""The most simulated time by which the compared run catches up in one go."""
 
 NOTABLE_WITHIN_MS = 1_000.0
-"""Simulated time that a cluster may continue until something notable happens."""
+"""How long `next_notable` runs a cluster while it waits for a notable event, in simulated time."""
 
 MAX_LEFT_BY_UNDO = 3
-"""How many runs are kept that one Undo created and a later Undo left."""
+"""The maximum number of runs to keep that one Undo created and a later Undo abandoned."""
 
 END_OF_RECORDING = "the recording ends here; only a fork of a simulated run continues"
 CLOCK_IS_OWNED = "your code is running the cluster; to step, wait for it or interrupt the kernel"
 
 
 class Playhead:
-    """Time and runs of a lab.
+    """The runs of a lab, and the moment that is shown.
 
-    `main` shows the selected run, and `compared` another one while `is_comparing`.
+    The pane `main` shows the selected run. The pane `compared` shows another while `is_comparing`.
     """
 
     def __init__(self, run: Run) -> None:
@@ -71,7 +71,7 @@ class Playhead:
         # None follows the end of the selected run. A recording starts at its beginning.
         self._moment_ms: float | None = None if self.main.branch.adapter.can_continue else 0.0
         self._known_actions = (0, 0)
-        """The number of the run whose past is shown, and how many of its actions are not news."""
+        """The number of the run whose past is shown, and how many of its actions the user knows."""
         self.lock = RLock()
         """Held by each method that reads or changes several fields, and by a player for longer."""
 
@@ -87,7 +87,7 @@ class Playhead:
     @property
     def clusters(self) -> list[Cluster]:
         """The clusters on display. Takes no lock, since other players call this."""
-        # the owner may stand for a run that this playhead has yet to follow
+        # Use the owner, which another playhead may have just switched to another run.
         runs = [self.main.branch.owner]
         if self.is_comparing:
             runs.append(self.compared.branch.run)
@@ -95,14 +95,14 @@ class Playhead:
 
     @property
     def run(self) -> Run:
-        """The selected run, as users get it."""
+        """The selected run, as the object that the user holds."""
         with self.lock:
             self.follow_handle()
             return self.main.branch.owner
 
     @property
     def runs(self) -> tuple[Run, ...]:
-        """All runs, as users get them."""
+        """All runs, as objects for the user."""
         with self.lock:
             self.follow_handle()
             return tuple(_public_run(branch) for branch in self.branches)
@@ -123,7 +123,7 @@ class Playhead:
         self.is_comparing = False
 
     def _control(self, branch: Branch) -> None:
-        """Select this branch, and let its owner stand for it."""
+        """Select this branch, and point its owner at it."""
         if branch.cluster and isinstance(branch.owner, Cluster):
             switch_run(branch.owner, branch.cluster)
         else:  # a recording can't be switched, but it may have followed its cluster elsewhere
@@ -166,9 +166,9 @@ class Playhead:
         """Where the two runs first differ; None if they don't, or if only one is shown."""
         if len(moments) == 1:
             return None
-        one, other = (moment.branch for moment in moments)
-        if self._divergence is None or self._divergence.branches != (one, other):
-            self._divergence = Divergence(one, other)
+        branches = tuple(moment.branch for moment in moments)
+        if self._divergence is None or self._divergence.branches != branches:
+            self._divergence = Divergence(*branches)
         return self._divergence.first_difference()
 
     def accepts_actions(self, pane: Pane) -> bool:
@@ -193,7 +193,7 @@ class Playhead:
     def own_clocks(self) -> Iterator[bool]:
         """Hold the lock, try to own the clocks of the runs shown, and yield whether that worked.
 
-        This never waits for their owner, whose condition may be waiting for the lock.
+        This never waits for a clock: the call that holds it may be waiting for the lock.
         """
         with self.lock, ExitStack() as stack:
             self.follow_handle()
@@ -225,14 +225,14 @@ class Playhead:
             self._moment_ms = None
 
     def step_back(self) -> None:
-        """Show the moment of the event before."""
+        """Show the moment of the previous event."""
         with self.lock:
             self.go_to(moment_before(self.main.branch.run, self.shown_ms))
 
     def step_forward(self) -> None:
         """Show the moment of the next event; at the end of a cluster, execute it.
 
-        ControlError at the end of a recording, or of a cluster that a call is running.
+        Raises ControlError at the end of a recording, or of a cluster that a cell is running.
         """
         with self.own_clocks() as is_owner:
             if self.shown_ms < self.main.branch.adapter.end_ms:
@@ -249,11 +249,11 @@ class Playhead:
                 self._catch_up()
 
     def previous_notable(self) -> None:
-        """Show the moment of the latest notable event before; the beginning if there is none."""
+        """Show the moment of the previous notable event, or the beginning if there is none."""
         with self.lock:
             branch = self.main.branch
-            found = branch.notable_events.before(branch.run.trace.position_before(self.shown_ms))
-            self.go_to(found.at_ms if found else 0.0)
+            notable = branch.notable_events.before(branch.run.trace.position_before(self.shown_ms))
+            self.go_to(notable.at_ms if notable else 0.0)
 
     def next_notable(self) -> None:
         """Show the moment of the next notable event.
@@ -266,8 +266,8 @@ class Playhead:
         with self.own_clocks() as is_owner:
             branch = self.main.branch
             position = self.moments[0].position
-            found = branch.notable_events.after(position)
-            if found is None:
+            notable = branch.notable_events.after(position)
+            if notable is None:
                 if branch.cluster is None:
                     raise ControlError("nothing notable follows in this run")
                 if not is_owner:
@@ -282,7 +282,7 @@ class Playhead:
                     if not branch.cluster.step():
                         raise ControlError("nothing is left to happen until you act on the cluster")
             else:
-                self.go_to(found.at_ms)
+                self.go_to(notable.at_ms)
             if is_owner:
                 self._catch_up()
 
@@ -305,10 +305,10 @@ class Playhead:
 
     def _catch_up(self) -> None:
         """Let the compared cluster run towards the moment shown, if it is behind."""
-        compared = self.compared.branch.cluster if self.is_comparing else None
-        if compared is not None and compared.now_ms < self.shown_ms:
+        compared_cluster = self.compared.branch.cluster if self.is_comparing else None
+        if compared_cluster is not None and compared_cluster.now_ms < self.shown_ms:
             with suppress(IncompleteStepError):  # an error of a rule has ended it
-                compared.run_for(min(self.shown_ms - compared.now_ms, CATCH_UP_MS))
+                compared_cluster.run_for(min(self.shown_ms - compared_cluster.now_ms, CATCH_UP_MS))
 
     # ---- forks
 
@@ -356,20 +356,20 @@ class Playhead:
         self._control(branch)
         self.is_comparing = False
         self.go_to(fork.at_ms)
-        if is_replaced and not any(one.parent is origin for one in self.branches):
+        if is_replaced and not any(other_branch.parent is origin for other_branch in self.branches):
             self.delete(origin.number)
         self._remove_left_by_undo(branch)
         return branch
 
     def _remove_left_by_undo(self, selected: Branch) -> None:
         """Remove the oldest runs in a series of Undos, except those that have another fork."""
-        fork_counts = Counter(one.parent for one in self.branches)
-        left = [
+        fork_counts = Counter(branch.parent for branch in self.branches)
+        undo_chain = [
             (fork, origin)
             for fork, origin in pairwise(selected.ancestry)
             if fork.is_undo and origin.is_undo and fork_counts[origin] == 1
         ]
-        for fork, origin in reversed(left[MAX_LEFT_BY_UNDO:]):
+        for fork, origin in reversed(undo_chain[MAX_LEFT_BY_UNDO:]):
             fork.parent = origin.parent
             fork.at_ms = min(fork.at_ms, origin.at_ms)
             self._divergence = None
@@ -381,7 +381,7 @@ class Playhead:
         A recipe that was selected before is removed, unless something was done in it.
         """
         with self.lock:
-            before = self.main.branch
+            previous = self.main.branch
             branch = Branch(
                 next(self._numbers),
                 cluster,
@@ -389,13 +389,13 @@ class Playhead:
                 inherited=len(simulation_of(cluster).requested_actions),
             )
             branch.recipe = name
-            self._add_made_from(branch, before)
+            self._add_made_from(branch, previous)
             self._control(branch)
             self.is_comparing = False
             self.go_to_end()
-            is_forked = any(one.parent is before for one in self.branches)
-            if before.recipe and not before.has_own_actions and not is_forked:
-                self.delete(before.number)
+            is_forked = any(other_branch.parent is previous for other_branch in self.branches)
+            if previous.recipe and not previous.has_own_actions and not is_forked:
+                self.delete(previous.number)
 
     def delete(self, number: object) -> None:
         """Remove the run with this number and its forks.
@@ -403,11 +403,15 @@ class Playhead:
         Raises ConfigError, and ControlError for the first run.
         """
         with self.lock:
-            branch = self._numbered(number)
+            branch = self._branch_numbered(number)
             if branch is self.branches[0]:
                 raise ControlError(f"{branch.name} can't be deleted: this lab was opened with it")
             at_ms = self.shown_ms
-            self.branches = [one for one in self.branches if branch not in one.ancestry]
+            self.branches = [
+                other_branch
+                for other_branch in self.branches
+                if branch not in other_branch.ancestry
+            ]
             if self.main.branch not in self.branches:
                 self._control(branch.parent or self.branches[0])
                 if branch.recipe:
@@ -428,34 +432,36 @@ class Playhead:
         A recipe is compared only with its own forks. Raises ConfigError.
         """
         with self.lock:
-            branch = self._numbered(number)
-            before = self.main.branch
+            branch = self._branch_numbered(number)
+            previous = self.main.branch
             at_ms = self.shown_ms
-            is_related = branch.ancestry[-1] is before.ancestry[-1]
-            involves_recipe = branch.is_recipe or before.is_recipe
+            is_related = branch.ancestry[-1] is previous.ancestry[-1]
+            involves_recipe = branch.is_recipe or previous.is_recipe
             if involves_recipe and not is_related:
                 self._control(branch)
                 self.is_comparing = False
                 self.go_to_end()
                 return
-            if branch is not before:
+            if branch is not previous:
                 self._control(branch)
-                self.compared.branch = before
+                self.compared.branch = previous
                 self.is_comparing = True
             self.go_to(at_ms)
 
-    def _numbered(self, number: object) -> Branch:
-        wanted = as_int(number)
-        branch = next((one for one in self.branches if one.number == wanted), None)
+    def _branch_numbered(self, number: object) -> Branch:
+        run_number = as_int(number)
+        branch = next(
+            (candidate for candidate in self.branches if candidate.number == run_number), None
+        )
         if branch is None:
-            numbers = ", ".join(str(one.number) for one in self.branches)
+            numbers = ", ".join(str(candidate.number) for candidate in self.branches)
             raise ConfigError(f"this lab has no run {short_repr(number)}; choose from {numbers}")
         return branch
 
     def compare(self, run: Run) -> None:
         """Show this run beside the selected one. Raises ConfigError."""
         require_run(run)
-        run.trace.subscribe()  # refuses a cluster without a trace
+        run.trace.subscribe()  # raises if the cluster has no trace
         with self.lock:
             self.follow_handle()
             self.compared.branch = self._branch_of(run)
@@ -482,14 +488,18 @@ class Playhead:
 
     def _branch_of(self, run: Run, made_from: Branch | None = None) -> Branch:
         """The branch of this run, which is added to the lab if it is new."""
-        fixed = fixed_run(run)
-        known = {id(branch.run): branch for branch in self.branches}
-        if id(fixed) in known:
-            return known[id(fixed)]
-        origin = fixed.origin if isinstance(fixed, Cluster) else None
-        parent = known.get(id(fixed_run(origin.cluster))) if origin else None
-        at_ms, inherited = (origin.at_ms, origin.given) if origin and parent else (0.0, 0)
-        branch = Branch(next(self._numbers), fixed, parent, at_ms, inherited=inherited)
+        fixed_handle = fixed_run(run)
+        branch_by_run_id = {id(branch.run): branch for branch in self.branches}
+        if id(fixed_handle) in branch_by_run_id:
+            return branch_by_run_id[id(fixed_handle)]
+        origin = fixed_handle.origin if isinstance(fixed_handle, Cluster) else None
+        parent = branch_by_run_id.get(id(fixed_run(origin.cluster))) if origin else None
+        at_ms = 0.0
+        inherited = 0
+        if origin and parent:
+            at_ms = origin.at_ms
+            inherited = origin.given
+        branch = Branch(next(self._numbers), fixed_handle, parent, at_ms, inherited=inherited)
         if parent:
             branch.inherit(parent)
         branch.read_past()
@@ -506,11 +516,11 @@ class Playhead:
 
 
 def _public_run(branch: Branch) -> Run:
-    """The branch's run as users get it: its owner if possible, and never a fixed handle."""
+    """The branch's run as an object for the user: its owner if possible, never a fixed handle."""
     if is_same_run(branch.owner, branch.run):
         return branch.owner
     if branch.cluster:
         return public_cluster(branch.cluster)
-    # only the recording of a cluster can leave its run
+    # The owner is a cluster's recording: no other recording can switch to another run.
     source = cast("Recording", branch.run).source
     return public_cluster(cast("Cluster", source)).recording

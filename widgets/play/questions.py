@@ -1,4 +1,4 @@
-"""Answers a person's question about a run. The answer follows the moment that is shown."""
+"""Answers the user's question about a run. The answer follows the moment that is shown."""
 
 from collections.abc import Callable
 from typing import TypeAlias, assert_never
@@ -27,7 +27,7 @@ Answer: TypeAlias = Callable[[ClusterView], str]
 
 
 def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answer]:
-    """The question in words, and what answers it at any moment of the run.
+    """The question in words, and a function that answers it at any moment of the run.
 
     Raises ConfigError and ClientNotFound.
     """
@@ -77,7 +77,7 @@ class OpenQuestion:
         """The latest moment and its answer, in one field so that threads see a matching pair."""
         try:
             self._text, self._answer = resolve(question, moment.branch.run, moment.view)
-        except RaftLabError as error:  # what it is about has gone since the browser showed it
+        except RaftLabError as error:  # its subject has gone since the browser showed it
             refusal = f"{error}."
             self._text = ""
             self._answer = lambda _: refusal

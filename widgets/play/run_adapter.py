@@ -46,9 +46,9 @@ if TYPE_CHECKING:
 
 @runtime_checkable
 class LiveClusterLike(Protocol):
-    """A LiveCluster.
+    """The interface by which a LiveCluster is recognised.
 
-    Its package is not imported here, since Windows does not have what it needs.
+    Its package is not imported here, because it does not work on Windows.
     """
 
     def act_now(self, action: Action) -> None: ...
@@ -58,7 +58,7 @@ class LiveClusterLike(Protocol):
 
 @runtime_checkable
 class ModelPathLike(Protocol):
-    """A ModelPath. Its package is not imported here, so that a lab opens without it."""
+    """The interface by which a ModelPath is recognised, without importing the model checker."""
 
     def choose(self, index: int) -> None: ...
 
@@ -126,11 +126,9 @@ class RunAdapter:
     @property
     def requested_actions(self) -> Sequence[RequestedAction]:
         """All actions in the order given, including scheduled ones, which a file lacks."""
-        return (
-            simulation_of(self._source).requested_actions
-            if self._source
-            else self._recorded_actions
-        )
+        if self._source:
+            return simulation_of(self._source).requested_actions
+        return self._recorded_actions
 
     @cached_property
     def _recorded_actions(self) -> Sequence[RequestedAction]:
@@ -145,7 +143,9 @@ class RunAdapter:
         if self._source:
             return begin_fork(self._source, at_ms, without)
         scenario = self.run.scenario.until(at_ms)
-        positions = [place for place in range(len(scenario.actions)) if place not in without]
+        positions = [
+            position for position in range(len(scenario.actions)) if position not in without
+        ]
         return Cluster.from_scenario(select_actions(scenario, positions))
 
     def as_code(self, at_ms: float) -> str:
@@ -252,12 +252,12 @@ class ClusterAdapter(RunAdapter):
             case _:
                 simulation_of(cluster).act_now(command)
 
-    def _with_latest_requests(self, load: StartWorkload) -> StartWorkload:
+    def _with_latest_requests(self, workload: StartWorkload) -> StartWorkload:
         """The lab's control sets only the rate, so the requests of the previous load are kept."""
         for action in reversed(self._cluster.scenario.actions):
             if isinstance(action, StartWorkload):
-                return replace(load, requests=action.requests)
-        return load
+                return replace(workload, requests=action.requests)
+        return workload
 
     def as_test(self, at_ms: float) -> str:
         return self._cluster.as_test() if at_ms >= self._cluster.now_ms else super().as_test(at_ms)
@@ -267,7 +267,7 @@ class ClusterAdapter(RunAdapter):
         return self._cluster.recording
 
     def check_to(self, end: int) -> None:
-        """A cluster checks its events itself."""
+        """Do nothing, because a cluster checks its own events."""
 
     def invariant_results(self) -> InvariantResults | None:
         try:
@@ -308,7 +308,7 @@ class ModelPathAdapter(RunAdapter):
 
 
 class LiveRecordingAdapter(RunAdapter):
-    """What a live cluster has recorded. Nothing can repeat it."""
+    """The recording of a live cluster, which can't be replayed or forked."""
 
     def begin_fork(self, at_ms: float, without: Container[int] = ()) -> NoReturn:
         raise ControlError(LIVE_RUN_IS_UNIQUE)

@@ -33,15 +33,16 @@ MAX_OPERATIONS = 20_000
 """The longest history that is checked at the end of a run: about 100 ms the first time."""
 
 MAX_PAST_OPERATIONS = 3_000
-"""The longest history that is checked at an earlier moment: a person who scrubs sees many moments
-in a second.
+"""The longest history that is checked at an earlier moment.
+
+It is lower because dragging the scrubber shows many moments in a second.
 """
 
 MAX_EVENTS = 6
-"""Events of a violation's evidence that are shown: the latest."""
+"""Only the last MAX_EVENTS events of a violation's evidence are shown."""
 
 LINEARIZABLE = "Linearizable"
-"""The name of this property, beside those of the invariants."""
+"""The name under which linearizability is listed beside the invariants."""
 
 
 class ViolationReport(Struct, frozen=True):
@@ -122,37 +123,39 @@ class CheckReport(Struct, frozen=True):
     def visible_violations(self) -> tuple[ViolationReport, ...]:
         """The first violations whose evidence has begun."""
         return tuple(
-            broken
-            for broken in self.first_violations
-            if broken.violation.evidence[0] < self.position
+            report
+            for report in self.first_violations
+            if report.violation.evidence[0] < self.position
         )
 
     @property
     def rule_difference(self) -> RuleDifference | None:
         """The first call in the whole run in which a user's rule differs from Raft's."""
-        violations = (broken.violation for broken in self.first_violations)
-        return next((one for one in violations if isinstance(one, RuleDifference)), None)
+        violations = (report.violation for report in self.first_violations)
+        return next(
+            (violation for violation in violations if isinstance(violation, RuleDifference)), None
+        )
 
     @property
     def later_violations(self) -> dict[str, float]:
         """The properties that hold up to here, and when each is violated later."""
         return {
-            broken.violation.property: broken.violation.at_ms
-            for broken in self.first_violations
-            if broken.detected_at_position >= self.position
+            report.violation.property: report.violation.at_ms
+            for report in self.first_violations
+            if report.detected_at_position >= self.position
         }
 
     @property
     def servers(self) -> frozenset[ServerId]:
         """The servers of the visible violations."""
         return frozenset(
-            name for broken in self.visible_violations for name in broken.violation.servers
+            name for report in self.visible_violations for name in report.violation.servers
         )
 
     def blamed_at(self, at_ms: float) -> frozenset[ServerId]:
         """The servers whose mistake has led to the failure, from the moment of that mistake on."""
-        begin = self.failure.begin if self.failure else None
-        return frozenset(begin.servers if begin and begin.at_ms <= at_ms else ())
+        origin = self.failure.begin if self.failure else None
+        return frozenset(origin.servers if origin and origin.at_ms <= at_ms else ())
 
 
 class _Savepoint(Struct, frozen=True):
@@ -179,27 +182,27 @@ class RunChecker(TraceReader[_Savepoint]):
             run.trace.server_ids, scenario.config, bool(scenario.commands)
         )
         self._application = ApplicationChecks(scenario)
-        self._not_linearizable: tuple[ViolationReport, ...] = ()
+        self._contradictions: tuple[ViolationReport, ...] = ()
         """The latest violation of linearizability that was found; empty if there is none."""
         self._history_checker = HistoryChecker()
         self._strict_history_checker = HistoryChecker()
         """Checks the history as if no lease read were exempt."""
         self._linearizable_until = 0
-        """The history is known to be linearizable up to here, with the result `_linearizable`."""
-        self._linearizable = self._history_checker.check(())
+        """The position up to which `_linearizable_result` shows the history to be linearizable."""
+        self._linearizable_result = self._history_checker.check(())
 
     def violations_at(self, position: int) -> tuple[ViolationReport, ...]:
         """The violations of invariants up to this position."""
         self._catch_up()
         return tuple(
-            broken for broken in self._violations if broken.detected_at_position < position
+            report for report in self._violations if report.detected_at_position < position
         )
 
     @property
     def first_violations(self) -> tuple[ViolationReport, ...]:
         """The first violation of each property in the whole run."""
         self._catch_up()
-        return (*self._first_violations.values(), *self._not_linearizable)
+        return (*self._first_violations.values(), *self._contradictions)
 
     def report_at(
         self, position: int, paused: bool, view: ClusterView | None = None
@@ -210,24 +213,28 @@ class RunChecker(TraceReader[_Savepoint]):
         moment is given.
         """
         has_invariants = self._catch_up()
-        begun = self._history.count_begun(position) if paused else 0
+        operation_count = self._history.count_begun(position) if paused else 0
         limit = MAX_OPERATIONS if position >= self._position else MAX_PAST_OPERATIONS
-        operations = self._operations(position, begun) if paused and begun <= limit else None
+        operations = (
+            self._operations(position, operation_count)
+            if paused and operation_count <= limit
+            else None
+        )
         result = None if operations is None else self._check_history(position, operations)
         is_uncontradicted = result is not None and result.cannot_follow is None
         if result is not None and result.cannot_follow is not None:
-            self._not_linearizable = (self._contradiction(result, result.cannot_follow),)
-        contradictions = self._not_linearizable if paused else ()
+            self._contradictions = (self._contradiction(result, result.cannot_follow),)
+        contradictions = self._contradictions if paused else ()
         return CheckReport(
             has_invariants=has_invariants,
             position=position,
             violations=tuple(
-                broken
-                for broken in (*self._violations, *contradictions)
-                if broken.detected_at_position < position
+                report
+                for report in (*self._violations, *contradictions)
+                if report.detected_at_position < position
             ),
             first_violations=(*self._first_violations.values(), *contradictions),
-            operation_count=begun,
+            operation_count=operation_count,
             stale_read_count=sum(operation.stale for operation in operations or ()),
             result=result,
             has_state_invariants=self._adapter.has_state_invariants,
@@ -235,7 +242,9 @@ class RunChecker(TraceReader[_Savepoint]):
                 position, operations if is_uncontradicted else None
             ),
             situations=frozenset(
-                name for name, first in self._situations.items() if first < position
+                name
+                for name, first_position in self._situations.items()
+                if first_position < position
             ),
             overdue=self._liveness.overdue_at(view) if view else None,
             known=self._known,
@@ -267,9 +276,9 @@ class RunChecker(TraceReader[_Savepoint]):
         if results is None:
             return False
         self._situations = results.situations
-        for violation in map(self._report, results.violations[len(self._violations) :]):
-            self._violations.append(violation)
-            self._first_violations.setdefault(violation.violation.property, violation)
+        for report in map(self._report, results.violations[len(self._violations) :]):
+            self._violations.append(report)
+            self._first_violations.setdefault(report.violation.property, report)
         return True
 
     def _report(self, violation: Violation) -> ViolationReport:
@@ -281,9 +290,9 @@ class RunChecker(TraceReader[_Savepoint]):
             ),
         )
 
-    def _operations(self, position: int, begun: int) -> tuple[Operation, ...]:
+    def _operations(self, position: int, operation_count: int) -> tuple[Operation, ...]:
         """The operations as they were at this position: those answered later are pending."""
-        operations = self._history.first(begun)
+        operations = self._history.first(operation_count)
         if position >= self._position:
             return operations
         history = []
@@ -306,45 +315,48 @@ class RunChecker(TraceReader[_Savepoint]):
             if result.verdict is not Verdict.LINEARIZABLE:
                 return result
             self._linearizable_until = position
-            self._linearizable = result
-        return self._linearizable
+            self._linearizable_result = result
+        return self._linearizable_result
 
     def _unchecked_lease_reads(
         self, position: int, operations: tuple[Operation, ...] | None
     ) -> UncheckedLeaseReads | None:
         """The exempt lease reads up to this position.
 
-        operations: those of the moment, to find what the reads would contradict.
+        If `operations` gives the history at that position, this also finds what the reads would
+        contradict.
         """
-        reads = self._history.count_exempt_reads(position)
-        if not reads:
+        read_count = self._history.count_exempt_reads(position)
+        if not read_count:
             return None
-        contradiction = self._check_exempt_reads(reads, operations) if operations else None
-        return UncheckedLeaseReads(reads, self._history.exempt_reads[reads - 1].why, contradiction)
+        contradiction = self._check_exempt_reads(read_count, operations) if operations else None
+        return UncheckedLeaseReads(
+            read_count, self._history.exempt_reads[read_count - 1].why, contradiction
+        )
 
     def _check_exempt_reads(
-        self, reads: int, operations: tuple[Operation, ...]
+        self, read_count: int, operations: tuple[Operation, ...]
     ) -> ViolationReport | None:
-        """The violation if this many of the first exempt reads had to be linearizable too."""
-        exempt = {read.number for read in self._history.exempt_reads[:reads]}
-        strict = (
-            replace(operation, stale=False) if number in exempt else operation
+        """The violation that there would be if the first `read_count` exempt reads were checked."""
+        exempt_numbers = {read.number for read in self._history.exempt_reads[:read_count]}
+        strict_history = (
+            replace(operation, stale=False) if number in exempt_numbers else operation
             for number, operation in enumerate(operations)
         )
-        result = self._strict_history_checker.check(tuple(strict))
+        result = self._strict_history_checker.check(tuple(strict_history))
         return self._contradiction(result, result.cannot_follow) if result.cannot_follow else None
 
     def _contradiction(
         self, result: LinearizabilityResult, operation: Operation
     ) -> ViolationReport:
         """This operation, which fits no order of the history, as a violation."""
-        ended = int(operation.ended)
+        end_position = int(operation.ended)
         return self._report(
             Violation(
                 LINEARIZABLE,
-                self.run.trace[ended].at_ms,
+                self.run.trace[end_position].at_ms,
                 result.sentence,
                 (),
-                (int(operation.began), ended),
+                (int(operation.began), end_position),
             )
         )

@@ -1,18 +1,24 @@
-"""When a player has work to do, in real time."""
+"""Decides when a player has work to do, in real time."""
 
 import time
 
-FRAME_INTERVAL_S = 0.1  # views animate what happens between two frames
-MAX_FRAME_INTERVAL_S = 0.5  # for the slowest browsers
-DRAWING_SHARE = 0.2  # of a browser's time, at most; the rest is for animation and clicks
-PAUSED_INTERVAL_S = 0.2  # between two looks for what a notebook cell has changed
-MIN_FRAME_INTERVAL_S = 0.01  # after a command a frame is sent at once, but not more often than this
+FRAME_INTERVAL_S = 0.1
+"""The usual time between two frames. Views animate what happens in between."""
+MAX_FRAME_INTERVAL_S = 0.5
+"""The longest time between two frames, for the slowest browsers."""
+DRAWING_SHARE = 0.2
+"""The largest share of a browser's time for drawing. The rest is for animation and clicks."""
+PAUSED_INTERVAL_S = 0.2
+"""How often a paused player checks whether a notebook cell has changed the run."""
+MIN_FRAME_INTERVAL_S = 0.01
+"""The shortest time between two frames. It limits the frames that commands trigger."""
 TICK_INTERVAL_S = 0.02
-SLICE_MS = 20.0  # simulated time between two moments at which another thread can have the cluster
+SLICE_MS = 20.0
+"""The most simulated time in one tick. Other threads can use the cluster between ticks."""
 
 
 class Schedule:
-    """Simulated time that is due, and when the next frame is."""
+    """Tracks how much simulated time is due, and when the next frame and heartbeat are."""
 
     def __init__(self) -> None:
         self._now_s = time.monotonic()
@@ -35,11 +41,11 @@ class Schedule:
             speed: Simulated milliseconds per real millisecond; 0 while paused.
             draw_s: How long the browser takes to draw a frame.
         """
-        before_s = self._now_s
+        previous_s = self._now_s
         self._now_s = time.monotonic()
         shortest_s = FRAME_INTERVAL_S if speed else PAUSED_INTERVAL_S
         self._interval_s = max(shortest_s, min(draw_s / DRAWING_SHARE, MAX_FRAME_INTERVAL_S))
-        elapsed_ms = (self._now_s - before_s) * 1000 * speed
+        elapsed_ms = (self._now_s - previous_s) * 1000 * speed
         max_due_ms = FRAME_INTERVAL_S * 1000 * speed
         self._due_ms = min(self._due_ms + elapsed_ms, max_due_ms)
         if woken:

@@ -17,21 +17,21 @@ from widgets.play.run_adapter import adapt_run
 def run_as_text(
     run: Run,
     at_ms: float,
-    what: object,
+    text_format: object,
     caption: str = "",
     challenge_of: Callable[[Scenario], str] = lambda _: "",
 ) -> str:
     """A text that repeats the run up to `at_ms`.
 
-    what: "link" for the fragment of an address, "code" for a notebook cell, or "test" for pytest.
+    `text_format` is "link" for a URL's fragment, "code" for a notebook cell, or "test" for pytest.
     A link carries the caption and its scenario's challenge. Raises ControlError and ConfigError.
     """
     adapter = adapt_run(run)
-    match what:
+    match text_format:
         case "link":
-            shared = adapter.shared_run(at_ms)
-            challenge = challenge_of(shared.scenario)
-            return replace(shared, caption=caption, challenge=challenge).fragment()
+            shared_run = adapter.shared_run(at_ms)
+            challenge = challenge_of(shared_run.scenario)
+            return replace(shared_run, caption=caption, challenge=challenge).fragment()
         case "code":
             return adapter.as_code(at_ms)
         case "test":
@@ -50,15 +50,15 @@ def save_run(run: Run, folder: Path) -> tuple[Path, Path | None]:
     adapter = adapt_run(run)
     stem = f"run-seed{run.scenario.seed}-{int(run.now_ms)}ms"
     names = (stem if number == 1 else f"{stem}-{number}" for number in count(1))
-    # files that exist are kept
+    # Choose an unused name, so that no file is overwritten.
     name = next(name for name in names if not any(folder.glob(f"{name}.*")))
-    scenario = folder / f"{name}.json"
-    recording = folder / f"{name}.parquet"
+    scenario_path = folder / f"{name}.json"
+    recording_path = folder / f"{name}.parquet"
     if adapter.cluster and not (find_spec("pandas") and find_spec("pyarrow")):
-        run.scenario.save(scenario)
-        return scenario, None
-    data = adapter.recording
-    with data.paused:  # otherwise the recording would have later actions too
-        run.scenario.save(scenario)
-        data.save(recording)
-    return scenario, recording
+        run.scenario.save(scenario_path)
+        return scenario_path, None
+    recording = adapter.recording
+    with recording.paused:  # otherwise the recording would have later actions too
+        run.scenario.save(scenario_path)
+        recording.save(recording_path)
+    return scenario_path, recording_path

@@ -81,18 +81,18 @@ class Step:
 
 
 def check_text(name: str, text: object, *, may_be_empty: bool = False) -> str:
-    """The text, if a page can show it. Raises ConfigError."""
+    """The text with its whitespace collapsed. Raises ConfigError if a page can't show it."""
     if isinstance(text, str):
-        words = " ".join(text.split())
-        is_printable = not _UNPRINTABLE.search(words)
-        if is_printable and (words or may_be_empty):
-            return words
+        clean_text = " ".join(text.split())
+        is_printable = not _UNPRINTABLE.search(clean_text)
+        if is_printable and (clean_text or may_be_empty):
+            return clean_text
     raise ConfigError(f"{name}={short_repr(text)} must be a string with printable text")
 
 
 def _names(name: str, values: object, example: str) -> tuple[str, ...]:
     names = [values] if isinstance(values, str) else as_list(values)
-    if names is None or not all(isinstance(one, str) for one in names):
+    if names is None or not all(isinstance(value, str) for value in names):
         raise ConfigError(f"{name}={short_repr(values)} must be a list of names, such as {example}")
     return tuple(names)
 

@@ -1,4 +1,4 @@
-"""The base class of what a lab computes from a whole trace, and passes on to its forks."""
+"""The base class of readers that process a whole trace, and whose forks reuse that work."""
 
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
@@ -55,7 +55,7 @@ class TraceReader(ABC, Generic[Savepoint]):
 
     @abstractmethod
     def _savepoint(self) -> Savepoint:
-        """What `_restore` needs to return to the present state."""
+        """Capture the present state, so that `_restore` can return to it."""
 
     @abstractmethod
     def _restore(self, parent: Self, savepoint: Savepoint) -> None:

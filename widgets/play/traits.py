@@ -39,7 +39,7 @@ class PlayerTrait(TraitType[T, T]):
 
         `link` fails if the value changes while it is being copied, and time passes meanwhile.
         """
-        change = obj._changes.get((get_ident(), self.name))  # noqa: SLF001  of the same module
+        change = obj._changes.get((get_ident(), self.name))  # noqa: SLF001  obj is a PlayerTraits
         value: T = change.new if change else self.read(obj._require_player())  # noqa: SLF001
         return value
 
@@ -63,7 +63,7 @@ def _set_playing(player: Player, playing: object) -> None:
 
 
 def _go_to(player: Player, at_ms: float) -> None:
-    player.playhead.main.branch.run.trace.position_at(at_ms)  # refuses before it pauses
+    player.playhead.main.branch.run.trace.position_at(at_ms)  # validate before pausing
     player.seek(partial(player.playhead.go_to, at_ms))
 
 
@@ -74,7 +74,7 @@ def _commit_index(view: ClusterView) -> int:
 class PlayerTraits(HasTraits):
     """Traits that follow a run, and control how it plays.
 
-    Those of the moment on display raise ControlError once the widget is closed.
+    The traits that describe the moment on display raise ControlError once the widget is closed.
     """
 
     # a click on Play may come while the player closes
@@ -111,7 +111,7 @@ class PlayerTraits(HasTraits):
 
         :meta private:
         """
-        self._observed: dict[str, object] = {}
+        self._known_values: dict[str, object] = {}
         """For each observed trait, the latest value that its observers know."""
         self._changes: dict[tuple[int, str], Bunch] = {}
         """The change that is being reported right now, by thread id and trait name."""
@@ -135,8 +135,11 @@ class PlayerTraits(HasTraits):
         elif isinstance(names, str):
             names = [names]
         for name in names:
-            if isinstance(vars(PlayerTraits).get(name), PlayerTrait) and name not in self._observed:
-                self._observed[name] = copy(getattr(self, name))
+            if (
+                isinstance(vars(PlayerTraits).get(name), PlayerTrait)
+                and name not in self._known_values
+            ):
+                self._known_values[name] = copy(getattr(self, name))
         self._start_notifying()
 
     def _require_player(self) -> Player:
@@ -146,14 +149,14 @@ class PlayerTraits(HasTraits):
         return player
 
     def _start_notifying(self) -> None:
-        if self._observed and not (self._observer_pacer and self._observer_pacer.is_running):
+        if self._known_values and not (self._observer_pacer and self._observer_pacer.is_running):
             self._observer_pacer = start_pacer(self._notify_until_closed)
 
     def _notify_until_closed(self, _woken: bool) -> float | None:
         player = self._player
-        is_last = player is None or player.closed
+        is_last_call = player is None or player.closed
         self._report_changes()
-        return None if is_last else FRAME_INTERVAL_S
+        return None if is_last_call else FRAME_INTERVAL_S
 
     def _report_changes(self) -> None:
         """Report what has changed. If observers are being called already, the pacer does it."""
@@ -161,17 +164,17 @@ class PlayerTraits(HasTraits):
         if player is None or not self._notifying.acquire(blocking=False):
             return
         try:
-            for name in list(self._observed):
+            for name in list(self._known_values):
                 player.guard(partial(self._notify_change_of, player, name))
         finally:
             self._notifying.release()
 
     def _notify_change_of(self, player: Player, name: str) -> None:
-        old = self._observed[name]
+        old = self._known_values[name]
         new = copy(vars(PlayerTraits)[name].read(player))  # a copy of live servers keeps its moment
         if new == old:
             return
-        self._observed[name] = new
+        self._known_values[name] = new
         change = Bunch(name=name, old=old, new=new, owner=self, type="change")
         self._changes = {(get_ident(), name): change}
         try:

@@ -16,13 +16,13 @@ INSET_PX = 3
 
 
 class CommitBar(Struct, frozen=True):
-    """A leader or a fault.
+    """The bar of a leadership or a fault.
 
     Attributes:
         end_ms: Infinite while it lasts.
         labels: Complete labels, longest first. A plot shows the first that fits.
         term: The leader's term; None for a fault.
-        leader: Its name; None for a fault.
+        leader: The leader's name; None for a fault.
     """
 
     begin_ms: float
@@ -43,46 +43,58 @@ def commit_bars(series: TimelineSeries, from_ms: float, to_ms: float) -> list[li
 
 def leader_bars(series: TimelineSeries) -> list[CommitBar]:
     """A bar for each leadership, in the order in which they began."""
-    bars = [_leader_bar(led) for server in series.servers.values() for led in server.leaderships]
+    bars = [
+        _leader_bar(leadership)
+        for server in series.servers.values()
+        for leadership in server.leaderships
+    ]
     return sorted(bars, key=lambda bar: bar.begin_ms)
 
 
-def _leader_bar(led: Leadership) -> CommitBar:
-    labels = f"{led.leader} leads term {led.term}", f"{led.leader} leads", led.leader
-    return CommitBar(led.from_ms, led.to_ms, labels, led.term, led.leader)
+def _leader_bar(leadership: Leadership) -> CommitBar:
+    labels = (
+        f"{leadership.leader} leads term {leadership.term}",
+        f"{leadership.leader} leads",
+        leadership.leader,
+    )
+    return CommitBar(
+        leadership.from_ms, leadership.to_ms, labels, leadership.term, leadership.leader
+    )
 
 
 def _faults(series: TimelineSeries) -> Iterator[CommitBar]:
-    """The bars of all faults. Servers that stopped and continued together share one."""
+    """The bars of all faults. Servers that stopped and resumed together share a bar."""
     for fault in series.faults.bands:
         yield CommitBar(fault.begin_ms, fault.end_ms, (fault.label, fault.summary, WARNING))
-    stopped: dict[tuple[float, float, str], list[ServerId]] = {}
+    names_by_stop: dict[tuple[float, float, str], list[ServerId]] = {}
     for name, server in series.servers.items():
         for stop in server.stops:
-            stopped.setdefault((stop.from_ms, stop.to_ms, stop.kind), []).append(name)
-    for (begin_ms, end_ms, kind), names in stopped.items():
-        who = " ".join(names)
+            names_by_stop.setdefault((stop.from_ms, stop.to_ms, stop.kind), []).append(name)
+    for (begin_ms, end_ms, kind), names in names_by_stop.items():
+        server_names = " ".join(names)
         symbol = SYMBOLS[kind]
-        yield CommitBar(begin_ms, end_ms, (f"{who} {STOPS[kind]}", f"{symbol} {who}", symbol))
+        yield CommitBar(
+            begin_ms, end_ms, (f"{server_names} {STOPS[kind]}", f"{symbol} {server_names}", symbol)
+        )
 
 
 def place_labels(
     lane: Sequence[CommitBar], x: Callable[[float], float], now_ms: float
 ) -> Iterator[tuple[float, str]]:
-    """For each bar, where its label begins and the longest that fits, as in plot_geometry.js.
+    """Yield each bar's longest label that fits, with its x position, as plot_geometry.js does.
 
     A leader's label stays inside its bar. A fault's may use the free space on both sides, so that
     a short fault has a name too. `x` gives a moment's distance from the axis's start, in pixels.
     """
-    free = 0.0
+    free_x = 0.0
     limits = [*(bar.begin_ms for bar in lane[1:]), now_ms]
     for bar, limit_ms in zip(lane, limits, strict=False):
         left = x(bar.begin_ms)
         right = x(min(bar.end_ms, now_ms))
-        first, last = (left, right) if bar.leader else (free, x(limit_ms))
-        label = next((it for it in bar.labels if _width(it) <= last - first), "")
-        start = min(left, last - _width(label))
-        free = max(right, start + _width(label))
+        room_left, room_right = (left, right) if bar.leader else (free_x, x(limit_ms))
+        label = next((text for text in bar.labels if _width(text) <= room_right - room_left), "")
+        start = min(left, room_right - _width(label))
+        free_x = max(right, start + _width(label))
         yield start + INSET_PX, label
 
 
@@ -94,9 +106,9 @@ def in_lanes(periods: list[CommitBar]) -> tuple[tuple[CommitBar, ...], ...]:
     """Distribute sorted periods over lanes, each to the first in which it overlaps no other."""
     lanes: list[list[CommitBar]] = []
     for period in periods:
-        free = next((lane for lane in lanes if lane[-1].end_ms <= period.begin_ms), None)
-        if free is None:
+        free_lane = next((lane for lane in lanes if lane[-1].end_ms <= period.begin_ms), None)
+        if free_lane is None:
             lanes.append([period])
         else:
-            free.append(period)
+            free_lane.append(period)
     return tuple(map(tuple, lanes))

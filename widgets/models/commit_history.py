@@ -17,27 +17,31 @@ class BandReader:
     """Finds the leaders, faults and restarts of a run. Each event is read once."""
 
     def __init__(self) -> None:
-        self._folded: tuple[Trace, int, TimelineSeries] | None = None
+        self._progress: tuple[Trace, int, TimelineSeries] | None = None
         """The trace, the position up to which it was read, and the bands found in it so far."""
 
     def up_to(self, trace: Trace, at_ms: float) -> TimelineSeries:
         """The bands of the run, at least up to this moment."""
-        folded = self._folded
-        if folded is None or folded[0] is not trace:
-            first = trace.view_after(0)
-            folded = trace, 0, TimelineSeries(first.servers, first.config, ONLY_BANDS)
-        _, position, series = folded
+        progress = self._progress
+        if progress is None or progress[0] is not trace:
+            initial_view = trace.view_after(0)
+            progress = (
+                trace,
+                0,
+                TimelineSeries(initial_view.servers, initial_view.config, ONLY_BANDS),
+            )
+        _, position, series = progress
         end = max(position, trace.position_at(at_ms))
         for event in trace.select(BAND_EVENTS, position, end):
             if isinstance(event, Crashed | Halted):
                 series.servers[event.server].commits.add(event.at_ms, _commit_before(trace, event))
             series.absorb(event)
-        self._folded = trace, end, series
+        self._progress = trace, end, series
         return series
 
     def forget(self) -> None:
         """Release the run's events."""
-        self._folded = None
+        self._progress = None
 
 
 def _commit_before(trace: Trace, crash: Crashed | Halted) -> Index | None:
@@ -51,12 +55,12 @@ def _commit_before(trace: Trace, crash: Crashed | Halted) -> Index | None:
 
 def sampled_steps(samples: Sequence[Sample], series: TimelineSeries) -> dict[ServerId, list[Step]]:
     """Each server's steps, from samples of `commit_indexes` and the extremes between them."""
-    latest = samples[-1]
+    latest_sample = samples[-1]
     lines = {}
-    for name in latest.numbers:
+    for name in latest_sample.numbers:
         values = ((sample.at_ms, sample.numbers.get(name, nan)) for sample in samples)
-        sampled = [(at_ms, None if isnan(value) else int(value)) for at_ms, value in values]
-        steps = series.servers[name].with_extremes(sampled, latest.at_ms)
-        changes = [step for before, step in pairwise(steps) if step[1] != before[1]]
+        raw_steps = [(at_ms, None if isnan(value) else int(value)) for at_ms, value in values]
+        steps = series.servers[name].with_extremes(raw_steps, latest_sample.at_ms)
+        changes = [step for previous, step in pairwise(steps) if step[1] != previous[1]]
         lines[name] = [steps[0], *changes]
     return lines

@@ -19,7 +19,7 @@ NAMES_PX = 62
 
 
 class CommitLabel(Struct, frozen=True):
-    """A commit index, the rows of its servers' names, and the middle of the first row."""
+    """A commit index, the rows of its servers' names, and the y of the first row's middle."""
 
     index: Index
     rows: list[list[ServerId]]
@@ -33,17 +33,17 @@ def commit_labels(
 
     `y` gives a line's position in pixels, which grow downwards. No row is below `bottom`.
     """
-    groups = {
+    rows_by_index = {
         index: _rows([name for name in commits if commits[name] == index])
         for index in sorted(set(commits.values()), reverse=True)
     }
-    rows_left = sum(map(len, groups.values()))
+    remaining_rows = sum(map(len, rows_by_index.values()))
     free_y = -inf
-    for index, rows in groups.items():
-        label_y = min(max(y(index), free_y), bottom - (rows_left - 1) * ROW_PX)
+    for index, rows in rows_by_index.items():
+        label_y = min(max(y(index), free_y), bottom - (remaining_rows - 1) * ROW_PX)
         yield CommitLabel(index, rows, label_y)
         free_y = label_y + len(rows) * ROW_PX
-        rows_left -= len(rows)
+        remaining_rows -= len(rows)
 
 
 def number_px(index: float) -> int:
@@ -53,5 +53,5 @@ def number_px(index: float) -> int:
 
 def _rows(names: list[ServerId]) -> list[list[ServerId]]:
     row_count = ceil(len(names) / NAMES_PER_ROW)
-    length = ceil(len(names) / row_count)
-    return [names[start : start + length] for start in range(0, len(names), length)]
+    row_length = ceil(len(names) / row_count)
+    return [names[start : start + row_length] for start in range(0, len(names), row_length)]

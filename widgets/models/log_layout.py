@@ -56,17 +56,17 @@ COLUMNS_AHEAD = 5
 """How many columns follow the end of the most up-to-date log, if another log is longer."""
 
 SNAPSHOT = "snapshot"
-STRUCK = (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED)
-DASHES = {
+STRUCK_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED)
+DASH_LEGENDS = {
     LogSource.REPORTED: "dashed: not known to be committed",
     LogSource.SAVED: "dashed: saved, but not applied",
 }
-LEGENDS = {
+OUTLINE_LEGENDS = {
     "will be overwritten": "red: will be overwritten",
     "safe": "thick border: safe",
     "skipped": "thin border: skipped as a repeat",
 }
-"""What the other outlines mean."""
+"""The legend for each outline other than the dashes of an uncommitted entry."""
 TITLES = {
     LogSource.REPORTED: "Logs",
     LogSource.SAVED: "Saved logs",
@@ -75,28 +75,33 @@ TITLES = {
 
 
 class LogLayout:
-    """As many of the `chosen` indexes as fit, from the first on.
+    """Lays out the logs with as many of `chosen_indexes` as fit, starting at the first.
 
-    By default, they are those around the end of the most up-to-date log.
+    By default, it shows the indexes around the end of the most up-to-date log.
 
     Attributes:
-        indexes: Those that have a column.
+        indexes: The indexes that have a column.
         has_commands: Whether the cells hold the commands.
-        listed: The lines of the list.
+        listed: The lines in the list of commands below the logs.
     """
 
-    def __init__(self, view: ClusterView, space: Space, chosen: range | None = None) -> None:
-        self._view = view = with_saved_logs(view)
+    def __init__(
+        self, view: ClusterView, space: Space, chosen_indexes: range | None = None
+    ) -> None:
+        view = with_saved_logs(view)
+        self._view = view
         self._space = space
-        self._chosen = chosen
-        self._held = extent(view)
-        self._newest = newest_index(view)
+        self._chosen_indexes = chosen_indexes
+        self._held_indexes = extent(view)
+        self._newest_index = newest_index(view)
         self._is_figure = is_figure(view)
         self._source = log_source(view)
         self._bar_name = "commit index" if self._source is LogSource.REPORTED else "last applied"
         servers = view.servers.values()
-        self._latest_term = max(max(it.current_term, it.log.end[0]) for it in servers)
-        self._status_left = MARGIN_PX + max(space.measure("", it.id) for it in servers) + PADDING_PX
+        self._latest_term = max(max(server.current_term, server.log.end[0]) for server in servers)
+        self._status_left = (
+            MARGIN_PX + max(space.measure("", server.id) for server in servers) + PADDING_PX
+        )
         self._left = self._status_left + space.measure("halted") + PADDING_PX
         self._right = space.width_px - MARGIN_PX
         self._choose_columns()
@@ -110,60 +115,70 @@ class LogLayout:
 
     def _choose_columns(self) -> None:
         """Set `indexes`, `has_commands`, their lines, and the edges of their columns."""
-        wanted = self._held
-        if self._chosen:
-            start = min(max(self._chosen.start, wanted.start), wanted.stop)
-            wanted = range(start, max(min(self._chosen.stop, wanted.stop), start))
+        candidates = self._held_indexes
+        if self._chosen_indexes:
+            start = min(max(self._chosen_indexes.start, candidates.start), candidates.stop)
+            candidates = range(start, max(min(self._chosen_indexes.stop, candidates.stop), start))
         term_px = self._space.measure(str(self._latest_term)) + 2 * PADDING_PX + BAR_PX
         cell_px = ceil(max(term_px, NARROWEST_CELL_EM * self._space.text_px))
         right = self._right
-        self.indexes = self._fitting(wanted, cell_px, right)
-        if self.indexes.stop < self._held.stop:
-            right -= PADDING_PX + self._space.measure(_continuation_text(self._held.stop - 1))
-            self.indexes = self._fitting(wanted, cell_px, right)
+        self.indexes = self._fitting_indexes(candidates, cell_px, right)
+        if self.indexes.stop < self._held_indexes.stop:
+            right -= PADDING_PX + self._space.measure(
+                _continuation_text(self._held_indexes.stop - 1)
+            )
+            self.indexes = self._fitting_indexes(candidates, cell_px, right)
         self._lines = log_lines(self._view, self.indexes)
-        self._listable = [line for line in self._lines if not self._is_blank(line.entry)]
+        self._listable_lines = [line for line in self._lines if not self._is_blank(line.entry)]
         left = self._grid_left(self.indexes)
-        widths = self._command_widths(cell_px) if self.indexes == wanted else []
+        widths = self._command_widths(cell_px) if self.indexes == candidates else []
         self.has_commands = bool(widths) and left + sum(widths) <= right
         if not self.has_commands:
             widths = [cell_px] * len(self.indexes)
         self._edges = list(accumulate(widths, initial=left))
 
-    def _fitting(self, wanted: range, cell_px: int, right: float) -> range:
-        count = max(int((right - self._grid_left(wanted)) // cell_px), 1)
-        if self._chosen or len(wanted) <= count or self._last_column(count) in wanted[:count]:
-            return wanted[:count]
+    def _fitting_indexes(self, candidates: range, cell_px: int, right: float) -> range:
+        count = max(int((right - self._grid_left(candidates)) // cell_px), 1)
+        if (
+            self._chosen_indexes
+            or len(candidates) <= count
+            or self._last_column(count) in candidates[:count]
+        ):
+            return candidates[:count]
         # Without the first index, the snapshots before it need no room.
         count = max(int((right - self._left) // cell_px), 1)
-        first = max(self._last_column(count) - count + 1, wanted.start + 1)
-        return range(first, wanted.stop)[:count]
+        first = max(self._last_column(count) - count + 1, candidates.start + 1)
+        return range(first, candidates.stop)[:count]
 
     def _last_column(self, count: int) -> Index:
-        """Where `count` columns end. They include the indexes at which logs part, if those fit."""
-        conflicts = [index for index in first_conflicts(self._view) if index + count > self._newest]
-        first = min(conflicts, default=self._newest)
-        return min(first + count - 1, self._newest + COLUMNS_AHEAD, self._held.stop - 1)
+        """Where `count` columns end. They include the indexes where logs diverge, if those fit."""
+        conflicts = [
+            index for index in first_conflicts(self._view) if index + count > self._newest_index
+        ]
+        first = min(conflicts, default=self._newest_index)
+        return min(
+            first + count - 1, self._newest_index + COLUMNS_AHEAD, self._held_indexes.stop - 1
+        )
 
     def _grid_left(self, indexes: range) -> float:
         """Where the first index begins: after the snapshots, if no entry comes before it."""
-        follows_snapshots = 1 < indexes.start == self._held.start
+        follows_snapshots = 1 < indexes.start == self._held_indexes.start
         if follows_snapshots:
             return self._left + self._space.measure(SNAPSHOT) + 2 * GAP_PX
         return self._left
 
     def _command_widths(self, cell_px: int) -> list[int]:
-        """The width that each index needs for its commands; none if there is nothing to write."""
+        """The width that each column needs for its commands; empty if no cell has any text."""
         space = self._space
         widths = dict.fromkeys(self.indexes, cell_px)
         has_text = False
         for line in self._lines:
-            first, second = self._cell_text(line.entry)
-            has_text = has_text or bool(first)
+            upper_text, lower_text = self._cell_text(line.entry)
+            has_text = has_text or bool(upper_text)
             corner_px = CORNER_SCALE * space.measure(_term_text(line.entry))
-            text_px = max(space.measure(first), space.measure("", second))
-            needed = ceil(corner_px + text_px + 2 * PADDING_PX + BAR_PX)
-            widths[line.index] = max(widths[line.index], needed)
+            text_px = max(space.measure(upper_text), space.measure("", lower_text))
+            needed_px = ceil(corner_px + text_px + 2 * PADDING_PX + BAR_PX)
+            widths[line.index] = max(widths[line.index], needed_px)
         return list(widths.values()) if has_text else []
 
     def _is_blank(self, entry: Entry) -> bool:
@@ -173,13 +188,13 @@ class LogLayout:
     def _cell_text(self, entry: Entry) -> tuple[str, str]:
         if self._is_blank(entry):
             return "", ""
-        first, second = cell_text(entry.command)
-        return first.rstrip(), second
+        upper_text, lower_text = cell_text(entry.command)
+        return upper_text.rstrip(), lower_text
 
     def _edge_after(self, index: Index) -> float:
         """The right edge of an index's column, or the nearest edge if it has none."""
-        place = index + 1 - self.indexes.start
-        return self._edges[min(max(place, 0), len(self.indexes))]
+        column = index + 1 - self.indexes.start
+        return self._edges[min(max(column, 0), len(self.indexes))]
 
     # ---- the whole picture
 
@@ -188,17 +203,17 @@ class LogLayout:
         shapes: list[Shape] = [*self._headings()]
         top: float = space.line_px
         for server in self._view.servers.values():
-            shapes += self._name(server, top + self._row_px / 2)
-            shapes += self._row(server, top)
+            shapes += self._name_shapes(server, top + self._row_px / 2)
+            shapes += self._row_shapes(server, top)
             top += self._row_px
         legend = self._legend(shapes)
-        items = [] if self.has_commands else self._list_above(legend, top)
-        self.listed = [line for line, _ in items]
-        top += GAP_PX if items else 0
-        for line, rows in items:
-            shapes += self._item(line, top)
+        sized_lines = [] if self.has_commands else self._lines_above_notes(legend, top)
+        self.listed = [line for line, _ in sized_lines]
+        top += GAP_PX if sized_lines else 0
+        for line, rows in sized_lines:
+            shapes += self._list_item_shapes(line, top)
             top += rows * space.line_px
-        notes = space.notes([self._left_out(self.listed), legend], top + PADDING_PX)
+        notes = space.notes([self._omission_note(self.listed), legend], top + PADDING_PX)
         height = top + PADDING_PX + len(notes) * space.line_px
         return Picture(TITLES[self._source], space.width_px, height, [*shapes, *notes])
 
@@ -206,7 +221,7 @@ class LogLayout:
         """The number of each index, or of every few if the numbers are wider than the columns."""
         space = self._space
         label_px = space.measure(str(self.indexes.stop - 1)) + PADDING_PX
-        widths = [self._edge_after(it) - self._edge_after(it - 1) for it in self.indexes]
+        widths = [self._edge_after(index) - self._edge_after(index - 1) for index in self.indexes]
         step = ceil(label_px / min(widths, default=label_px))
         for index in self.indexes:
             x = (self._edge_after(index - 1) + self._edge_after(index)) / 2
@@ -214,19 +229,20 @@ class LogLayout:
                 y = space.line_px / 2
                 yield Text(x, y, space.text_px, str(index), colour="soft", anchor="middle")
 
-    def _left_out(self, listed: list[LogLine]) -> str:
+    def _omission_note(self, listed_lines: list[LogLine]) -> str:
         """Which indexes have no column, and which commands are not in the list."""
-        if self._chosen and not self.indexes:
-            if self._chosen.start < self._held.start:
-                return f"Not shown: snapshots cover the entries up to {self._held.start - 1:,}."
-            return f"No log holds entries at {_indexes_text(self._chosen)}."
-        before = range(self._held.start, self.indexes.start)
-        after = range(self.indexes.stop, self._held.stop)
+        if self._chosen_indexes and not self.indexes:
+            if self._chosen_indexes.start < self._held_indexes.start:
+                last_covered = self._held_indexes.start - 1
+                return f"Not shown: snapshots cover the entries up to {last_covered:,}."
+            return f"No log holds entries at {_indexes_text(self._chosen_indexes)}."
+        before = range(self._held_indexes.start, self.indexes.start)
+        after = range(self.indexes.stop, self._held_indexes.stop)
         parts = [_indexes_text(indexes) for indexes in (before, after) if indexes]
-        if listed and listed[0] is not self._listable[0]:
-            parts.append(f"commands before {listed[0].index:,}")
-        if listed and listed[-1] is not self._listable[-1]:
-            parts.append(f"commands after {listed[-1].index:,}")
+        if listed_lines and listed_lines[0] is not self._listable_lines[0]:
+            parts.append(f"commands before {listed_lines[0].index:,}")
+        if listed_lines and listed_lines[-1] is not self._listable_lines[-1]:
+            parts.append(f"commands after {listed_lines[-1].index:,}")
         return f"Not shown: {join_with_and(parts)}." if parts else ""
 
     def _legend(self, shapes: list[Shape]) -> str:
@@ -236,42 +252,42 @@ class LogLayout:
         number = "Small number" if self.has_commands else "Number"
         parts = [f"{number}: term", f"bar: {self._bar_name}"]
         # The dashes are always explained, so that the height does not change with each entry.
-        if self._source in DASHES:
-            parts.append(DASHES[self._source])
-        parts += [legend for outline, legend in LEGENDS.items() if outline in outlines]
+        if self._source in DASH_LEGENDS:
+            parts.append(DASH_LEGENDS[self._source])
+        parts += [legend for outline, legend in OUTLINE_LEGENDS.items() if outline in outlines]
         if any(lacks_majority(self._view, leader) for leader in self._view.leaders):
             parts.append("hollow L: a leader that can't commit")
         return " · ".join(parts)
 
     # ---- rows
 
-    def _name(self, server: ServerView, y: float) -> Iterator[Shape]:
+    def _name_shapes(self, server: ServerView, y: float) -> Iterator[Shape]:
         size = self._space.text_px
         yield Text(MARGIN_PX, y, size, strong=server.id)
         if not server.alive:
             status = "halted" if server.halted else "down"
             yield Text(self._status_left, y, size, status, colour="soft")
         elif server.role is Role.LEADER:
-            is_able = not lacks_majority(self._view, server)
+            has_majority = not lacks_majority(self._view, server)
             radius = 0.6 * size
             x = self._status_left + radius
-            yield Disc(x, y, radius, "ink", is_filled=is_able)
-            colour = "paper" if is_able else "ink"
+            yield Disc(x, y, radius, "ink", is_filled=has_majority)
+            colour = "paper" if has_majority else "ink"
             yield Text(x, y, CORNER_SCALE * size, strong="L", colour=colour, anchor="middle")
 
-    def _row(self, server: ServerView, top: float) -> Iterator[Shape]:
+    def _row_shapes(self, server: ServerView, top: float) -> Iterator[Shape]:
         log = server.log
         first = self.indexes.start
         snapshot_px = self._edge_after(log.base_index) - self._left
         has_snapshot = log.base_index >= first - 1 and snapshot_px > 0
         if has_snapshot:
-            yield from self._snapshot(server, top, snapshot_px)
+            yield from self._snapshot_shapes(server, top, snapshot_px)
         elif log.last_index < first or not self.indexes:
-            yield self._end(server, top)
+            yield self._end_label(server, top)
             return
         for line, hover in zip(self._lines, self._hovers, strict=True):
             if server.id in line.holders:
-                yield from self._cell(server, line, top, f"{server.id}, {hover}")
+                yield from self._cell_shapes(server, line, top, f"{server.id}, {hover}")
         if self.indexes and log.last_index >= self.indexes.stop:
             x = self._edges[-1] + PADDING_PX
             label = _continuation_text(log.last_index)
@@ -282,28 +298,30 @@ class LogLayout:
             hover = f"{server.id}'s {self._bar_name} is {server.commit_index:,}"
             yield Box(left, top + 1, BAR_PX, self._row_px - 2, "ink", hover=hover)
 
-    def _snapshot(self, server: ServerView, top: float, width: float) -> Iterator[Shape]:
+    def _snapshot_shapes(self, server: ServerView, top: float, width: float) -> Iterator[Shape]:
         index = server.log.base_index
         hover = f"{server.id}'s snapshot replaces the entries up to index {index:,}"
         yield Box(self._left + 1, top + 1, width - 2, self._row_px - 2, "line", hover=hover)
         labels = [f"{SNAPSHOT} to {index:,}", SNAPSHOT, "…"]
-        label = self._first_fitting(labels, width - 2 * PADDING_PX)
+        label = self._first_fitting_label(labels, width - 2 * PADDING_PX)
         y = top + self._row_px / 2
         yield Text(self._left + width / 2, y, self._space.text_px, label, anchor="middle")
 
-    def _end(self, server: ServerView, top: float) -> Text:
-        """What a row says if its log has nothing in the columns."""
+    def _end_label(self, server: ServerView, top: float) -> Text:
+        """The text for a row whose log has no entries in the columns shown."""
         last = server.log.last_index
         labels = [f"◂ ends at {last}" if last else "empty"]
-        if last < self._held.stop - 1:
+        if last < self._held_indexes.stop - 1:
             labels.insert(0, f"◂ {end_text(self._view, server)}")
-        label = self._first_fitting(labels, self._right - self._left)
+        label = self._first_fitting_label(labels, self._right - self._left)
         return Text(self._left, top + self._row_px / 2, self._space.text_px, label, colour="soft")
 
-    def _first_fitting(self, labels: list[str], width: float) -> str:
-        return next((it for it in labels if self._space.measure(it) <= width), labels[-1])
+    def _first_fitting_label(self, labels: list[str], width: float) -> str:
+        return next((label for label in labels if self._space.measure(label) <= width), labels[-1])
 
-    def _cell(self, server: ServerView, line: LogLine, top: float, hover: str) -> Iterator[Shape]:
+    def _cell_shapes(
+        self, server: ServerView, line: LogLine, top: float, hover: str
+    ) -> Iterator[Shape]:
         left = self._edge_after(line.index - 1) + 1
         width = self._edge_after(line.index) - left - 1
         outline = _outline(server, line)
@@ -312,55 +330,59 @@ class LogLayout:
         size = self._space.text_px
         term = _term_text(line.entry)
         middle = top + self._row_px / 2
-        is_struck = line.fate in STRUCK
-        first, second = self._cell_text(line.entry) if self.has_commands else ("", "")
-        if not first:
+        is_struck = line.fate in STRUCK_FATES
+        upper_text, lower_text = self._cell_text(line.entry) if self.has_commands else ("", "")
+        if not upper_text:
             yield Text(left + width / 2, middle, size, term, anchor="middle", is_struck=is_struck)
             return
         yield Text(left + 2, top + 0.7 * size, CORNER_SCALE * size, term, colour="soft")
         x = left + (CORNER_SCALE * self._space.measure(term) + width) / 2
-        shift = 0.55 * size if second else 0
-        yield Text(x, middle - shift, size, first, anchor="middle", is_struck=is_struck)
-        if second:
-            yield Text(x, middle + shift, size, strong=second, anchor="middle", is_struck=is_struck)
+        shift = 0.55 * size if lower_text else 0
+        yield Text(x, middle - shift, size, upper_text, anchor="middle", is_struck=is_struck)
+        if lower_text:
+            yield Text(
+                x, middle + shift, size, strong=lower_text, anchor="middle", is_struck=is_struck
+            )
 
     # ---- the list
 
-    def _list_above(self, legend: str, top: float) -> list[tuple[LogLine, int]]:
-        """The lines that fit between `top` and the notes, if those say that some are left out."""
+    def _lines_above_notes(self, legend: str, top: float) -> list[tuple[LogLine, int]]:
+        """The lines that fit between `top` and the notes, leaving room for a note on omissions."""
         space = self._space
-        fewest = sorted(self._listable, key=lambda line: self._priority(line.index))[:1]
-        notes_px = space.line_px * len(space.notes([self._left_out(fewest), legend], 0))
+        shortest_list = sorted(self._listable_lines, key=lambda line: self._priority(line.index))[
+            :1
+        ]
+        notes_px = space.line_px * len(space.notes([self._omission_note(shortest_list), legend], 0))
         room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
-        items = self._list(room)
-        if self._chosen or len(items) == len(self._listable):
-            return items
+        sized_lines = self._fitting_lines(room)
+        if self._chosen_indexes or len(sized_lines) == len(self._listable_lines):
+            return sized_lines
         # Room is short, so a key and its value get at most half of it.
         self._value_lines = min(max(room // 2 - 1, 1), VALUE_LINES)
-        return self._list(room)
+        return self._fitting_lines(room)
 
-    def _list(self, room: int) -> list[tuple[LogLine, int]]:
+    def _fitting_lines(self, room: int) -> list[tuple[LogLine, int]]:
         """The lines of the indexes that fit into `room` rows, each with its number of rows."""
         by_index: dict[Index, list[LogLine]] = {}
-        for line in self._listable:
+        for line in self._listable_lines:
             by_index.setdefault(line.index, []).append(line)
-        is_unlimited = bool(self._chosen) and self._space.height_px is None
-        items: list[tuple[LogLine, int]] = []
+        is_unlimited = bool(self._chosen_indexes) and self._space.height_px is None
+        sized_lines: list[tuple[LogLine, int]] = []
         for index in sorted(by_index, key=self._priority):
-            added = [(line, self._rows_of(line)) for line in by_index[index]]
-            room -= sum(rows for _, rows in added)
-            if room < 0 and items and not is_unlimited:
+            new_lines = [(line, self._rows_of(line)) for line in by_index[index]]
+            room -= sum(rows for _, rows in new_lines)
+            if room < 0 and sized_lines and not is_unlimited:
                 break
-            items += added
-        return sorted(items, key=lambda item: item[0].index)
+            sized_lines += new_lines
+        return sorted(sized_lines, key=lambda sized_line: sized_line[0].index)
 
     def _priority(self, index: Index) -> tuple[bool, int]:
-        """Sorts the first chosen or the newest index first, then those before it, then the rest."""
-        anchor = self.indexes.start if self._chosen else self._newest
+        """A sort key: the first chosen or the newest index, then earlier ones, then later ones."""
+        anchor = self.indexes.start if self._chosen_indexes else self._newest_index
         return index > anchor, abs(index - anchor)
 
     def _rows_of(self, line: LogLine) -> int:
-        return ceil(max(text.y for text in self._command(line, 0)) / self._space.line_px)
+        return ceil(max(text.y for text in self._command_texts(line, 0)) / self._space.line_px)
 
     def _item_edges(self) -> tuple[float, float]:
         """The right edges of an item's index and of its term."""
@@ -368,7 +390,7 @@ class LogLayout:
         term_px = self._space.measure(f"term {self._latest_term}") + 2 * PADDING_PX
         return index_right, index_right + GAP_PX + term_px
 
-    def _item(self, line: LogLine, top: float) -> Iterator[Shape]:
+    def _list_item_shapes(self, line: LogLine, top: float) -> Iterator[Shape]:
         size = self._space.text_px
         index_right, term_right = self._item_edges()
         left = index_right + GAP_PX
@@ -378,9 +400,9 @@ class LogLayout:
         yield Box(left, top + 1, term_right - left, self._space.line_px - 2, tint)
         term = f"term {_term_text(line.entry)}"
         yield Text((left + term_right) / 2, y, size, term, anchor="middle")
-        yield from self._command(line, top)
+        yield from self._command_texts(line, top)
 
-    def _command(self, line: LogLine, top: float) -> list[Text]:
+    def _command_texts(self, line: LogLine, top: float) -> list[Text]:
         """A command, and its note, which takes the next row if it does not fit beside it."""
         space = self._space
         _, term_right = self._item_edges()
@@ -392,14 +414,14 @@ class LogLayout:
             (left, self._right),
             top,
             value_lines=self._value_lines,
-            is_struck=line.fate in STRUCK,
+            is_struck=line.fate in STRUCK_FATES,
         )
-        last = texts[-1]
-        end = last.x + space.measure(last.words, last.strong)
-        needed = end + GAP_PX + space.measure(line.note)
-        is_beside = needed <= self._right
-        right = min(max(needed, NOTES_EM * space.text_px), self._right)
-        y = last.y if is_beside else last.y + space.line_px
+        last_text = texts[-1]
+        end = last_text.x + space.measure(last_text.words, last_text.strong)
+        needed_right = end + GAP_PX + space.measure(line.note)
+        is_beside = needed_right <= self._right
+        right = min(max(needed_right, NOTES_EM * space.text_px), self._right)
+        y = last_text.y if is_beside else last_text.y + space.line_px
         colour = "bad" if line.fate is Fate.WILL_BE_OVERWRITTEN else "soft"
         for words in space.wrap(line.note, space.inner_px):
             texts.append(Text(right, y, space.text_px, words, colour=colour, anchor="end"))
@@ -429,7 +451,7 @@ def _outline(server: ServerView, line: LogLine) -> str:
 
 
 def _hover(line: LogLine) -> str:
-    """What hovering over a cell shows after the name of its server."""
+    """A cell's tooltip, without the name of its server."""
     start, value = line_text(line.entry.command)
     command = start + clip(value, LONGEST_HOVER)
     command += checksum_suffix(line.entry.command, command)

@@ -1,6 +1,6 @@
 """The list below the logs, in the lab and in every picture: one line for each distinct entry.
 
-A note marks the exception. An entry without one is committed.
+Committed entries have no note. Any other entry has a note that explains its state.
 """
 
 from collections.abc import Iterable, Sequence
@@ -31,7 +31,7 @@ class LogLine(Struct, frozen=True):
     """An entry, and the servers whose logs hold it at this index.
 
     Attributes:
-        fate: Its fate, if that is worth a mark.
+        fate: The entry's fate, or None if it is ordinary (see `marked_fate`).
         note: What is special about it, or "" if it is simply committed.
     """
 
@@ -102,9 +102,9 @@ def kept_until(server: ServerView) -> Index:
 
 
 def end_text(view: ClusterView, server: ServerView) -> str:
-    """What a row says if its log ends left of the indexes shown."""
-    term, last = server.log.end
-    end = f"ends at {last}, term {term or 'unknown'}" if last else "empty"
+    """The text for a row whose log ends before the first index shown."""
+    term, last_index = server.log.end
+    end = f"ends at {last_index}, term {term or 'unknown'}" if last_index else "empty"
     lag = _lag_text(server, most_up_to_date(view))
     return f"{end}: {lag}" if lag else end
 
@@ -113,14 +113,16 @@ def _lag_text(server: ServerView, reference: LogView) -> str:
     """How many entries of the reference the server lacks, or "" if it lacks none."""
     log = server.log
     conflict = first_conflict(log, reference)
-    shared = conflict - 1 if conflict else min(log.last_index, reference.last_index)
-    count = reference.last_index - shared
+    last_shared_index = conflict - 1 if conflict else min(log.last_index, reference.last_index)
+    count = reference.last_index - last_shared_index
     if not count:
         return ""
     lag = f"{counted(count, 'entry', 'entries')} behind"
-    if shared <= max(server.known_committed, log.base_index):
+    if last_shared_index <= max(server.known_committed, log.base_index):
         return lag
-    if log.term_at(shared) == reference.term_at(max(shared, reference.base_index)):
+    if log.term_at(last_shared_index) == reference.term_at(
+        max(last_shared_index, reference.base_index)
+    ):
         return lag
-    # The logs may part earlier, among the entries that the reference has compacted.
+    # The logs may diverge earlier, among the entries that the reference has compacted.
     return f"at least {lag}"

@@ -20,11 +20,11 @@ from raftcore.vocabulary.wording import join_with_and
 from widgets.text.cluster_status import can_commit
 
 RECENT_ENTRIES = 3
-"""A skipped entry gets a sentence only while it is among this many newest ones."""
+"""A skipped entry is described only while it is among the last RECENT_ENTRIES entries."""
 
 
 class LogSource(Enum):
-    """What is drawn as the servers' logs: the first of these that the lab knows."""
+    """The source of the logs that are drawn. The first one that is available is used."""
 
     REPORTED = "reported"
     """The logs that the servers report."""
@@ -57,7 +57,9 @@ def with_saved_logs(view: ClusterView) -> ClusterView:
 def _with_saved_log(server: ServerView) -> ServerView:
     log = server.saved_log
     assert log is not None
-    snapshots = tuple(it for it in server.snapshots if it.last_included_index == log.base_index)
+    snapshots = tuple(
+        snapshot for snapshot in server.snapshots if snapshot.last_included_index == log.base_index
+    )
     synced_index = log.last_index if server.alive else 0
     return replace(server, log=log, synced_index=synced_index, snapshots=snapshots)
 
@@ -68,15 +70,15 @@ def is_figure(view: ClusterView) -> bool:
     Their fillers are then drawn as in the paper, with the term alone.
     """
     logs = [server.log for server in view.servers.values()]
-    return any(holds(log, 1) and _is_made_up(log[1]) for log in logs)
+    return any(holds(log, 1) and _is_placeholder(log[1]) for log in logs)
 
 
 def is_filler(entry: Entry) -> bool:
-    """Whether only the term matters: the entry is a no-op, or its command is made up."""
-    return entry.command is None or _is_made_up(entry)
+    """Whether only the term matters: the entry is a no-op, or its command a placeholder."""
+    return entry.command is None or _is_placeholder(entry)
 
 
-def _is_made_up(entry: Entry) -> bool:
+def _is_placeholder(entry: Entry) -> bool:
     """Whether the entry is one that `initial_logs.log_of` makes."""
     match entry:
         case Entry(command=Set(key, value), client_id=""):
@@ -85,7 +87,7 @@ def _is_made_up(entry: Entry) -> bool:
 
 
 def extent(view: ClusterView) -> range:
-    """From the first entry that any log holds to the end of the longest log."""
+    """The indexes from the first entry that any log holds to the end of the longest log."""
     logs = [server.log for server in view.servers.values()]
     end = max(log.last_index for log in logs)
     base = min((log.base_index for log in logs if len(log)), default=end)
@@ -96,8 +98,10 @@ def most_up_to_date(view: ClusterView) -> LogView:
     """The log with the latest last term, and of several such logs the longest (§5.4.1)."""
     logs = [server.log for server in view.servers.values()]
     # Only applied entries can lack their terms. They are committed, so a shorter log is behind.
-    applied = max((log.last_index for log in logs if not log.term_at(log.last_index)), default=0)
-    return max((log for log in logs if log.last_index >= applied), key=lambda log: log.end)
+    applied_index = max(
+        (log.last_index for log in logs if not log.term_at(log.last_index)), default=0
+    )
+    return max((log for log in logs if log.last_index >= applied_index), key=lambda log: log.end)
 
 
 def newest_index(view: ClusterView) -> Index:
@@ -111,7 +115,7 @@ def recent_indexes(view: ClusterView) -> range:
 
 
 def first_conflicts(view: ClusterView) -> list[Index]:
-    """The indexes at which other logs part from the most up-to-date one, in ascending order."""
+    """The indexes at which other logs diverge from the most up-to-date one, in ascending order."""
     reference = most_up_to_date(view)
     indexes = {first_conflict(server.log, reference) for server in view.servers.values()}
     return sorted(index for index in indexes if index)
@@ -128,16 +132,16 @@ def first_conflict(log: LogView, other: LogView) -> Index | None:
 
     base = max(log.base_index, other.base_index)
     last = min(log.last_index, other.last_index)
-    shared = range(base + 1, last + 1)
-    if not shared or not differs(last):
+    shared_indexes = range(base + 1, last + 1)
+    if not shared_indexes or not differs(last):
         return None
-    return shared[bisect_left(shared, True, key=differs)]
+    return shared_indexes[bisect_left(shared_indexes, True, key=differs)]
 
 
 def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | None:
-    """The fate of an entry that this server holds, if that is worth a mark or a sentence.
+    """The fate of an entry that this server holds, or None if there is nothing to point out.
 
-    Ordinary replication is not: there every entry is open, and then safe, for a moment. An entry
+    Ordinary replication is not marked, although every entry is briefly open and then safe. An entry
     that only crashed servers know to be committed is shown as safe.
     """
     fate = entry_fate(view, server.id, index)
@@ -162,7 +166,8 @@ def marked_fates(view: ClusterView, indexes: Iterable[Index]) -> dict[tuple[Serv
             term = server.log.term_at(index)
             if term not in by_term:
                 by_term[term] = marked_fate(view, server, index)
-            if fate := by_term[term]:
+            fate = by_term[term]
+            if fate:
                 marks[server.id, index] = fate
     return marks
 
@@ -175,7 +180,7 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, li
     marks = marked_fates(view, indexes)
     recent = recent_indexes(view)
     for fate in (Fate.WILL_BE_OVERWRITTEN, Fate.OPEN, Fate.SAFE, Fate.SKIPPED):
-        entries = [entry for entry, marked in marks.items() if marked is fate]
+        entries = [entry for entry, mark in marks.items() if mark is fate]
         if fate is Fate.SKIPPED:
             entries = [(name, index) for name, index in entries if index in recent]
         if entries:
@@ -187,13 +192,13 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, li
 
 
 def _overwritten_wordings(entries: Sequence[tuple[ServerId, Index]]) -> list[str]:
-    """A sentence about just one of these entries would suggest that the others survive."""
-    firsts: dict[ServerId, Index] = {}
+    """Describe all overwritten entries, since naming one would suggest that the rest survive."""
+    first_indexes: dict[ServerId, Index] = {}
     for name, index in sorted(entries):
-        firsts.setdefault(name, index)
-    names = join_with_and(list(firsts))
-    first, *others = set(firsts.values())
-    if others:
+        first_indexes.setdefault(name, index)
+    names = join_with_and(list(first_indexes))
+    first, *other_indexes = set(first_indexes.values())
+    if other_indexes:
         sentence = f"The red entries of {names} will be overwritten."
     else:
         sentence = f"Entry {first} of {names} will be overwritten, and all after it."
@@ -204,7 +209,7 @@ def _overwritten_wordings(entries: Sequence[tuple[ServerId, Index]]) -> list[str
 
 
 def _priority(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> tuple[bool, int]:
-    """Sorts a client's write first, then the last entry that is safe or the first that is not."""
+    """A sort key: clients' writes first, then the last safe entry or the first unsafe one."""
     server, index = entry
     command = view.servers[server].log[index].command
     is_bookkeeping = command is None or isinstance(command, OpenSession)

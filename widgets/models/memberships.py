@@ -79,7 +79,7 @@ class Memberships:
 class TimelineMarker(Struct, frozen=True, gc=False):
     """A server took or installed a snapshot, or began a leadership transfer.
 
-    glyph: its name in timeline.GLYPHS.
+    `glyph` is a key of timeline.GLYPHS.
     """
 
     at_ms: float
@@ -99,8 +99,8 @@ def marker_of(event: SnapshotTaken | SnapshotInstalled | TransferStarted) -> Tim
                 f"took a snapshot up to {event.last_included_index:,} (§7)",
             )
         case SnapshotInstalled():
-            words = f"installed the leader's snapshot up to {event.last_included_index:,} (§7)"
-            return TimelineMarker(event.at_ms, event.server, "triangle-down", words)
+            text = f"installed the leader's snapshot up to {event.last_included_index:,} (§7)"
+            return TimelineMarker(event.at_ms, event.server, "triangle-down", text)
         case TransferStarted():
             return TimelineMarker(
                 event.at_ms,

@@ -1,7 +1,7 @@
 """The values of a function of the cluster's state at evenly spaced moments of a run.
 
 The moments are multiples of a power of two. So when the run grows, the earlier moments stay or are
-thinned out, and their number has a bound however long the run is.
+thinned out, and their number is bounded however long the run is.
 """
 
 import traceback
@@ -33,7 +33,7 @@ class Sample(Struct, frozen=True):
     """The result of a measure at one moment.
 
     Attributes:
-        numbers: What it returned, with NaN for a missing value. Empty if it failed.
+        numbers: The measure's values, with NaN for a missing value. Empty if it failed.
         error: Why it failed, or "".
     """
 
@@ -51,7 +51,7 @@ class Sampler:
         self._timeout_error = ""
         """Set once the measure has timed out. It is not called again after that."""
         self._trace: Trace | None = None
-        self._cached: dict[float, Sample] = {}
+        self._cached_samples: dict[float, Sample] = {}
 
     def up_to(
         self, view: ClusterView, trace: Trace, end_ms: float, zoom: Span | None
@@ -63,21 +63,21 @@ class Sampler:
             # Without a sample just before the span, a line would enter it with an old value.
             margin_ms = (to_ms - from_ms) / 100
             moments.update(spaced(from_ms - margin_ms, to_ms))
-        cached = self._cached if trace is self._trace else {}
-        cached = {at_ms: sample for at_ms, sample in cached.items() if at_ms in moments}
-        # the view's own time is not cached, since more events may still happen at that time
-        earlier = sorted(at_ms for at_ms in moments if 0 <= at_ms < view.at_ms)
-        for at_ms in earlier:
-            if at_ms not in cached:
-                cached[at_ms] = self._sample(trace.view_at(at_ms))
+        samples = self._cached_samples if trace is self._trace else {}
+        samples = {at_ms: sample for at_ms, sample in samples.items() if at_ms in moments}
+        # The view's own time is not cached, since more events may still happen at that time.
+        earlier_moments = sorted(at_ms for at_ms in moments if 0 <= at_ms < view.at_ms)
+        for at_ms in earlier_moments:
+            if at_ms not in samples:
+                samples[at_ms] = self._sample(trace.view_at(at_ms))
         self._trace = trace
-        self._cached = cached
-        return [*(cached[at_ms] for at_ms in earlier), self._sample(view)]
+        self._cached_samples = samples
+        return [*(samples[at_ms] for at_ms in earlier_moments), self._sample(view)]
 
     def forget(self) -> None:
         """Drop the cached samples and the reference to their trace."""
         self._trace = None
-        self._cached = {}
+        self._cached_samples = {}
 
     def _sample(self, view: ClusterView) -> Sample:
         if self._timeout_error:
@@ -122,24 +122,24 @@ def spaced(from_ms: float, to_ms: float) -> list[float]:
 
 def failure_text(samples: list[Sample]) -> str:
     """The function's latest error, and how often it failed; "" if it never did."""
-    failed = [sample for sample in samples if sample.error]
-    if not failed:
+    failures = [sample for sample in samples if sample.error]
+    if not failures:
         return ""
-    often = f"{len(failed):,} of {len(samples):,} moments"
+    frequency = f"{len(failures):,} of {len(samples):,} moments"
     return (
-        f"Your function failed at {often}, which are left out. At {failed[-1].at_ms:,.0f} ms: "
-        f"{failed[-1].error}"
+        f"Your function failed at {frequency}, which are left out. "
+        f"At {failures[-1].at_ms:,.0f} ms: {failures[-1].error}"
     )
 
 
-def _numbers(result: object) -> dict[str, float]:
-    if not isinstance(result, Mapping):
+def _numbers(measurement: object) -> dict[str, float]:
+    if not isinstance(measurement, Mapping):
         raise ConfigError(
-            f"it returned {short_repr(result)}; return a dict of names and numbers, "
+            f"it returned {short_repr(measurement)}; return a dict of names and numbers, "
             f'such as {{"behind": 3}}'
         )
     numbers = {}
-    for name, value in result.items():
+    for name, value in measurement.items():
         if value is not None and not hasattr(value, "__float__"):
             raise ConfigError(
                 f"{short_repr(name)} is {short_repr(value)}; give a number, or None for a gap"
@@ -154,7 +154,7 @@ def _describe(error: Exception) -> str:
     frames = traceback.extract_tb(error.__traceback__)[1:]  # the first is Sampler._call
     if not frames or frames[0].filename == __file__:
         return clip(str(error))
-    in_users_file = [frame for frame in frames if frame.filename == frames[0].filename]
-    innermost = in_users_file[-1]
-    where = f", in line {innermost.lineno}: {clip(innermost.line)}" if innermost.line else ""
-    return clip(f"{type(error).__name__}: {error}") + where
+    user_frames = [frame for frame in frames if frame.filename == frames[0].filename]
+    innermost = user_frames[-1]
+    location = f", in line {innermost.lineno}: {clip(innermost.line)}" if innermost.line else ""
+    return clip(f"{type(error).__name__}: {error}") + location

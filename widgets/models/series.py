@@ -1,7 +1,7 @@
 """The data of a timeline: roles and terms, commit indexes, faults and client operations.
 
-An incremental fold over trace events. Each event costs O(1), and memory is bounded however long the
-run is: what ended before the retained period is dropped, and no list exceeds its limit.
+It is updated event by event, in O(1) for each. Memory is bounded however long the run is: whatever
+ended before the retained period is dropped, and each list has a maximum length.
 """
 
 from collections import deque
@@ -86,7 +86,7 @@ LIVE_RETENTION = Retention(WINDOW_MS, BANDS, STEP_MS)
 
 
 class Condition(Enum):
-    """Whether a server runs."""
+    """Whether a server is running, paused or crashed."""
 
     RUNNING = "running"
     PAUSED = "paused"
@@ -104,7 +104,7 @@ class Band(Struct, frozen=True, gc=False):
 
 
 class FaultBand(Struct, frozen=True, gc=False):
-    """These faults lasted from `begin_ms` to `end_ms`; the end is infinite while they last.
+    """A period with the same faults. Its end is infinite while they last.
 
     Attributes:
         summary: A word or two, for where `label` does not fit. It names no server.
@@ -139,10 +139,9 @@ class OperationSpan(Struct, frozen=True, gc=False):
 
 
 class Steps:
-    """An index over time.
+    """An index over time, as a step function.
 
-    Of the steps within one `step_ms` only the last is kept, so a step may be shown late, but never
-    early.
+    Only the last step within each `step_ms` is kept, so a step may be shown late, but never early.
     """
 
     def __init__(self, first: Step, retention: Retention) -> None:
@@ -158,19 +157,19 @@ class Steps:
         if len(steps) > 1 and last_ms // step_ms == at_ms // step_ms:
             steps.pop()
         steps.append((at_ms, index))
-        # one step before the window stays, since it gives the index at the window's start
+        # Keep one step before the window, since it gives the index at the window's start.
         while len(steps) > 1 and steps[1][0] < at_ms - self._retention.window_ms:
             steps.popleft()
 
     def between(self, begin_ms: float, end_ms: float) -> list[Step]:
         """The steps in this span of time, and the last one before it."""
-        found = []
+        steps_in_span = []
         for step in reversed(self.steps):
             if step[0] <= end_ms:
-                found.append(step)
+                steps_in_span.append(step)
             if step[0] <= begin_ms:
                 break
-        return found[::-1]
+        return steps_in_span[::-1]
 
 
 class ServerSeries:
@@ -193,7 +192,7 @@ class ServerSeries:
         self.restarts: deque[tuple[float, Index]] = deque(maxlen=retention.bands)
         self.leaderships: deque[Leadership] = deque(maxlen=retention.bands)
         self.stops: deque[Fault] = deque(maxlen=retention.bands)
-        self._breaks: deque[tuple[float, Index | None, Index | None]] = deque(
+        self._discontinuities: deque[tuple[float, Index | None, Index | None]] = deque(
             maxlen=2 * retention.bands
         )
         """The time of each crash and restart, and the commit index before and after it."""
@@ -205,11 +204,11 @@ class ServerSeries:
 
     def set_state(self, at_ms: float, role: Role, term: Term, condition: Condition) -> None:
         """End the open band and begin another, unless the state is the same."""
-        was = self.open
-        if (role, term, condition) == (was.role, was.term, was.condition):
+        previous = self.open
+        if (role, term, condition) == (previous.role, previous.term, previous.condition):
             return
-        if at_ms > was.begin_ms:
-            self.ended.append(replace(was, end_ms=at_ms))
+        if at_ms > previous.begin_ms:
+            self.ended.append(replace(previous, end_ms=at_ms))
         self.open = Band(at_ms, inf, role, term, condition)
         begin_ms = at_ms - self._retention.window_ms
         forget_before(begin_ms, self.ended)
@@ -219,26 +218,26 @@ class ServerSeries:
 
     def crash(self, at_ms: float) -> None:
         self.set_state(at_ms, self.open.role, self.open.term, Condition.CRASHED)
-        self._breaks.append((at_ms, self.commits.steps[-1][1], None))
+        self._discontinuities.append((at_ms, self.commits.steps[-1][1], None))
         self.commits.add(at_ms, None)
 
     def restart(self, at_ms: float, term: Term, commit: Index) -> None:
         self.set_state(at_ms, Role.FOLLOWER, term, Condition.RUNNING)
         self.commits.add(at_ms, commit)
         self.restarts.append((at_ms, commit))
-        self._breaks.append((at_ms, None, commit))
+        self._discontinuities.append((at_ms, None, commit))
 
     def with_extremes(self, steps: Sequence[Step], end_ms: float) -> list[Step]:
-        """These steps of its commit index, plus each crash and restart from the first to `end_ms`.
+        """Add each crash and restart up to `end_ms` to these samples of the commit index.
 
-        The index only rises in between, so these are the extremes that the steps may have missed.
+        The index only rises between them, so they are the extremes that the samples may have
+        missed.
         """
-        extremes = [
-            (at_ms, index)
-            for at_ms, before, after in self._breaks
-            if steps and steps[0][0] < at_ms <= end_ms
-            for index in (before, after)
-        ]
+        extremes: list[Step] = []
+        for at_ms, index_before, index_after in self._discontinuities:
+            if steps and steps[0][0] < at_ms <= end_ms:
+                extremes.append((at_ms, index_before))
+                extremes.append((at_ms, index_after))
         return sorted([*extremes, *steps], key=itemgetter(0))
 
 
@@ -291,17 +290,19 @@ class FaultSeries:
         groups = connected_groups(
             self._servers, {link for link, faults in links.items() if CUT in faults}
         )
-        kinds = dict.fromkeys(partition_texts(groups), "partition")
-        kinds |= self._server_texts()
-        kinds |= dict.fromkeys(link_texts(links, groups), "link fault")
-        parts = list(kinds)
-        more = len(parts) - LABEL_PARTS
-        label = " · ".join(parts[:LABEL_PARTS]) + (f" · {more} more" if more > 0 else "")
+        summary_by_text = dict.fromkeys(partition_texts(groups), "partition")
+        summary_by_text |= self._server_texts()
+        summary_by_text |= dict.fromkeys(link_texts(links, groups), "link fault")
+        parts = list(summary_by_text)
+        omitted_count = len(parts) - LABEL_PARTS
+        label = " · ".join(parts[:LABEL_PARTS])
+        if omitted_count > 0:
+            label += f" · {omitted_count} more"
         if self._open and self._open.label == label:
             return
         if self._open and at_ms > self._open.begin_ms:
             self._ended.append(replace(self._open, end_ms=at_ms))
-        summary = kinds[parts[0]] if len(parts) == 1 else f"{len(parts)} faults"
+        summary = summary_by_text[parts[0]] if len(parts) == 1 else f"{len(parts)} faults"
         self._open = FaultBand(at_ms, inf, label, summary) if label else None
         forget_before(at_ms - self._retention.window_ms, self._ended)
 
@@ -329,15 +330,15 @@ def link_texts(links: dict[Direction, list[str]], groups: list[list[ServerId]]) 
     directions: dict[str, list[Direction]] = {}
     for (source, target), faults in links.items():
         is_within_group = group_of.get(source) == group_of.get(target)
-        shown = [fault for fault in faults if fault != CUT or is_within_group]
-        if shown:
-            directions.setdefault(", ".join(shown), []).append((source, target))
-    for fault, affected in directions.items():
-        yield f"{links_text(affected)} {fault}"
+        visible_faults = [fault for fault in faults if fault != CUT or is_within_group]
+        if visible_faults:
+            directions.setdefault(", ".join(visible_faults), []).append((source, target))
+    for fault, faulty_directions in directions.items():
+        yield f"{links_text(faulty_directions)} {fault}"
 
 
 def links_text(directions: list[Direction]) -> str:
-    """One link by both of its ends, and several by the end that they share, if any.
+    """Name one link by both of its ends, and several links by the end that they share, if any.
 
     >>> links_text([("S2", "S1"), ("S1", "S2")]), links_text([("S1", "S2"), ("S3", "S2")])
     ('S1 ↔ S2', '2 links to S2')
@@ -363,9 +364,9 @@ def partition_texts(groups: list[list[ServerId]]) -> list[str]:
     >>> partition_texts([["S1", "S2"], ["S3", "S4"]]), partition_texts([["S1"], ["S2", "S3"]])
     (['partition S1 S2 | S3 S4'], ['S1 isolated'])
     """
-    alone = [group[0] for group in groups if len(group) == 1]
-    if len(alone) == len(groups) - 1:
-        return [f"{server} isolated" for server in alone]
+    isolated_servers = [group[0] for group in groups if len(group) == 1]
+    if len(isolated_servers) == len(groups) - 1:
+        return [f"{server} isolated" for server in isolated_servers]
     return ["partition " + " | ".join(map(" ".join, groups))] if len(groups) > 1 else []
 
 
@@ -405,7 +406,7 @@ class TimelineSeries:
         self.latest_ms = begin_ms
         self.changes = 0
         self.known = Facts.ALL
-        self._fold: dict[type[Event], Callable[[Any], None]] = {
+        self._handlers: dict[type[Event], Callable[[Any], None]] = {
             RoleChanged: self._role_changed,
             Committed: self._committed,
             NodeStarted: self._node_started,
@@ -423,13 +424,13 @@ class TimelineSeries:
             Invoked: self._invoked,
             Completed: self._completed,
         }
-        self._relevant = BAND_EVENTS.union(self._fold)
+        self._relevant_types = BAND_EVENTS.union(self._handlers)
 
     def absorb(self, *events: Event) -> None:
-        # messages and timers, most of the events, change nothing
-        for event in [event for event in events if type(event) in self._relevant]:
-            if type(event) in self._fold:
-                self._fold[type(event)](event)
+        # Most events are messages and timers, which change nothing here.
+        for event in [event for event in events if type(event) in self._relevant_types]:
+            if type(event) in self._handlers:
+                self._handlers[type(event)](event)
             if type(event) in BAND_EVENTS:
                 self.track_periods(event)
             self.changes += 1
@@ -438,7 +439,8 @@ class TimelineSeries:
 
     def track_periods(self, event: Event) -> None:
         """Record the leaderships and faults that this event begins or ends."""
-        if leadership := self._leaderships.absorb(event):
+        leadership = self._leaderships.absorb(event)
+        if leadership:
             self.servers[leadership.leader].leaderships.append(leadership)
         if type(event) not in FAULT_EVENTS:
             return
@@ -454,9 +456,9 @@ class TimelineSeries:
             *(server.ended for server in self.servers.values()),
             self.faults.ended,
         ]
-        full = [kept for kept in lanes if len(kept) == self.retention.bands]
+        full_lanes = [lane for lane in lanes if len(lane) == self.retention.bands]
         return max(
-            (kept[0].begin_ms for kept in full),
+            (lane[0].begin_ms for lane in full_lanes),
             default=max(self.begin_ms, self.latest_ms - self.retention.window_ms),
         )
 
@@ -471,7 +473,7 @@ class TimelineSeries:
 
     @property
     def has_commit_indexes(self) -> bool:
-        """Whether the servers report them. If not, the series has what they have applied."""
+        """Whether the servers report commit indexes. If not, last applied indexes are used."""
         return self.known >= Facts.FIGURE_2
 
     def _node_started(self, event: NodeStarted) -> None:
@@ -505,7 +507,7 @@ class TimelineSeries:
         if server is None:
             self.servers[event.server] = ServerSeries(event.at_ms, self.retention)
             return
-        # the new server continues in the lane of the one that it replaces
+        # The new server continues in the lane of the one that it replaces.
         server.restart(event.at_ms, 0, 0)
 
     def _snapshot_installed(self, event: SnapshotInstalled) -> None:
@@ -521,7 +523,7 @@ class TimelineSeries:
         server.set_state(event.at_ms, Role.FOLLOWER, event.current_term, Condition.RUNNING)
 
     def _restarted(self, event: Restarted) -> None:
-        # beyond the snapshot, the commit index is volatile (Figure 2)
+        # The commit index is volatile (Figure 2), so it starts again at the snapshot.
         self.servers[event.server].restart(event.at_ms, event.current_term, event.snapshot_index)
 
     def _paused(self, event: Paused) -> None:
@@ -534,7 +536,7 @@ class TimelineSeries:
 
     def _invoked(self, event: Invoked) -> None:
         if len(self.pending) >= self.retention.bands:
-            self.pending.popitem()  # the newest, since the oldest have waited longest
+            self.pending.popitem()  # drop the newest, so that the longest waits stay visible
         self.pending[event.client, event.sequence_num] = OperationSpan(
             event.at_ms, inf, event.client, event.command
         )
@@ -542,13 +544,13 @@ class TimelineSeries:
     def _completed(self, event: Completed) -> None:
         self.pending.pop((event.client, event.sequence_num), None)
         if len(self.completed) >= self.retention.bands:
-            kept = thinned(
+            thinned_spans = thinned(
                 list(self.completed),
                 self.retention.bands // 2,
                 lambda span: span.end_ms,
                 lambda span: {span.ok: span.end_ms - span.begin_ms},
             )
-            self.completed = deque(kept)
+            self.completed = deque(thinned_spans)
         self.completed.append(
             OperationSpan(
                 event.at_ms - event.latency_ms, event.at_ms, event.client, event.command, event
@@ -563,13 +565,13 @@ def series_of(run: Run, most_steps: int = FULL_STEPS) -> TimelineSeries:
     Raises ConfigError if the argument is not a run.
     """
     require_run(run)
-    whole = Retention(inf, FULL_BANDS, max(STEP_MS, run.now_ms / most_steps))
-    series = TimelineSeries(run.trace.server_ids, run.scenario.config, whole)
+    retention = Retention(inf, FULL_BANDS, max(STEP_MS, run.now_ms / most_steps))
+    series = TimelineSeries(run.trace.server_ids, run.scenario.config, retention)
     series.absorb(*run.trace)
     return series
 
 
-def forget_before(begin_ms: float, ended: deque[Any]) -> None:
-    """Drop what ended before this moment; the oldest come first."""
-    while ended and ended[0].end_ms < begin_ms:
-        ended.popleft()
+def forget_before(begin_ms: float, periods: deque[Any]) -> None:
+    """Drop the periods that ended before this moment. They must be sorted, oldest first."""
+    while periods and periods[0].end_ms < begin_ms:
+        periods.popleft()

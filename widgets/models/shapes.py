@@ -1,7 +1,7 @@
 """The shapes of a picture of logs or stores, in pixels from its top left corner.
 
-views/shapes_svg.py and figures/shapes_panel.py paint them, and decide nothing. Python can't measure
-text, so widths are estimated for a wide font. In other fonts a text ends earlier.
+views/shapes_svg.py and figures/shapes_panel.py only paint them. Python can't measure text, so
+widths are estimated for a wide font. In other fonts, texts are narrower than estimated.
 """
 
 import re
@@ -21,7 +21,7 @@ MARGIN_PX = 5
 """The space to the left and right of a picture's content."""
 
 VALUE_LINES = 3
-"""A value that needs more lines is cut at its end. Where room is short, it gets fewer."""
+"""The most lines for one value. A longer value is cut at its end."""
 
 LINE_EM = 1.45
 BOLD_FACTOR = 1.16
@@ -57,7 +57,7 @@ OUTLINES = {
 
 
 class Box(Struct, frozen=True):
-    """A rectangle. outline: a key of OUTLINES, or "". hover: plain text, which may have lines."""
+    """A rectangle. `outline` is a key of OUTLINES, or "". `hover` is a plain-text tooltip."""
 
     left: float
     top: float
@@ -120,7 +120,7 @@ class Space(Struct, frozen=True):
 
     Attributes:
         lines: The most lines of commands or of keys, unless a height is given.
-        height_px: The most that the picture should take, or None.
+        height_px: The maximum height of the picture, or None.
     """
 
     width_px: float
@@ -144,13 +144,13 @@ class Space(Struct, frozen=True):
         return int((self.height_px - used_px) // self.line_px)
 
     def measure(self, words: str, strong: str = "") -> float:
-        """The most pixels that these words take, followed by `strong` in bold."""
+        """An upper limit for the width of `words` followed by `strong` in bold, in pixels."""
         return self.text_px * (_width_em(words) + BOLD_FACTOR * _width_em(strong))
 
     def wrap(self, text: str, width_px: float, *, is_bold: bool = False) -> list[str]:
         """The whole text in lines, which end after a space or one of / : _ - if possible."""
         width_em = width_px / self.text_px / (BOLD_FACTOR if is_bold else 1)
-        return list(_wrapped(text, width_em))
+        return list(_wrap_lines(text, width_em))
 
     def cut(self, text: str, width_px: float, count: int, *, is_bold: bool = False) -> list[str]:
         """At most `count` lines. If the text needs more, the last is full and ends with "…"."""
@@ -158,10 +158,10 @@ class Space(Struct, frozen=True):
         if len(lines) <= count:
             return lines
         free_em = width_px / self.text_px / (BOLD_FACTOR if is_bold else 1) - _width_em("…")
-        rest = "".join(lines[count - 1 : count + 1])
-        ends_em = accumulate(map(_width_em, rest))
+        remainder = "".join(lines[count - 1 : count + 1])
+        ends_em = accumulate(map(_width_em, remainder))
         length = sum(end <= free_em for end in ends_em)
-        return [*lines[: count - 1], rest[:length] + "…"]
+        return [*lines[: count - 1], remainder[:length] + "…"]
 
     def flow(
         self,
@@ -173,26 +173,20 @@ class Space(Struct, frozen=True):
         value_lines: int,
         is_struck: bool = False,
     ) -> list[Text]:
-        """A whole key between two edges, and a bold value after it or on the next lines."""
+        """Lay out a whole key within `span`, with its value in bold beside or below it."""
         left, right = span
         if self.measure(key, value) <= right - left:
             lines = [(left, key, value)]
         else:
-            indented = left + self.text_px
-            values = self.cut(value, right - indented, value_lines, is_bold=True)
+            value_left = left + self.text_px
+            values = self.cut(value, right - value_left, value_lines, is_bold=True)
             lines = [(left, words, "") for words in self.wrap(key.rstrip(), right - left) or [""]]
-            lines += [(indented, "", strong) for strong in values]
-        return [
-            Text(
-                x,
-                top + (row + 0.5) * self.line_px,
-                self.text_px,
-                words,
-                strong,
-                is_struck=is_struck,
-            )
-            for row, (x, words, strong) in enumerate(lines)
-        ]
+            lines += [(value_left, "", strong) for strong in values]
+        texts = []
+        for row, (x, words, strong) in enumerate(lines):
+            y = top + (row + 0.5) * self.line_px
+            texts.append(Text(x, y, self.text_px, words, strong, is_struck=is_struck))
+        return texts
 
     def notes(self, paragraphs: list[str], top: float) -> list[Text]:
         """Remarks below a picture, with a text for each line."""
@@ -209,7 +203,7 @@ def _width_em(text: str) -> float:
 
 
 @lru_cache(maxsize=512)
-def _wrapped(text: str, width_em: float) -> tuple[str, ...]:
+def _wrap_lines(text: str, width_em: float) -> tuple[str, ...]:
     lines: list[str] = []
     for piece in _pieces(text, width_em):
         if lines and _width_em(lines[-1] + piece) <= width_em:

@@ -39,7 +39,7 @@ TABLE_GAP_PX = 24
 PADDING_PX = 4
 DOT_EM = 0.3
 NOTE_LINES = 2
-"""The lines that are kept free for the notes at first. They may need more."""
+"""The number of lines reserved for the notes. If they need more, keys are removed."""
 
 SHORTEST_LINE = 10
 """A line of a table that is not narrow has room for this many characters of a value."""
@@ -52,7 +52,7 @@ class Block(Struct, frozen=True):
 
     Attributes:
         texts: For each value, its lines, placed from the block's top left corner.
-        lines: The number of all of these.
+        lines: The total number of lines.
     """
 
     row: KeyRow
@@ -61,26 +61,28 @@ class Block(Struct, frozen=True):
 
 
 class StoreLayout:
-    """As many of the `chosen` keys as fit; by default, those that differ or changed last.
+    """Lays out as many of `chosen_keys` as fit; by default, the keys that differ or changed last.
 
     Attributes:
-        keys: Those that are shown, in their natural order.
+        keys: The keys that are shown, in their natural order.
     """
 
     def __init__(
-        self, stores: StoreKeys, space: Space, chosen: Sequence[str] | None = None
+        self, stores: StoreKeys, space: Space, chosen_keys: Sequence[str] | None = None
     ) -> None:
         self._stores = stores
         self._space = space
         is_any_running = len(stores.servers_in("crashed")) < len(stores.standings)
         if not is_any_running:  # the values are unknown, not absent
-            chosen = None
-        self._chosen = chosen
+            chosen_keys = None
+        self._chosen_keys = chosen_keys
         self._set_columns()
-        self._lines = max(space.lines_beside((1 + NOTE_LINES) * space.line_px + PADDING_PX), 1)
-        if chosen and space.height_px is None:
-            self._lines = sum(self._block(key).lines for key in chosen)
-        blocks = self._fitting()
+        self._lines_per_table = max(
+            space.lines_beside((1 + NOTE_LINES) * space.line_px + PADDING_PX), 1
+        )
+        if chosen_keys and space.height_px is None:
+            self._lines_per_table = sum(self._block(key).lines for key in chosen_keys)
+        blocks = self._fitting_blocks()
         self.picture = self._draw(blocks)
         while len(blocks) > 1 and self.picture.height > (space.height_px or self.picture.height):
             blocks.pop()
@@ -94,8 +96,8 @@ class StoreLayout:
         if space.inner_px - self._dots_px() < NARROW_TEXT_EM * space.text_px:
             self._headings = [name.removeprefix("S") for name in self._headings]
         needed_px = TABLE_TEXT_EM * space.text_px + self._dots_px() + TABLE_GAP_PX
-        self._tables = max(int((space.inner_px + TABLE_GAP_PX) // needed_px), 1)
-        self._table_px = (space.inner_px + TABLE_GAP_PX) / self._tables - TABLE_GAP_PX
+        self._table_count = max(int((space.inner_px + TABLE_GAP_PX) // needed_px), 1)
+        self._table_px = (space.inner_px + TABLE_GAP_PX) / self._table_count - TABLE_GAP_PX
         self._column_px = self._dots_px() / len(self._headings)
         self._text_px = self._table_px - self._dots_px()
 
@@ -106,67 +108,75 @@ class StoreLayout:
 
     def _candidates(self) -> Iterator[str]:
         """The keys, the most important first. Some are repeated."""
-        if self._chosen:
-            return iter(self._chosen)
+        if self._chosen_keys:
+            return iter(self._chosen_keys)
         stores = self._stores
-        differing = chain(filter(stores.differs, stores.recent), stores.differing)
-        return chain(stores.urgent, differing, stores.recent, stores.all)
+        differing_keys = chain(filter(stores.differs, stores.recent), stores.differing)
+        return chain(stores.urgent, differing_keys, stores.recent, stores.all)
 
-    def _fitting(self) -> list[Block]:
+    def _fitting_blocks(self) -> list[Block]:
         """The blocks that fit, the most important first. The first is shown in any case."""
-        capacity = self._lines * self._tables
+        capacity = self._lines_per_table * self._table_count
         blocks: list[Block] = []
-        ordered: list[Block] = []
-        lacks_differing = False
+        sorted_blocks: list[Block] = []
+        has_omitted_difference = False
         for key in islice(_unique(self._candidates()), capacity):
             differs = self._stores.differs(key)
-            if lacks_differing and not differs and not self._chosen:
+            if has_omitted_difference and not differs and not self._chosen_keys:
                 continue  # equal keys would suggest that all differences are shown
             block = self._block(key)
-            insort(ordered, block, key=_order)
-            fits = block.lines <= self._lines and len(self._in_tables(ordered)) <= self._tables
+            insort(sorted_blocks, block, key=_order)
+            fits = (
+                block.lines <= self._lines_per_table
+                and len(self._split_into_tables(sorted_blocks)) <= self._table_count
+            )
             if blocks and not fits:
-                ordered.remove(block)
-                lacks_differing = lacks_differing or differs
+                sorted_blocks.remove(block)
+                has_omitted_difference = has_omitted_difference or differs
             else:
                 blocks.append(block)
         return blocks
 
-    def _in_tables(self, blocks: list[Block]) -> list[list[Block]]:
+    def _split_into_tables(self, blocks: list[Block]) -> list[list[Block]]:
         """The blocks, divided among as many tables as they need."""
         tables: list[list[Block]] = []
-        free = 0
+        free_lines = 0
         for block in blocks:
-            if block.lines > free:
+            if block.lines > free_lines:
                 tables.append([])
-                free = self._lines
+                free_lines = self._lines_per_table
             tables[-1].append(block)
-            free -= block.lines
+            free_lines -= block.lines
         return tables
 
     def _block(self, key: str) -> Block:
         """A key's block. Its values get fewer lines if it would take most of the others' room."""
         row = key_row(key, self._stores)
         block = self._block_with(row, VALUE_LINES)
-        is_narrow = self._text_px < NARROW_TEXT_EM * self._space.text_px  # a line says too little
-        if self._chosen or is_narrow or len(self._stores.all) == 1:
+        # In a narrow table, fewer lines would show too little of a value.
+        is_narrow = self._text_px < NARROW_TEXT_EM * self._space.text_px
+        if self._chosen_keys or is_narrow or len(self._stores.all) == 1:
             return block
         beginnings = {value["label"][:SHORTEST_LINE] for value in row["values"]}
-        fewest = 1 if len(beginnings) == len(row["values"]) else 2  # An excerpt may need two lines.
-        for value_lines in reversed(range(fewest, VALUE_LINES)):
-            if 2 * block.lines > self._lines * self._tables:
+        min_lines = (
+            1 if len(beginnings) == len(row["values"]) else 2
+        )  # An excerpt may need two lines.
+        for value_lines in reversed(range(min_lines, VALUE_LINES)):
+            if 2 * block.lines > self._lines_per_table * self._table_count:
                 block = self._block_with(row, value_lines)
         return block
 
     def _block_with(self, row: KeyRow, value_lines: int) -> Block:
         space = self._space
         right = self._text_px - PADDING_PX
-        current, *others = self._labels(row, right - space.text_px, value_lines)
-        texts = [space.flow(f"{row['label']} ", current, (0, right), 0, value_lines=value_lines)]
+        current_label, *other_labels = self._labels(row, right - space.text_px, value_lines)
+        texts = [
+            space.flow(f"{row['label']} ", current_label, (0, right), 0, value_lines=value_lines)
+        ]
         if any(value["condition"] == "different" for value in row["values"]):
             texts[0] = [replace(text, colour="bad") for text in texts[0]]
         y = texts[0][-1].y
-        for value, excerpt in zip(row["values"][1:], others, strict=True):
+        for value, excerpt in zip(row["values"][1:], other_labels, strict=True):
             colour = "bad" if value["condition"] == "different" else "soft"
             label = f"{value['condition']}: {excerpt}"
             texts.append([])
@@ -184,9 +194,9 @@ class StoreLayout:
         for number, value in enumerate(row["values"]):
             prefix = f"{value['condition']}: " if number else ""
             text = prefix + value["label"]
-            visible = "".join(self._space.cut(text, width_px, value_lines, is_bold=not number))
-            if visible != text:
-                lengths.append(max(len(visible) - len(prefix) - len("…"), 0))
+            visible_text = "".join(self._space.cut(text, width_px, value_lines, is_bold=not number))
+            if visible_text != text:
+                lengths.append(max(len(visible_text) - len(prefix) - len("…"), 0))
         return excerpts(labels, min(lengths)) if lengths else labels
 
     # ---- shapes
@@ -195,28 +205,28 @@ class StoreLayout:
         space = self._space
         shapes: list[Shape] = []
         bottom = 0
-        for place, table in enumerate(self._in_tables(sorted(blocks, key=_order))):
-            left = MARGIN_PX + place * (self._table_px + TABLE_GAP_PX)
+        for table_number, table in enumerate(self._split_into_tables(sorted(blocks, key=_order))):
+            left = MARGIN_PX + table_number * (self._table_px + TABLE_GAP_PX)
             shapes += self._server_headings(left)
             top = space.line_px
             for block in table:
                 shapes += self._block_shapes(block, left, top)
                 top += block.lines * space.line_px
             bottom = max(bottom, top + PADDING_PX)
-        sentences = [self._left_out(blocks), remark(self._stores)]
+        sentences = [self._omission_note(blocks), remark(self._stores)]
         notes = space.notes([" ".join(sentences).strip() or LEGEND], bottom)
         height = bottom + len(notes) * space.line_px
         return Picture("kvStore", space.width_px, height, [*shapes, *notes])
 
-    def _column_middle(self, left: float, place: int) -> float:
-        return left + self._text_px + (place + 0.5) * self._column_px
+    def _column_middle(self, left: float, column: int) -> float:
+        return left + self._text_px + (column + 0.5) * self._column_px
 
     def _server_headings(self, left: float) -> Iterator[Text]:
         space = self._space
-        for place, standing in enumerate(self._stores.standings.values()):
-            x = self._column_middle(left, place)
+        for column, standing in enumerate(self._stores.standings.values()):
+            x = self._column_middle(left, column)
             colour = "bad" if standing.condition == "diverged" else "soft"
-            words = self._headings[place]
+            words = self._headings[column]
             yield Text(x, space.line_px / 2, space.text_px, words, colour=colour, anchor="middle")
 
     def _block_shapes(self, block: Block, left: float, top: float) -> Iterator[Shape]:
@@ -231,23 +241,23 @@ class StoreLayout:
             yield Box(
                 left, y - line_px / 2, self._text_px, len(texts) * line_px, "none", hover=hover
             )
-            for place, held in enumerate(block.row["cells"]):
-                x = self._column_middle(left, place)
-                if held is None:
+            for column, value_number in enumerate(block.row["cells"]):
+                x = self._column_middle(left, column)
+                if value_number is None:
                     yield Text(x, y, size, NO_STORE, colour="soft", anchor="middle")
                 else:
-                    yield Disc(x, y, DOT_EM * size, colour, is_filled=held == number)
+                    yield Disc(x, y, DOT_EM * size, colour, is_filled=value_number == number)
 
-    def _left_out(self, blocks: list[Block]) -> str:
+    def _omission_note(self, blocks: list[Block]) -> str:
         """How many keys are not shown, and how many of those differ between servers."""
         stores = self._stores
         if not blocks:
             return "No running server has a key."
-        shown = [block.row["key"] for block in blocks]
-        more = len(stores.all) - sum(map(stores.has, shown))
-        differing = len(stores.differing) - sum(map(stores.differs, shown))
-        verdict = f"{differing:,} different" if differing else "no differences"
-        return f"Not shown: {counted(more, 'key')}, {verdict}." if more else ""
+        shown_keys = [block.row["key"] for block in blocks]
+        omitted_count = len(stores.all) - sum(map(stores.has, shown_keys))
+        differing_count = len(stores.differing) - sum(map(stores.differs, shown_keys))
+        verdict = f"{differing_count:,} different" if differing_count else "no differences"
+        return f"Not shown: {counted(omitted_count, 'key')}, {verdict}." if omitted_count else ""
 
 
 def _hover(value: StoreValue) -> str:
@@ -264,8 +274,8 @@ def _order(block: Block) -> tuple[str, str]:
 
 
 def _unique(keys: Iterator[str]) -> Iterator[str]:
-    seen = set()
+    seen_keys = set()
     for key in keys:
-        if key not in seen:
-            seen.add(key)
+        if key not in seen_keys:
+            seen_keys.add(key)
             yield key

@@ -17,7 +17,7 @@ LONGEST_LABEL = 400
 """Enough for three lines of a wide table."""
 
 VISIBLE_LABEL = 60
-"""This many characters fit in three lines of a narrow table."""
+"""The number of characters that fit in three lines of a narrow table."""
 
 ValueCondition: TypeAlias = Literal["current", "behind", "stale", "different"]
 
@@ -55,35 +55,44 @@ class KeyRow(TypedDict):
 
 
 def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
-    """The row of a key. Only an opened one has the whole of a very long value in its details."""
-    held = keys.values_of(key)
-    current = keys.reference.encoded_store.get(key)
-    distinct = tuple(dict.fromkeys([current, *held.values()]))
-    texts = _labels_and_details(distinct, is_opened=is_opened)
+    """The row of a key. Very long values are clipped in its details unless `is_opened`."""
+    value_by_server = keys.values_of(key)
+    reference_value = keys.reference.encoded_store.get(key)
+    distinct_values = tuple(dict.fromkeys([reference_value, *value_by_server.values()]))
+    texts = _labels_and_details(distinct_values, is_opened=is_opened)
     values: list[StoreValue] = []
-    for value, (label, detail) in zip(distinct, texts, strict=True):
-        conditions = (keys.standings[name].condition for name in held if held[name] == value)
+    for value, (label, detail) in zip(distinct_values, texts, strict=True):
+        conditions = (
+            keys.standings[name].condition
+            for name in value_by_server
+            if value_by_server[name] == value
+        )
         values.append(
             {
                 "label": label,
                 "detail": detail,
-                "condition": "current" if value == current else _shared(conditions),
+                "condition": "current"
+                if value == reference_value
+                else _common_condition(conditions),
             }
         )
     return {
         "key": key,
         "label": key_text(key, None),
         "values": values,
-        "cells": [distinct.index(held[name]) if name in held else None for name in keys.standings],
+        "cells": [
+            distinct_values.index(value_by_server[name]) if name in value_by_server else None
+            for name in keys.standings
+        ],
     }
 
 
-def _shared(conditions: Iterable[Condition]) -> ValueCondition:
+def _common_condition(conditions: Iterable[Condition]) -> ValueCondition:
     """The most exact word that is true of all these stores. A stale store is also behind."""
-    found = set(conditions)
-    if found == {"stale"}:
+    distinct_conditions = set(conditions)
+    if distinct_conditions == {"stale"}:
         return "stale"
-    return "behind" if found <= {"behind", "stale"} else "different"
+    return "behind" if distinct_conditions <= {"behind", "stale"} else "different"
 
 
 @lru_cache(maxsize=512)  # every frame shows the same values, which may be long
@@ -119,19 +128,24 @@ def _details(values: list[str], *, is_opened: bool) -> dict[str | None, str]:
 
 
 def remark(keys: StoreKeys) -> str:
-    """Which stores are in trouble, or "" if none is."""
+    """Sentences about the stores that are diverged, stale or down; "" if there are none."""
     sentences = []
-    if diverged := keys.servers_in("diverged"):
-        is_level = len({keys.standings[name].behind for name in diverged}) == 1
-        how = "after the same number of entries" if is_level else "by more than their lag"
-        sentences.append(f"The stores of {join_with_and(diverged)} differ {how}.")
-    if stale := keys.servers_in("stale"):
-        lags = {keys.standings[name].behind for name in stale}
+    diverged_servers = keys.servers_in("diverged")
+    if diverged_servers:
+        have_same_lag = len({keys.standings[name].behind for name in diverged_servers}) == 1
+        explanation = (
+            "after the same number of entries" if have_same_lag else "by more than their lag"
+        )
+        sentences.append(f"The stores of {join_with_and(diverged_servers)} differ {explanation}.")
+    stale_servers = keys.servers_in("stale")
+    if stale_servers:
+        lags = {keys.standings[name].behind for name in stale_servers}
         entries = counted(max(lags), "committed entry", "committed entries")
         lag = entries if len(lags) == 1 else f"up to {entries}"
-        verb = "has" if len(stale) == 1 else "have"
-        sentences.append(f"{join_with_and(stale)} {verb} not applied {lag}.")
-    if down := keys.servers_in("crashed"):
-        verb = "is" if len(down) == 1 else "are"
-        sentences.append(f"{join_with_and(down)} {verb} down, with no store.")
+        verb = "has" if len(stale_servers) == 1 else "have"
+        sentences.append(f"{join_with_and(stale_servers)} {verb} not applied {lag}.")
+    crashed_servers = keys.servers_in("crashed")
+    if crashed_servers:
+        verb = "is" if len(crashed_servers) == 1 else "are"
+        sentences.append(f"{join_with_and(crashed_servers)} {verb} down, with no store.")
     return " ".join(sentences)

@@ -23,21 +23,25 @@ RECENT_ENTRIES = 100
 """How far back a log is searched for writes, so that the cost of a frame is bounded."""
 
 Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]
-"""behind: by the usual lag of replication. stale: cut off from the leader, or lacking an entry
-that was committed more than an election timeout ago. diverged: lag does not explain how it differs
-from another store, which is a violation. Both have this condition, since either may be right.
+"""The state of a store compared with the others.
+
+- behind: It lags only as much as replication usually does.
+- stale: It is cut off from the leader, or lacks an entry that was committed more than an election
+  timeout ago.
+- diverged: It differs from another store in a way that lag does not explain, which is a violation.
+  Both stores get this condition, since either may be right.
 """
 
 
 class Standing(Struct, frozen=True):
-    """A store's condition. behind: how many committed entries it has not applied."""
+    """A store's condition, and how many committed entries it is `behind`."""
 
     condition: Condition
     behind: int = 0
 
 
 def most_advanced(view: ClusterView) -> ServerView:
-    """The running server that has applied most."""
+    """The running server that has applied the most entries."""
     return max(view.servers.values(), key=lambda server: (server.alive, server.last_applied))
 
 
@@ -51,17 +55,17 @@ class _Differences:
     """
 
     def __init__(self, names: Iterable[ServerId]) -> None:
-        self._places = {name: place for place, name in enumerate(names)}
+        self._columns = {name: column for column, name in enumerate(names)}
         self._groups: dict[tuple[int, ...], list[str]] = {}
         self._group_of: dict[str, tuple[int, ...]] = {}
 
     def update(self, key: str, values: Sequence[str | None]) -> None:
         """Move the key to the group for these values, one for each store."""
-        before = self._group_of.pop(key, None)
-        if before:
-            _update_sorted(self._groups[before], key, belongs=False)
-            if not self._groups[before]:
-                del self._groups[before]
+        old_group = self._group_of.pop(key, None)
+        if old_group:
+            _update_sorted(self._groups[old_group], key, belongs=False)
+            if not self._groups[old_group]:
+                del self._groups[old_group]
         group = tuple(map(values.index, values))
         if any(group):  # all zeros means that the stores agree
             self._group_of[key] = group
@@ -69,27 +73,27 @@ class _Differences:
 
     def between(self, name: ServerId, others: Iterable[ServerId]) -> Iterator[str]:
         """The keys in which this store differs from each of the others, sorted."""
-        own = self._places[name]
-        places = [self._places[other] for other in others]
-        lists = [
+        own_column = self._columns[name]
+        other_columns = [self._columns[other] for other in others]
+        key_lists = [
             keys
             for group, keys in self._groups.items()
-            if all(group[own] != group[place] for place in places)
+            if all(group[own_column] != group[column] for column in other_columns)
         ]
-        return iter(merge(*lists, key=natural_sort_key))
+        return iter(merge(*key_lists, key=natural_sort_key))
 
 
 class StoreKeys:
     """The stores, and their keys that contain `text`, ignoring case, kept up to date by `follow`.
 
     Attributes:
-        all: Those in the store of any running server, sorted.
-        differing: Those that don't have the same value in all of these stores, sorted.
+        all: The matching keys in the store of any running server, sorted.
+        differing: The matching keys whose values differ between these stores, sorted.
         changed: The keys, whatever the text, whose value in some store differs from that in the
             previous view. After a crash or a restart, it has only the keys that differ.
-        latest: The one of `all` that changed last, or None if that is not known.
-        recent: Those of `all` that changed last, the latest first.
-        urgent: What a picture with little room shows first: a key for each diverged store, the
+        latest: The key in `all` that changed last, or None if that is not known.
+        recent: The keys in `all` that changed last, the latest first.
+        urgent: The keys to show first when room is short: a key for each diverged store, the
             latest key, and a key for each stale store.
         standings: The standing of each server's store, whatever the text.
         reference: The server with whose store the others are compared. It has applied most, unless
@@ -112,30 +116,36 @@ class StoreKeys:
     def follow(self, view: ClusterView) -> None:
         """Update everything for this view, which may be of any moment."""
         self._follow_keys(view)
-        # One that has just restarted or received a snapshot knows fewer changes than the others.
+        # A server that has just restarted or received a snapshot knows of fewer changes.
         servers = sorted(view.servers.values(), key=lambda server: -server.last_applied)
-        changed = dict.fromkeys(chain.from_iterable(it.changed_keys for it in servers))
-        self.recent = [key for key in changed if _in_sorted(self.all, key)]
+        changed_keys = dict.fromkeys(chain.from_iterable(server.changed_keys for server in servers))
+        self.recent = [key for key in changed_keys if _in_sorted(self.all, key)]
         self.latest = next(iter(self.recent), None)
-        diverged = self._choose_reference(view)
-        self.standings = _standings(view, self._both_sides(view, diverged))
-        urgent = chain(diverged.values(), self.recent[:1], self._keys_of_stale_stores())
-        self.urgent = [key for key in urgent if _in_sorted(self.all, key)]
+        key_by_diverged_server = self._choose_reference(view)
+        self.standings = _standings(view, self._all_diverged_servers(view, key_by_diverged_server))
+        urgent_keys = chain(
+            key_by_diverged_server.values(), self.recent[:1], self._keys_of_stale_stores()
+        )
+        self.urgent = [key for key in urgent_keys if _in_sorted(self.all, key)]
 
     def _follow_keys(self, view: ClusterView) -> None:
         """Update `all`, `differing` and the groups of differences."""
-        before = self._stores
-        self._stores = {it.id: it.encoded_store for it in view.servers.values() if it.alive}
+        previous_stores = self._stores
+        self._stores = {
+            server.id: server.encoded_store for server in view.servers.values() if server.alive
+        }
         stores = list(self._stores.values())
-        same_servers_run = list(before) == list(self._stores)
+        same_servers_run = list(previous_stores) == list(self._stores)
         if same_servers_run:
-            changed = set[str]().union(*map(Map.differing_keys, stores, before.values()))
+            changed_keys = set[str]().union(
+                *map(Map.differing_keys, stores, previous_stores.values())
+            )
         else:
-            changed = set[str]().union(*(it.differing_keys(stores[0]) for it in stores))
-            self.all = self._matching(*stores)
+            changed_keys = set[str]().union(*(store.differing_keys(stores[0]) for store in stores))
+            self.all = self._matching_keys(*stores)
             self.differing = []
             self._differences = _Differences(self._stores)
-        self.changed = sorted(changed, key=natural_sort_key)
+        self.changed = sorted(changed_keys, key=natural_sort_key)
         for key in self.changed:
             values = [store.get(key) for store in stores]
             self._differences.update(key, values)
@@ -145,47 +155,53 @@ class StoreKeys:
 
     def _choose_reference(self, view: ClusterView) -> dict[ServerId, str]:
         """Set `reference`, and return a key for each store that has diverged from it."""
-        running = [it for it in view.servers.values() if it.alive]
+        running_servers = [server for server in view.servers.values() if server.alive]
         self.reference = most_advanced(view)
-        diverged = self._diverged(running)
-        if 2 * len(diverged) > len(running):
-            majority = (view.servers[name] for name in diverged)
+        key_by_diverged_server = self._find_diverged(running_servers)
+        if 2 * len(key_by_diverged_server) > len(running_servers):
+            majority = (view.servers[name] for name in key_by_diverged_server)
             self.reference = max(majority, key=lambda server: server.last_applied)
-            diverged = self._diverged(running)
-        return diverged
+            key_by_diverged_server = self._find_diverged(running_servers)
+        return key_by_diverged_server
 
-    def _diverged(self, running: list[ServerView]) -> dict[ServerId, str]:
-        found = {}
-        for server in running:
+    def _find_diverged(self, running_servers: list[ServerView]) -> dict[ServerId, str]:
+        key_by_server = {}
+        for server in running_servers:
             keys = self._differences.between(server.id, [self.reference.id])
             key = _key_not_explained_by_lag(keys, server, self.reference)
             if key is not None:
-                found[server.id] = key
-        return found
+                key_by_server[server.id] = key
+        return key_by_server
 
-    def _both_sides(self, view: ClusterView, diverged: dict[ServerId, str]) -> set[ServerId]:
+    def _all_diverged_servers(
+        self, view: ClusterView, key_by_diverged_server: dict[ServerId, str]
+    ) -> set[ServerId]:
         """The stores that diverged from the reference, and those that are level with it."""
-        if not diverged:
+        if not key_by_diverged_server:
             return set()
-        applied = self.reference.last_applied
-        level = (name for name in self._stores if view.servers[name].last_applied == applied)
-        return {*diverged, *level}
+        applied_index = self.reference.last_applied
+        level_servers = (
+            name for name in self._stores if view.servers[name].last_applied == applied_index
+        )
+        return {*key_by_diverged_server, *level_servers}
 
     def _keys_of_stale_stores(self) -> Iterator[str]:
         """For each stale store, a key in which it differs from all healthy ones."""
-        healthy = self.servers_in("current", "behind") or [self.reference.id]
+        healthy_servers = self.servers_in("current", "behind") or [self.reference.id]
         for name in self.servers_in("stale"):
-            yield from islice(self._keys_that_differ(name, healthy), 1)
+            yield from islice(self._keys_that_differ(name, healthy_servers), 1)
 
     def _keys_that_differ(self, name: ServerId, others: list[ServerId]) -> Iterator[str]:
-        own = self._stores[name]
+        own_store = self._stores[name]
         for key in self.recent:
-            if all(own.get(key) != self._stores[other].get(key) for other in others):
+            if all(own_store.get(key) != self._stores[other].get(key) for other in others):
                 yield key
         yield from self._differences.between(name, others)
 
     def servers_in(self, *conditions: Condition) -> list[ServerId]:
-        return [name for name, it in self.standings.items() if it.condition in conditions]
+        return [
+            name for name, standing in self.standings.items() if standing.condition in conditions
+        ]
 
     def has(self, key: str) -> bool:
         """Whether the key is one of `all`."""
@@ -200,26 +216,26 @@ class StoreKeys:
         """The key's value in each running server's store, or None where it is absent."""
         return {name: store.get(key) for name, store in self._stores.items()}
 
-    def _matching(self, *groups: Iterable[str]) -> list[str]:
+    def _matching_keys(self, *groups: Iterable[str]) -> list[str]:
         text = self.text.casefold()
-        matching = (key for key in set[str]().union(*groups) if text in key.casefold())
-        return sorted(matching, key=natural_sort_key)
+        keys = (key for key in set[str]().union(*groups) if text in key.casefold())
+        return sorted(keys, key=natural_sort_key)
 
     def differs(self, key: str) -> bool:
         return _in_sorted(self.differing, key)
 
 
-def _standings(view: ClusterView, diverged: set[ServerId]) -> dict[ServerId, Standing]:
-    def reached(server: ServerView) -> Index:
+def _standings(view: ClusterView, diverged_servers: set[ServerId]) -> dict[ServerId, Standing]:
+    def known_index(server: ServerView) -> Index:
         return max(server.known_committed, server.last_applied)
 
-    ahead = max(view.servers.values(), key=reached)
+    furthest_server = max(view.servers.values(), key=known_index)
     standings = {}
     for name, server in view.servers.items():
-        behind = reached(ahead) - server.last_applied
+        behind = known_index(furthest_server) - server.last_applied
         if not server.alive:
             standings[name] = Standing("crashed")
-        elif name in diverged:
+        elif name in diverged_servers:
             standings[name] = Standing("diverged", behind)
         elif not behind:
             standings[name] = Standing("current")
@@ -236,39 +252,49 @@ def _is_stale(view: ClusterView, server: ServerView) -> bool:
     leader = view.latest_leader
     if leader and (leader.id, server.id) in view.cut_ms:
         return True
-    missing = (at_ms for index, at_ms in view.recent_commits if index > server.last_applied)
-    committed_ms = next(missing, view.at_ms)
+    missed_commit_times = (
+        at_ms for index, at_ms in view.recent_commits if index > server.last_applied
+    )
+    committed_ms = next(missed_commit_times, view.at_ms)
     return view.at_ms - committed_ms > view.config.election_timeout_ms[1]
 
 
 def _key_not_explained_by_lag(
-    keys: Iterator[str], one: ServerView, other: ServerView
+    keys: Iterator[str], checked_server: ServerView, reference: ServerView
 ) -> str | None:
-    """One of the keys in which two stores differ, if lag can't be the only reason; else None.
+    """A key in which two stores differ for a reason other than lag, or None.
 
-    Across a snapshot, a custom command or more than RECENT_ENTRIES, only conflicting logs reveal
-    that.
+    If the lag spans a snapshot, a custom command or more than RECENT_ENTRIES entries, a key is
+    returned only if the logs conflict.
     """
-    first = next(keys, None)
-    if first is None:
+    first_key = next(keys, None)
+    if first_key is None:
         return None
-    behind, ahead = sorted((one, other), key=lambda server: server.last_applied)
-    applied = behind.last_applied
-    gap = ahead.last_applied - applied
+    laggard, frontrunner = sorted(
+        (checked_server, reference), key=lambda server: server.last_applied
+    )
+    applied_index = laggard.last_applied
+    gap = frontrunner.last_applied - applied_index
     if not gap:
-        return first
-    conflict = first_conflict(behind.log, ahead.log) if one.reports_log else None
-    if conflict and conflict <= applied:
-        return first
-    is_in_log = holds(ahead.log, applied + 1) and holds(ahead.log, ahead.last_applied)
+        return first_key
+    conflict = first_conflict(laggard.log, frontrunner.log) if checked_server.reports_log else None
+    if conflict and conflict <= applied_index:
+        return first_key
+    is_in_log = holds(frontrunner.log, applied_index + 1) and holds(
+        frontrunner.log, frontrunner.last_applied
+    )
     if gap > RECENT_ENTRIES or not is_in_log:
         return None
-    entries = ahead.log.window(applied + 1, ahead.last_applied)
+    entries = frontrunner.log.window(applied_index + 1, frontrunner.last_applied)
     if any(isinstance(entry.command, Call) for entry in entries):  # it may change any key
         return None
     commands = (entry.command for entry in entries)
-    missed = {it.key for it in commands if isinstance(it, KeyCommand) and not isinstance(it, Get)}
-    return next((key for key in chain([first], keys) if key not in missed), None)
+    missed_keys = {
+        command.key
+        for command in commands
+        if isinstance(command, KeyCommand) and not isinstance(command, Get)
+    }
+    return next((key for key in chain([first_key], keys) if key not in missed_keys), None)
 
 
 def place_of(keys: list[str], key: str) -> int:
@@ -277,15 +303,15 @@ def place_of(keys: list[str], key: str) -> int:
 
 
 def _in_sorted(keys: list[str], key: str) -> bool:
-    place = place_of(keys, key)
-    return place < len(keys) and keys[place] == key
+    position = place_of(keys, key)
+    return position < len(keys) and keys[position] == key
 
 
 def _update_sorted(keys: list[str], key: str, *, belongs: bool) -> None:
     """Insert the key into the sorted list if it belongs there, and remove it otherwise."""
-    place = place_of(keys, key)
-    is_present = place < len(keys) and keys[place] == key
+    position = place_of(keys, key)
+    is_present = position < len(keys) and keys[position] == key
     if belongs and not is_present:
-        keys.insert(place, key)
+        keys.insert(position, key)
     elif is_present and not belongs:
-        del keys[place]
+        del keys[position]

@@ -18,8 +18,8 @@ from widgets.models.series import Band, Condition, OperationSpan, ServerSeries, 
 from widgets.text.commands import configuration_label
 from widgets.text.labels import role_name
 
-# Heights in pixels, from the top: the names of faults, a lane for each server, the voters if they
-# changed, the clients if they sent commands. Each just holds a line of text; painters stretch them.
+# The lanes' heights in pixels, from the top: fault names, each server, the voters (if they have
+# changed) and the clients. Each fits one line of text, and painters may stretch them.
 FAULTS = 12
 LANE = 12
 VOTERS = 12
@@ -106,7 +106,7 @@ class Point(Struct, frozen=True, gc=False, array_like=True):
 class Drawing(Struct, frozen=True):
     """A whole timeline. Bars come first, then points.
 
-    lanes: the names at the left, each with the middle of its lane.
+    `lanes` has the label of each lane, with the y of the lane's middle.
     """
 
     height: float
@@ -117,16 +117,16 @@ class Drawing(Struct, frozen=True):
 
 def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawing:
     """The shapes of a timeline, in the order in which they are painted."""
-    middles = {name: FAULTS + (row + 0.5) * LANE for row, name in enumerate(series.servers)}
+    y_by_server = {name: FAULTS + (row + 0.5) * LANE for row, name in enumerate(series.servers)}
     configurations = list(series.memberships.bands()) if series.memberships.has_changed else []
     operations = list(series.operations())
     servers_height = len(series.servers) * LANE
     voters_top = FAULTS + servers_height
     clients_top = voters_top + VOTERS if configurations else voters_top
-    # even without operations, so that the first one moves nothing below the timeline
+    # Reserve the clients' lane, so that the page does not shift when the first operation appears.
     height = clients_top + CLIENTS
 
-    lanes = list(middles.items())
+    lanes = list(y_by_server.items())
     if configurations:
         lanes.append(("voters", voters_top + VOTERS / 2))
     if operations:
@@ -135,10 +135,12 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
     bars = list(fault_bars(series, height))
     points: list[Point] = []
     for name, server in series.servers.items():
-        bars += [role_bar(name, band, middles[name], series.reports_roles) for band in server.bands]
-        points += [crash_point(name, band, middles[name]) for band in crashes(server)]
+        bars += [
+            role_bar(name, band, y_by_server[name], series.reports_roles) for band in server.bands
+        ]
+        points += [crash_point(name, band, y_by_server[name]) for band in crashes(server)]
     bars += [voter_bar(band, voters_top + 1) for band in configurations]
-    points += [marker_point(marker, middles[marker.server]) for marker in series.markers]
+    points += [marker_point(marker, y_by_server[marker.server]) for marker in series.markers]
     for operation in operations:
         y = clients_top + client_row(operation)
         bars.append(operation_bar(y, operation))
@@ -147,7 +149,7 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
     return Drawing(height, lanes, bars, points)
 
 
-def ended(end_ms: float) -> float | None:
+def finite_end(end_ms: float) -> float | None:
     """The end, or None if it is infinite, which JSON can't express."""
     return end_ms if end_ms < inf else None
 
@@ -160,7 +162,7 @@ def period(begin_ms: float, end_ms: float) -> str:
 def browser_data(drawing: Drawing, begin_ms: float) -> dict[str, Any]:
     """The drawing as plain data for timeline.js.
 
-    begin_ms: the moment from which it shows the run.
+    `begin_ms` is the moment at which the drawing starts.
     """
     looks = {
         look: [{key: browser_colour(value) for key, value in shape.items()}, browser_colour(ink)]
@@ -188,18 +190,18 @@ def fault_bars(series: TimelineSeries, height: float) -> Iterator[Bar]:
     Its label may reach as far as the next one, but is shown only together with the bar.
     """
     if series.since_ms > series.begin_ms:
-        words = "earlier changes are not shown"
-        yield Bar("forgotten", series.begin_ms, series.since_ms, 0, FAULTS, words, (words,))
+        text = "earlier changes are not shown"
+        yield Bar("forgotten", series.begin_ms, series.since_ms, 0, FAULTS, text, (text,))
     faults = list(series.faults.bands)
     label_ends = [*(fault.begin_ms for fault in faults[1:]), inf]
     for fault, label_end_ms in zip(faults, label_ends, strict=False):
         title = f"{fault.label}\n{period(fault.begin_ms, fault.end_ms)}"
-        yield Bar("fault", fault.begin_ms, ended(fault.end_ms), 0, height, title)
+        yield Bar("fault", fault.begin_ms, finite_end(fault.end_ms), 0, height, title)
         labels = fault.label, fault.summary
         begin_ms = max(fault.begin_ms, series.since_ms)
         if fault.end_ms > begin_ms:
-            end_ms = ended(fault.end_ms)
-            overhang_ms = None if end_ms is None else ended(label_end_ms - end_ms)
+            end_ms = finite_end(fault.end_ms)
+            overhang_ms = None if end_ms is None else finite_end(label_end_ms - end_ms)
             yield Bar("fault label", begin_ms, end_ms, 0, FAULTS, title, labels, 0, overhang_ms)
 
 
@@ -227,7 +229,7 @@ def role_bar(server: ServerId, band: Band, middle: float, reports_roles: bool) -
     return Bar(
         look,
         band.begin_ms,
-        ended(band.end_ms),
+        finite_end(band.end_ms),
         middle - height / 2,
         height,
         title,
@@ -265,7 +267,7 @@ def voter_bar(band: Membership, top: float) -> Bar:
     return Bar(
         look,
         band.begin_ms,
-        ended(band.end_ms),
+        finite_end(band.end_ms),
         top,
         VOTERS - 2,
         title,
@@ -289,7 +291,7 @@ def operation_title(operation: OperationSpan) -> str:
 def operation_bar(y: float, operation: OperationSpan) -> Bar:
     """A thin line for the time that the client waited."""
     title = operation_title(operation)
-    return Bar("operation", operation.begin_ms, ended(operation.end_ms), y - 0.75, 1.5, title)
+    return Bar("operation", operation.begin_ms, finite_end(operation.end_ms), y - 0.75, 1.5, title)
 
 
 def operation_point(y: float, operation: OperationSpan) -> Point:

@@ -28,18 +28,15 @@ from widgets.models.series import (
 )
 
 MARGIN_MS = 6_000.0
-"""A window reaches at least this far on both sides of its moment, unless the run ends there: the
-commit plot draws this much.
-"""
+"""How far a window reaches on each side of its moment, at least. The commit plot needs this."""
 
 
 class Window:
-    """The series of the part of a run around `at_ms`.
+    """The timeline series for the part of a run around `at_ms`.
 
-    A window that reaches the run's end follows it.
-
-    What it costs depends on the events in the window, not on the length of the run. If `at_ms` is
-    in the last `recent_ms` of the run, with its margin, the window begins with only those.
+    A window that reaches the end of the run follows it as it grows. Its cost depends on the events
+    in the window, not on the length of the run. If `at_ms` and its margin lie in the last
+    `recent_ms` of the run, only that part is read at first.
     """
 
     def __init__(
@@ -94,7 +91,7 @@ def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
 
 
 def events_of_periods(server: ServerView, at_ms: float) -> Iterator[Event]:
-    """Events that begin, at this moment, the leadership and the faults that a server has."""
+    """Synthetic events that start a server's current leadership and faults at this moment."""
     if server.role is LEADER and server.alive:
         yield RoleChanged(at_ms, server.id, LEADER, server.current_term)
     if server.halted:

@@ -9,7 +9,7 @@ from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
 from widgets.models.commit_history import sampled_steps
 from widgets.models.samples import Sample, Span
 from widgets.models.series import ServerSeries, TimelineSeries
-from widgets.models.timeline import ended
+from widgets.models.timeline import finite_end
 from widgets.views.commit_plot.state import CommitBarState, CommitLinesState, CommitLineState
 
 SPAN_MS = 5_000.0
@@ -70,7 +70,7 @@ def bar_state(bar: CommitBar) -> CommitBarState:
     """A bar as JSON, which has no infinity."""
     return {
         "begin_ms": bar.begin_ms,
-        "end_ms": ended(bar.end_ms),
+        "end_ms": finite_end(bar.end_ms),
         "labels": list(bar.labels),
         "leader": bar.leader,
         "term": bar.term,

@@ -18,7 +18,7 @@ from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.timeline import ended
+from widgets.models.timeline import finite_end
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvent
 from widgets.play.player import Player
@@ -212,7 +212,7 @@ def overview_state(
 ) -> OverviewState:
     """What the scrubber shows: terms, who can commit, and a mark for each fault and violation."""
     periods = [
-        (period.from_ms, ended(period.to_ms), period.leader, period.term)
+        (period.from_ms, finite_end(period.to_ms), period.leader, period.term)
         for period in overview.periods
     ]
     state: OverviewState = {

@@ -20,8 +20,8 @@ const REST_FACTOR = 6;
 const page = /** @type {any} */ (window);
 
 /**
- * The kernel puts plotly.js before this script, packed: as code, it may take longer than the two
- * seconds that anywidget waits for a script.
+ * Unpacks plotly.js, which the kernel puts before this script in compressed form. As plain code it
+ * could take longer to load than the two seconds that anywidget waits for a script.
  */
 async function loadPlotly() {
   const packed = await fetch(`data:application/gzip;base64,${page.rlPackedPlotly}`).then((answer) =>
@@ -36,7 +36,7 @@ async function loadPlotly() {
 }
 
 /**
- * Tells the kernel which time the person has zoomed in on, so that it sends more moments of it.
+ * Tells the kernel which time the user has zoomed in on, so that it sends more moments of it.
  * @param {any} plot @param {import("../js/runtime.js").Send} send
  */
 function reportZoom(plot, send) {
@@ -47,61 +47,64 @@ function reportZoom(plot, send) {
 }
 
 /**
- * The drawings that are due. All plots take turns, and share the rest. A drawing returns whether a
- * rest follows: none does if the plot has appeared or changed its size, since others then wait too.
+ * The drawings that are waiting for their turn. All plots share this queue and the rests between
+ * drawings. A drawing returns whether a rest should follow. None follows when a plot has appeared
+ * or changed its size, because other plots are then waiting too.
  * @type {Set<() => boolean>}
  */
-const due = new Set();
-let [timer, restedAt] = [0, 0];
+const dueDrawings = new Set();
+let timer = 0;
+let restEndsAt = 0;
 
 function drawNextAfterRest() {
   clearTimeout(timer);
   timer = window.setTimeout(() => {
-    const [draw] = due;
+    const [draw] = dueDrawings;
     if (!draw) return;
-    due.delete(draw);
-    const began = performance.now();
+    dueDrawings.delete(draw);
+    const startedAt = performance.now();
     try {
-      if (draw()) restedAt = performance.now() + REST_FACTOR * (performance.now() - began);
+      if (draw()) restEndsAt = performance.now() + REST_FACTOR * (performance.now() - startedAt);
     } finally {
       drawNextAfterRest();
     }
-  }, restedAt - performance.now());
+  }, restEndsAt - performance.now());
 }
 
 /**
- * Calls `draw` once in its turn, however often `request` is called or the plot's size changes: but
- * not out of sight, and not while the person drags.
+ * Queues `draw` when `request` is called or the plot's size changes, at most once. Nothing is drawn
+ * while the plot is out of sight or the user drags in it.
  * @param {HTMLElement} plot @param {() => boolean} draw
  */
 function scheduleDrawing(plot, draw) {
-  let [isVisible, isDragged] = [false, false];
+  let isVisible = false;
+  let isDragged = false;
   const request = () => {
-    if (isVisible && !isDragged) due.add(draw);
-    else due.delete(draw);
+    if (isVisible && !isDragged) dueDrawings.add(draw);
+    else dueDrawings.delete(draw);
     drawNextAfterRest();
   };
   const noteDrag = (/** @type {Event} */ event) => {
     isDragged = event.type === "pointerdown";
     request();
   };
-  const sight = new IntersectionObserver((entries) => {
+  const visibilityObserver = new IntersectionObserver((entries) => {
     isVisible = entries.some((entry) => entry.isIntersecting);
     request();
   });
-  const size = new ResizeObserver(request);
-  const listening = new AbortController();
-  sight.observe(plot);
-  size.observe(plot);
+  const sizeObserver = new ResizeObserver(request);
+  const listeners = new AbortController();
+  visibilityObserver.observe(plot);
+  sizeObserver.observe(plot);
   plot.addEventListener("pointerdown", noteDrag);
   for (const name of ["pointerup", "pointercancel"])
-    window.addEventListener(name, noteDrag, { signal: listening.signal });
+    window.addEventListener(name, noteDrag, { signal: listeners.signal });
   const stop = () => {
     isVisible = false;
-    due.delete(draw);
-    sight.disconnect();
-    size.disconnect();
-    listening.abort();
+    dueDrawings.delete(draw);
+    visibilityObserver.disconnect();
+    sizeObserver.disconnect();
+    listeners.abort();
   };
   return { request, stop };
 }
@@ -119,20 +122,23 @@ export default defineView("live-plot", (root, send) => {
     class: "rl-live-plot-whole",
     hidden: true,
     onclick: () => {
-      if (drawn) plotly.relayout(plot, { "xaxis.autorange": true }); // This ends any zoom.
+      if (drawnFigure) plotly.relayout(plot, { "xaxis.autorange": true }); // This ends any zoom.
       send({ type: "ShowWholeRun", is_on: wholeRun.getAttribute("aria-pressed") !== "true" });
     },
   });
   root.append(moment, plot, wholeRun, problem);
-  let [latest, latestMoment, drawn, drawnSize] = ["", "", "", ""];
+  let latestFigure = "";
+  let latestMoment = "";
+  let drawnFigure = "";
+  let drawnSize = "";
   let reportedWidth = 0;
   let layoutWidth = 0;
   /** @type {any} Other figures replace `window.Plotly`, and another copy would end the zoom. */
   let plotly;
   const drawing = scheduleDrawing(plot, () => {
     setAttributes(moment, { text: latestMoment }); // with the figure, which may be drawn late
-    if (latest.startsWith("<svg")) {
-      picture.setAttribute("src", `data:image/svg+xml,${encodeURIComponent(latest)}`);
+    if (latestFigure.startsWith("<svg")) {
+      picture.setAttribute("src", `data:image/svg+xml,${encodeURIComponent(latestFigure)}`);
       if (!picture.isConnected) plot.replaceChildren(picture);
       return false;
     }
@@ -143,20 +149,23 @@ export default defineView("live-plot", (root, send) => {
       send({ type: "ResizePlot", width_px: reportedWidth }); // the kernel chooses what fits
     }
     const size = () => `${plot.clientWidth} ${plot.clientHeight}`;
-    if (!plotly || !latest || (latest === drawn && size() === drawnSize)) return false;
+    if (!plotly || !latestFigure || (latestFigure === drawnFigure && size() === drawnSize))
+      return false;
     const isUpdate = size() === drawnSize;
-    const { data, layout } = JSON.parse(latest);
+    const { data, layout } = JSON.parse(latestFigure);
     plot.style.height = `${layout.height}px`; // it grows or shrinks if the view has a height
-    const [width, height] = [plot.clientWidth, plot.clientHeight];
+    const width = plot.clientWidth;
+    const height = plot.clientHeight;
     layout.font = { family: getComputedStyle(root).fontFamily, ...layout.font };
     plotly.react(plot, data, { width, ...layout, height }, CONFIG);
-    if (!drawn) reportZoom(plot, send);
-    [drawn, drawnSize] = [latest, size()];
+    if (!drawnFigure) reportZoom(plot, send);
+    drawnFigure = latestFigure;
+    drawnSize = size();
     return isUpdate;
   });
   if (page.rlPackedPlotly) page.rlLoadedPlotly ??= loadPlotly();
-  page.rlLoadedPlotly?.then((/** @type {unknown} */ loaded) => {
-    plotly = loaded;
+  page.rlLoadedPlotly?.then((/** @type {unknown} */ library) => {
+    plotly = library;
     drawing.request();
   });
   return {
@@ -167,11 +176,13 @@ export default defineView("live-plot", (root, send) => {
         hidden: state.whole_run === null,
         "aria-pressed": String(state.whole_run === true),
       });
-      [latest, latestMoment] = [state.figure, state.moment];
+      latestFigure = state.figure;
+      latestMoment = state.moment;
       layoutWidth = state.width_px ?? 0;
-      // It is drawn only in sight. Without its height until then, it would move the page.
-      if (!drawn && latest.startsWith("{"))
-        plot.style.height = `${JSON.parse(latest).layout.height}px`;
+      // The figure is drawn only when it is in sight. Set its height now, so that the page does not
+      // shift then.
+      if (!drawnFigure && latestFigure.startsWith("{"))
+        plot.style.height = `${JSON.parse(latestFigure).layout.height}px`;
       drawing.request();
     },
     stop() {

@@ -117,25 +117,27 @@ class LivePlot(View):
         self._chosen_keys = chosen_keys(keys)
         self._chosen_indexes = chosen_indexes(indexes)
         measure = commit_indexes if what == "commit_index" else what
-        is_plain = not find_spec("plotly")
-        self._plotter = (
-            PlainLines(measure)
-            if callable(measure) and is_plain
-            else _plotly(what, self._chosen_keys, self._chosen_indexes)
-        )
+        self._plotter: PlainLines | PanelFigure
         """Turns frames into the figure: with plotly, or as plain lines where it is missing."""
+        if callable(measure) and not find_spec("plotly"):
+            self._plotter = PlainLines(measure)
+        else:
+            self._plotter = _panel_figure(what, self._chosen_keys, self._chosen_indexes)
         self._figure_lock = RLock()
         """Held while the figure changes. The player never waits for it."""
-        self._what = what
-        self._drawn: Frame | None = None
+        self._subject = what
+        self._drawn_frame: Frame | None = None
         # The static picture is made from these, so the player never calls the user's function.
         self._samples: list[Sample] = []
         self._lines_picture = LinesPicture(what if callable(what) else commit_indexes)
         self._zoom: Span | None = None
         self._shows_whole_run = False
         self._width_px: int | None = None
-        """The width that a browser window reported last. All windows share one figure, so a window
-        that is narrower than this reports its width again, and the narrowest one wins."""
+        """The width that a browser window reported last.
+
+        All windows share one figure. A narrower window reports its width again, so the narrowest
+        one wins.
+        """
         self._is_stale = True
         """Whether the next tick must send the figure again."""
         self._pacer_token: object = None
@@ -181,10 +183,12 @@ class LivePlot(View):
     def _catch_up(self) -> None:
         """Update the figure with any changes that a cell has just made to the run."""
         self._rejoin()
-        if (player := self._player) is not None:
+        player = self._player
+        if player is not None:
             player.guard(player.flush)
         with self._figure_lock:
-            if (frame := self._latest_frame) is not None:
+            frame = self._latest_frame
+            if frame is not None:
                 self._draw(frame)
 
     def _draw(self, frame: Frame) -> str:
@@ -192,7 +196,7 @@ class LivePlot(View):
         recent_span = self._recent_span(frame)
         span = self._zoom or recent_span
         problem = self._plotter.update(frame, span, self._width_px, self._height_px())
-        self._drawn = frame
+        self._drawn_frame = frame
         self._samples = self._plotter.samples
         if self._samples:
             self._lines_picture.update(frame, self._samples, recent_span)
@@ -200,10 +204,10 @@ class LivePlot(View):
         return problem
 
     def _has_long_commit_lines(self, frame: Frame) -> bool:
-        return self._what in (None, "commit_index") and frame.end_ms > SPAN_MS
+        return self._subject in (None, "commit_index") and frame.end_ms > SPAN_MS
 
     def _recent_span(self, frame: Frame) -> Span | None:
-        """The seconds up to the frame's moment, or None if the plot shows the whole run."""
+        """The last few seconds up to the frame's moment; None if the whole run is shown."""
         if self._shows_whole_run or not self._has_long_commit_lines(frame):
             return None
         to_ms = max(frame.view.at_ms, SPAN_MS)
@@ -212,8 +216,8 @@ class LivePlot(View):
     def _height_px(self) -> int | None:
         """The height that the user has given the plot, if that is in pixels."""
         height = getattr(self.layout, "height", None)  # a closed plot has no layout
-        found = re.fullmatch(r"(\d+)(\.\d*)?px", height or "")
-        return int(found[1]) if found else None
+        match = re.fullmatch(r"(\d+)(\.\d*)?px", height or "")
+        return int(match[1]) if match else None
 
     # ---- frames
 
@@ -239,10 +243,10 @@ class LivePlot(View):
         super().release()
 
     def release_trace(self) -> None:
-        """Keep the figure and its table, but no frame."""
+        """Release the frames and the trace, but keep the figure and its table."""
         self._static_output.end("")
         self._latest_frame = None
-        self._drawn = None
+        self._drawn_frame = None
         self._plotter.forget()
         self._lines_picture.forget()
 
@@ -268,7 +272,7 @@ class LivePlot(View):
         self._is_stale = True
 
     def beat(self, count: int) -> None:
-        """Also look for changes that the user has made to the figure."""
+        """Mark the figure as stale at each heartbeat, since the user may have changed it."""
         super().beat(count)
         if not presence.is_deserted:
             self._is_stale = True
@@ -285,7 +289,7 @@ class LivePlot(View):
                 self._width_px = width_px
             case {"type": "ShowWholeRun", "is_on": bool(is_on)}:
                 self._shows_whole_run = is_on
-            case _:  # a ZoomPlot without a span: the person has reset the zoom
+            case _:  # a ZoomPlot without a span: the user has reset the zoom
                 self._zoom = None
         return True
 
@@ -294,7 +298,10 @@ class LivePlot(View):
         self._rejoin()
         if token is not self._pacer_token:
             return None
-        if self._is_stale and (frame := self._latest_frame) is not None:
+        if not self._is_stale:
+            return INTERVAL_S
+        frame = self._latest_frame
+        if frame is not None:
             self._is_stale = False
             self.state = dict(self.view_state(frame))
         return INTERVAL_S
@@ -306,7 +313,7 @@ class LivePlot(View):
                 problem = self._draw(frame)
                 figure = self._plotter.to_json()
             except Exception as error:  # noqa: BLE001
-                # a cell may change the figure in any way, and at any time
+                # A cell may change the figure in any way and at any time, so any error is possible.
                 figure = self.state.get("figure", "")
                 problem = error_text(error)
         return {
@@ -321,14 +328,14 @@ class LivePlot(View):
 
     def static_svg(self, view: ClusterView) -> str:
         """The same data in plain SVG: neither GitHub nor nbconvert shows a plotly figure."""
-        what = self._what
+        subject = self._subject
         parts = []
-        if what in (None, "logs"):
+        if subject in (None, "logs"):
             parts.append(log_svg(view, indexes=self._chosen_indexes))
-        if what in (None, "kv_store"):
+        if subject in (None, "kv_store"):
             parts.append(stores_svg(view, self._chosen_keys))
-        if callable(what):
-            heading = [measure_title(what), lines_problem(self._samples)]
+        if callable(subject):
+            heading = [measure_title(subject), lines_problem(self._samples)]
             parts.append(text_svg(filter(None, heading)))
         parts.append(self._lines_picture.draw())
         return column(*parts)
@@ -339,7 +346,7 @@ class LivePlot(View):
         :meta private:
         """
         frame = self._latest_frame
-        if frame is not None and frame is not self._drawn:
+        if frame is not None and frame is not self._drawn_frame:
             self.state = dict(self.view_state(frame))
         self.flush()
 
@@ -368,8 +375,8 @@ def _packed_plotly() -> str:
     return b64encode(gzip.compress(get_plotlyjs().encode(), mtime=0)).decode()
 
 
-def _plotly(
-    what: Part | Measure | None, keys: list[str] | None, indexes: range | None
+def _panel_figure(
+    subject: Part | Measure | None, keys: list[str] | None, indexes: range | None
 ) -> "PanelFigure":
     """Create the plotly figure."""
     # plotly and pandas take seconds to load, and a lab does not need them
@@ -379,41 +386,42 @@ def _plotly(
     from widgets.figures.log_grid import Logs  # noqa: PLC0415
     from widgets.figures.panels import PanelFigure  # noqa: PLC0415
 
-    if callable(what):
-        lines = PanelFigure(Lines(what))
-        lines.figure.layout.hovermode = "x unified"  # all values of a moment
+    if callable(subject):
+        lines = PanelFigure(Lines(subject))
+        lines.figure.layout.hovermode = "x unified"  # the tooltip lists all lines at one moment
         return lines
-    compact = what is None
+    compact = subject is None
     panels = (
         Logs(indexes, compact=compact),
         Stores(keys, compact=compact),
         CommitIndexes(compact=compact),
     )
-    return PanelFigure(*(panel for panel in panels if what in (None, panel.name)))
+    return PanelFigure(*(panel for panel in panels if subject in (None, panel.name)))
 
 
-def _require_subject(what: object) -> None:
-    if what is None or (isinstance(what, str) and what in get_args(Part)):
+def _require_subject(subject: object) -> None:
+    if subject is None or (isinstance(subject, str) and subject in get_args(Part)):
         return
     example = 'lambda cluster: {"followers": len(cluster.followers)}'
-    if not callable(what):
+    if not callable(subject):
         raise ConfigError(
-            f'{short_repr(what)} can\'t be plotted; give "logs", "commit_index", "kv_store", '
+            f'{short_repr(subject)} can\'t be plotted; give "logs", "commit_index", "kv_store", '
             f"or a function such as {example}"
         )
     try:
-        signature(what).bind(None)
+        signature(subject).bind(None)
     except (TypeError, ValueError):
         raise ConfigError(
             f"the function must take one argument, the cluster at one moment, as in {example}"
         ) from None
 
 
-def _require_part(part: Part, what: object, argument: str, choice: object) -> None:
+def _require_part(part: Part, subject: object, argument_name: str, choice: object) -> None:
     """Refuse a choice of keys or indexes for a plot that does not show them."""
-    if choice is not None and what not in (None, part):
+    if choice is not None and subject not in (None, part):
         raise ConfigError(
-            f'this plot shows no {argument}; leave out {argument}, or plot "{part}" instead'
+            f"this plot shows no {argument_name}; "
+            f'leave out {argument_name}, or plot "{part}" instead'
         )
 
 

@@ -1,4 +1,4 @@
-"""The numbers of a live plot's function as an SVG, for where there is no plotly or no kernel."""
+"""Draws a live plot's lines as an SVG, for when plotly or the kernel is missing."""
 
 from collections.abc import Callable
 from functools import partial
@@ -46,7 +46,7 @@ class LinesPicture:
 
 
 class PlainLines:
-    """Stands in for a PanelFigure."""
+    """Replaces PanelFigure when plotly is not installed."""
 
     def __init__(self, measure: Measure) -> None:
         self._sampler = Sampler(measure)
@@ -76,7 +76,7 @@ class PlainLines:
         self._picture.forget()
 
 
-def _names(samples: list[Sample]) -> list[str]:
+def _line_names(samples: list[Sample]) -> list[str]:
     return list(dict.fromkeys(name for sample in samples for name in sample.numbers))
 
 
@@ -85,7 +85,7 @@ def lines_problem(samples: list[Sample]) -> str:
     failure = failure_text(samples)
     if failure:
         return failure
-    if len(_names(samples)) > len(LINE_COLOURS):  # there is one colour for each line
+    if len(_line_names(samples)) > len(LINE_COLOURS):  # there is one colour for each line
         return (
             f"Your function returns more than {len(LINE_COLOURS)} names; the others are not drawn."
         )
@@ -94,7 +94,7 @@ def lines_problem(samples: list[Sample]) -> str:
 
 def lines_svg(samples: list[Sample], end_ms: float) -> str:
     """A line for each name, over the time from 0 to `end_ms`, and below them a legend."""
-    names = _names(samples)[: len(LINE_COLOURS)]
+    names = _line_names(samples)[: len(LINE_COLOURS)]
     end_ms = max(end_ms, 1)
     lines = {name: [sample.numbers.get(name, nan) for sample in samples] for name in names}
     values = [0.0, *(value for line in lines.values() for value in line if not isnan(value))]
@@ -104,7 +104,7 @@ def lines_svg(samples: list[Sample], end_ms: float) -> str:
     for value, y in ((low, BOTTOM), (high, TOP)):
         shapes.append(svg.stroke((LEFT, y), (RIGHT, y), stroke=svg.LINE))
         shapes.append(svg.text(LEFT - 6, y + 4, f"{value:.4g}", fill=svg.SOFT, anchor="end"))
-    for place, line in enumerate(lines.values()):
+    for line_number, line in enumerate(lines.values()):
         path = ""
         is_gap = True
         for sample, value in zip(samples, line, strict=True):
@@ -113,25 +113,25 @@ def lines_svg(samples: list[Sample], end_ms: float) -> str:
                 y = BOTTOM - (BOTTOM - TOP) * (value - low) / (high - low)
                 path += f"M{x:.1f} {y:.1f}" if is_gap else f"H{x:.1f}V{y:.1f}"
             is_gap = isnan(value)
-        # earlier lines are wider, so that equal ones do not hide each other
-        width = 1.8 + 0.8 * (len(lines) - 1 - place)
-        colour = LINE_COLOURS[place]
+        # Earlier lines are wider, so that equal lines do not hide each other.
+        width = 1.8 + 0.8 * (len(lines) - 1 - line_number)
+        colour = LINE_COLOURS[line_number]
         shapes.append(f'<path d="{path}" fill="none" stroke="{colour}" stroke-width="{width:g}"/>')
     legend, last_row = _legend(names)
     return svg.picture(WIDTH, last_row + 9, *shapes, *legend)
 
 
 def _legend(names: list[str]) -> tuple[list[str], float]:
-    """Its shapes, in as many rows as the names need, and the baseline of the last row."""
+    """The legend's shapes, in as many rows as needed, and the baseline of its last row."""
     shapes = []
     x = LEFT
     y = BOTTOM + 2 * ROW_PX
-    for place, name in enumerate(names):
+    for line_number, name in enumerate(names):
         width = 32 + CHARACTER_PX * len(name)
-        if place and x + width > WIDTH:
+        if line_number and x + width > WIDTH:
             x = LEFT
             y += ROW_PX
-        shapes.append(svg.box(x, y - 6, 14, 4, fill=LINE_COLOURS[place]))
+        shapes.append(svg.box(x, y - 6, 14, 4, fill=LINE_COLOURS[line_number]))
         shapes.append(svg.text(x + 18, y, name, anchor="start"))
         x += width
     return shapes, y

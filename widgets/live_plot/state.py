@@ -1,4 +1,4 @@
-"""What the browser gets to draw a live plot."""
+"""The state from which the browser draws a live plot."""
 
 from typing import TypedDict
 

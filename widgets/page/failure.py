@@ -1,4 +1,4 @@
-"""What an exported page shows of a failed test or hunt."""
+"""Describes a failed test or hunt on an exported page."""
 
 from typing import NamedTuple, cast
 
@@ -12,7 +12,7 @@ from widgets.play.run_checker import CheckReport
 from widgets.text.events import event_text
 from widgets.views.event_feed.line_kinds import HEARTBEATS
 
-ABOUT_VOTES = (
+ELECTION_FAILURES = (
     NO_LEADER,
     ElectionSafety.name,
     ElectedByMajority.name,
@@ -20,7 +20,7 @@ ABOUT_VOTES = (
     SafetyRule.COUNT_VOTES,
     SafetyRule.ELECTION_RESTRICTION,
 )
-ABOUT_TRAFFIC = DEPOSED, TOO_MANY_MESSAGES, RUNAWAY, *STUCK
+TRAFFIC_FAILURES = DEPOSED, TOO_MANY_MESSAGES, RUNAWAY, *STUCK
 
 
 class FailureLine(NamedTuple):
@@ -31,19 +31,22 @@ class FailureLine(NamedTuple):
     sentence: str
 
 
-def diagnosis_lines(run: Run, diagnosis: Diagnosis, checked: CheckReport) -> list[FailureLine]:
+def diagnosis_lines(run: Run, diagnosis: Diagnosis, check_report: CheckReport) -> list[FailureLine]:
     """The failure as the test reports it, after its cause or its earliest evidence."""
     violation = diagnosis.violation
     effect = FailureLine(violation.at_ms, violation.headline(), violation.sentence)
-    if cause := diagnosis.cause:
+    cause = diagnosis.cause
+    if cause:
         return [FailureLine(cause.at_ms, cause.heading, cause.sentence), effect]
-    # the replay of a Raft that is not deterministic may lack the violation's evidence
-    for report in checked.first_violations:
+    # If the Raft is not deterministic, its replay may lack the violation.
+    for report in check_report.first_violations:
         if report.violation.property == violation.property:
-            first = cast(AnyEvent, run.trace[report.violation.evidence[0]])
-            if first.at_ms < violation.at_ms:
+            first_event = cast(AnyEvent, run.trace[report.violation.evidence[0]])
+            if first_event.at_ms < violation.at_ms:
                 return [
-                    FailureLine(first.at_ms, "Earlier", event_text(first, run.trace.view())),
+                    FailureLine(
+                        first_event.at_ms, "Earlier", event_text(first_event, run.trace.view())
+                    ),
                     effect,
                 ]
     return [effect]
@@ -51,9 +54,9 @@ def diagnosis_lines(run: Run, diagnosis: Diagnosis, checked: CheckReport) -> lis
 
 def hidden_kinds(diagnosis: Diagnosis | None) -> list[str]:
     """The kinds of events that the feed hides at first, since they don't explain this failure."""
-    kind = diagnosis.violation.property if diagnosis else ""
-    if kind in ABOUT_VOTES:
+    violated_property = diagnosis.violation.property if diagnosis else ""
+    if violated_property in ELECTION_FAILURES:
         return [HEARTBEATS, "membership", "log", "clients"]
-    if kind in ABOUT_TRAFFIC:
+    if violated_property in TRAFFIC_FAILURES:
         return ["membership", "clients"]
     return [HEARTBEATS]

@@ -1,7 +1,7 @@
 """Exports a run as one HTML file that plays without a kernel, a server or a network.
 
 The page uses the lab's own views; replay_controller.js takes the place of the kernel. The same run
-gives the same file, byte for byte. Everything that a person typed is escaped, and the page's
+gives the same file, byte for byte. Everything that the user typed is escaped, and the page's
 content security policy forbids all requests.
 """
 
@@ -71,9 +71,9 @@ VIEWS: tuple[type[View], ...] = (
     Caption,
 )
 SHOWN_BEFORE_VIOLATION_MS = 50.0
-"""Simulated time: enough for a message and its answer."""
+"""How long before a violation the page opens: enough for a message and its answer."""
 MAX_STEPS = 60_000
-"""The maximum per line of the commit plot; as exact as the lab for ten simulated minutes."""
+"""The most steps in a line of the commit plot. Up to ten minutes, that is as exact as the lab."""
 POLICY = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'"
 
 
@@ -103,25 +103,28 @@ def to_html(run: Run, path: str | Path) -> None:
 def page_html(run: Run, story: CaptionState | None = None) -> str:
     """The page's HTML, which opens with `story` if one is given."""
     replay_data = build_replay_data(run)
-    checked = RunChecker(run).report_at(len(run.trace), paused=False, view=run.view)
-    broken = tuple(first.violation for first in checked.first_violations)
-    notable = NotableEvents(run.trace)
-    notable.update(run.trace.position_at(run.now_ms), checked.first_violations)
+    check_report = RunChecker(run).report_at(len(run.trace), paused=False, view=run.view)
+    violations = tuple(report.violation for report in check_report.first_violations)
+    notable_events = NotableEvents(run.trace)
+    notable_events.update(run.trace.position_at(run.now_ms), check_report.first_violations)
     series = series_of(run, MAX_STEPS)
     shapes = {
-        "timeline": browser_data(draw(series, broken), 0.0),
-        "overview": overview_of(run, notable, checked),
+        "timeline": browser_data(draw(series, violations), 0.0),
+        "overview": overview_of(run, notable_events, check_report),
     }
     lines = {"commit_lines": commit_lines(series, 0.0, run.now_ms)}
-    diagnosis = None if story else checked.failure  # a story chooses its own moments and views
-    failures = failure_lines(run, checked, diagnosis)
-    reported = diagnosis_lines(run, diagnosis, checked) if diagnosis else []
+    diagnosis = None if story else check_report.failure  # a story chooses its own moments and views
+    failures = failure_lines(run, check_report, diagnosis)
+    report_lines = diagnosis_lines(run, diagnosis, check_report) if diagnosis else []
     if diagnosis:
         start_ms = min(opening_ms(run.trace, diagnosis), run.now_ms)
     else:
         first_failure_ms = min((failure.at_ms for failure in failures), default=0.0)
         start_ms = max(first_failure_ms - SHOWN_BEFORE_VIOLATION_MS, 0.0)
-    moments = {"start": microseconds(start_ms), "narrations": narrations_of(run, notable, checked)}
+    moments = {
+        "start": microseconds(start_ms),
+        "narrations": narrations_of(run, notable_events, check_report),
+    }
     replay_data |= {**rounded(shapes | lines), **moments, "story": story}
     replay_data["hidden_kinds"] = hidden_kinds(diagnosis)
     return PAGE.format(
@@ -129,16 +132,16 @@ def page_html(run: Run, story: CaptionState | None = None) -> str:
         title=escape(story["title"] if story else run_title(run)),
         style=style(),
         facts=escape(" · ".join(run_facts(run))),
-        reported="".join(failure_html(*line) for line in reported),
+        reported="".join(failure_html(*line) for line in report_lines),
         beside_ring="events" if diagnosis else "commit",
         at_bottom="commit" if diagnosis else "events",
         logs="hidden" if diagnosis and not replay_data["logs"]["entries"] else "",
         broken="".join(failure_html(*failure) for failure in failures),
-        invariants=escape(invariants_text(checked) + unchecked_steps_text(run)),
-        left_out=escape(left_out(replay_data) + coarse_steps(run)),
+        invariants=escape(invariants_text(check_report) + unchecked_steps_text(run)),
+        left_out=escape(omissions_text(replay_data) + coarse_steps_text(run)),
         again=escape(
             "cluster = Cluster.from_scenario(Scenario.load('run.json')"
-            f"{', node=…' if checked.has_nodes else ''}"
+            f"{', node=…' if check_report.has_nodes else ''}"
             f"{', commands=…' if run.scenario.commands else ''}"
             f"{', invariants=…' if run.scenario.invariants else ''}"
             f"{', workload=…' if run.scenario.programs else ''}); "
@@ -158,70 +161,93 @@ def run_title(run: Run) -> str:
     return f"A Raft run: {servers}, seed {run.scenario.seed}"
 
 
-def failure_lines(run: Run, checked: CheckReport, diagnosis: Diagnosis | None) -> list[FailureLine]:
+def failure_lines(
+    run: Run, check_report: CheckReport, diagnosis: Diagnosis | None
+) -> list[FailureLine]:
     """The first violation of each property, and the error that ended the run.
 
     What the diagnosis says is left out, since it is at the top of the page.
     """
-    violations = [report.violation for report in checked.first_violations]
-    lines = [FailureLine(one.at_ms, one.headline(), one.sentence) for one in violations]
-    if error := adapt_run(run).ending_error:
+    violations = [report.violation for report in check_report.first_violations]
+    lines = [
+        FailureLine(violation.at_ms, violation.headline(), violation.sentence)
+        for violation in violations
+    ]
+    error = adapt_run(run).ending_error
+    if error:
         lines.append(FailureLine(run.now_ms, "An error ends the run", error))
-    reported = diagnosis.violation.sentence if diagnosis else ""
-    return [line for line in lines if line.sentence not in reported]
+    reported_sentence = diagnosis.violation.sentence if diagnosis else ""
+    return [line for line in lines if line.sentence not in reported_sentence]
 
 
-def overview_of(run: Run, notable: NotableEvents, checked: CheckReport) -> OverviewState:
-    """What the scrubber shows."""
+def overview_of(
+    run: Run, notable_events: NotableEvents, check_report: CheckReport
+) -> OverviewState:
+    """The overview of the run that the scrubber shows."""
     overview = Overview()
     overview.follow(run.trace, run.now_ms)
     return overview_state(
-        run.trace, overview, notable.between(0.0, run.now_ms, "fault", MAX_FAULTS), checked
+        run.trace,
+        overview,
+        notable_events.between(0.0, run.now_ms, "fault", MAX_FAULTS),
+        check_report,
     )
 
 
-def invariants_text(checked: CheckReport) -> str:
+def invariants_text(check_report: CheckReport) -> str:
     """Say how many invariants hold, which were not exercised, and what has failed to converge."""
-    if not checked.has_invariants:
+    if not check_report.has_invariants:
         return "The invariants were not checked."
-    broken = {first.violation.property for first in checked.first_violations}
-    unviolated = [one for one in INVARIANTS if one.name not in (*broken, *checked.not_checked)]
-    hold = exercised(unviolated, checked.situations)
-    unexercised = ", ".join(
-        invariant.name for invariant in unviolated if invariant.name not in hold
+    violated_names = {report.violation.property for report in check_report.first_violations}
+    unviolated = [
+        invariant
+        for invariant in INVARIANTS
+        if invariant.name not in (*violated_names, *check_report.not_checked)
+    ]
+    exercised_names = exercised(unviolated, check_report.situations)
+    unexercised_text = ", ".join(
+        invariant.name for invariant in unviolated if invariant.name not in exercised_names
     )
-    skipped = ", ".join(name for name in checked.not_checked if name not in checked.observed_rules)
-    text = f"Of {len(INVARIANTS)} invariants {len(hold)} hold"
-    if skipped:
-        text += f"; not checked: {skipped}"
-    if unexercised:
-        text += f"; not exercised: {unexercised}"
+    unchecked_text = ", ".join(
+        name for name in check_report.not_checked if name not in check_report.observed_rules
+    )
+    text = f"Of {len(INVARIANTS)} invariants {len(exercised_names)} hold"
+    if unchecked_text:
+        text += f"; not checked: {unchecked_text}"
+    if unexercised_text:
+        text += f"; not exercised: {unexercised_text}"
     text += "."
-    if not checks_all_step_rules(checked.known):
-        text += f" {observed_rules_text(checked.observed_rules)}"
-    kept = [it.name for it in checked.application if it.is_exercised and it.name not in broken]
-    if kept:
-        text += f" The application satisfies: {', '.join(kept)}."
-    if checked.overdue:
-        overdue = overdue_state(checked.overdue)
+    if not checks_all_step_rules(check_report.known):
+        text += f" {observed_rules_text(check_report.observed_rules)}"
+    satisfied_names = [
+        check.name
+        for check in check_report.application
+        if check.is_exercised and check.name not in violated_names
+    ]
+    if satisfied_names:
+        text += f" The application satisfies: {', '.join(satisfied_names)}."
+    if check_report.overdue:
+        overdue = overdue_state(check_report.overdue)
         text += f" {overdue['title']}: {overdue['sentence']}"
     return text
 
 
 def unchecked_steps_text(run: Run) -> str:
     """Say when the checks of each server's steps first stopped; "" if they never did."""
-    first: dict[str, RecognitionEnded] = {}
+    first_by_server: dict[str, RecognitionEnded] = {}
     for event in run.trace:
         if type(event) is RecognitionEnded:
-            first.setdefault(event.server, event)
-    return "".join(f" From {it.at_ms:,.0f} ms on, {event_text(it)}." for it in first.values())
+            first_by_server.setdefault(event.server, event)
+    events = first_by_server.values()
+    return "".join(f" From {event.at_ms:,.0f} ms on, {event_text(event)}." for event in events)
 
 
 def failure_html(at_ms: float, headline: str, sentence: str) -> str:
     """A violation or an error, with a button that goes to its moment."""
-    go = f'<button type="button" class="replay-button" data-go="{at_ms!r}">{at_ms:,.0f} ms</button>'
+    label = f"{at_ms:,.0f} ms"
+    button = f'<button type="button" class="replay-button" data-go="{at_ms!r}">{label}</button>'
     headline += ":" if sentence[:1].islower() else "."
-    return f'<p class="replay-violation">{go} <b>{escape(headline)}</b> {escape(sentence)}</p>'
+    return f'<p class="replay-violation">{button} <b>{escape(headline)}</b> {escape(sentence)}</p>'
 
 
 def run_facts(run: Run) -> Iterator[str]:
@@ -230,18 +256,20 @@ def run_facts(run: Run) -> Iterator[str]:
     yield counted(len(run.trace), "event")
     yield counted(len(run.scenario.actions), "action")
     defaults = asdict(Config())
-    changed = {
+    changed_settings = {
         name: value
         for name, value in asdict(run.scenario.config).items()
         if value != defaults[name]
     }
     yield (
-        ", ".join(f"{name}={value_text(value)}" for name, value in changed.items())
+        ", ".join(f"{name}={value_text(value)}" for name, value in changed_settings.items())
         or "default configuration"
     )
-    if rules := [custom.rule for custom in run.scenario.rules if custom.rule != NODE]:
+    rules = [custom.rule for custom in run.scenario.rules if custom.rule != NODE]
+    if rules:
         yield "with custom rules: " + ", ".join(rules)
-    if verbs := dict.fromkeys(command.name for command in run.scenario.commands):
+    verbs = dict.fromkeys(command.name for command in run.scenario.commands)
+    if verbs:
         yield "with custom commands: " + ", ".join(verbs)
     for custom in run.scenario.rules:
         if custom.rule == NODE:
@@ -256,18 +284,18 @@ def value_text(value: object) -> str:
     return f"{value:g}" if isinstance(value, float) else str(value)
 
 
-def left_out(replay_data: ReplayData) -> str:
+def omissions_text(replay_data: ReplayData) -> str:
     """A sentence on what is left out; "" if nothing is."""
-    missing = [f"{count:,} {what}" for what, count in replay_data["left_out"].items() if count]
-    if not missing:
+    omissions = [f"{count:,} {noun}" for noun, count in replay_data["left_out"].items() if count]
+    if not omissions:
         return ""
     return (
-        f"The run is long: {' and '.join(missing)} are left out, "
+        f"The run is long: {' and '.join(omissions)} are left out, "
         "where they are densest and heartbeats first."
     )
 
 
-def coarse_steps(run: Run) -> str:
+def coarse_steps_text(run: Run) -> str:
     """A note that the commit plot of a very long run is coarse; otherwise ""."""
     step_ms = run.now_ms / MAX_STEPS
     if step_ms <= STEP_MS:
@@ -286,7 +314,7 @@ def style() -> str:
     return "\n".join(
         [
             read_assets("js/runtime.css", "js/layout.css"),
-            *(str(view._css) for view in VIEWS),  # noqa: SLF001  anywidget's name
+            *(str(view._css) for view in VIEWS),  # noqa: SLF001  anywidget defines it
             read_assets("page/theme.css", "page/page.css"),
         ]
     )

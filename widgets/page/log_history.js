@@ -1,4 +1,5 @@
-// Answers the logs' request for a window, as the kernel does in a lab. log_history.py packs them.
+// Builds the log view's state for the window that it requests, as the kernel does in a lab.
+// log_history.py packs the data.
 
 /**
  * @typedef {object} LogTables
@@ -13,12 +14,15 @@
  */
 /** @typedef {{ last: number | null, count: number }} LogWindow `last` is null for the newest. */
 
-/** @param {LogTables} tables @param {PackedLogs} logs @param {LogWindow} asked @returns {LogState} */
-export function logState(tables, logs, asked) {
-  const [first, last] = windowOf(logs, asked);
-  const rows = logs.servers.map((server, place) => [
+/**
+ * @param {LogTables} tables @param {PackedLogs} logs @param {LogWindow} request
+ * @returns {LogState}
+ */
+export function logState(tables, logs, request) {
+  const [first, last] = windowOf(logs, request);
+  const rows = logs.servers.map((server, position) => [
     server.id,
-    cellsOf(tables, server, logs.tips[place], first, last),
+    cellsOf(tables, server, logs.tips[position], first, last),
   ]);
   const skipped = tables.skipped
     .slice(0, logs.skipped)
@@ -33,7 +37,10 @@ export function logState(tables, logs, asked) {
   };
 }
 
-/** The first and the last index, as in log_grid.py. @param {LogSummary} logs @param {LogWindow} asked */
+/**
+ * The window's first and last index, as in log_grid.py.
+ * @param {LogSummary} logs @param {LogWindow} request
+ */
 function windowOf({ begin, end, newest }, { last, count }) {
   if (last === null) return [Math.max(begin, newest - count + 1), Math.min(end, newest + count)];
   const highest = Math.min(end, Math.max(last, begin + count - 1));
@@ -41,6 +48,7 @@ function windowOf({ begin, end, newest }, { last, count }) {
 }
 
 /**
+ * A server's entries from `first` to `last`, found by following its links back from `tip`.
  * @param {LogTables} tables @param {LogRowState} server @param {number} tip
  * @param {number} first @param {number} last
  */

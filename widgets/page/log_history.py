@@ -1,6 +1,7 @@
 """The logs of every moment of an exported page, with each entry stored once.
 
-A link is an entry and the link before it. Logs share their links, so a log is just its last one.
+Each log is a linked list, in which a link holds an entry and points to the previous link. Logs
+share their links, so a log is identified by its last link, its *tip*.
 """
 
 from raftcore.trace.log_view import LogView
@@ -15,7 +16,10 @@ from widgets.views.log.state import NoteState
 
 NO_LINK = -1
 LONGEST_IN_CELLS = 60
-"""Only a log with commands in its cells has counts and a sentence. No longer one fits a page."""
+"""The most entries whose commands could fit in a page's cells.
+
+Counts of copies and the sentence on fates are shown only for such a short log.
+"""
 
 
 class LogHistory:
@@ -24,7 +28,7 @@ class LogHistory:
     def __init__(self) -> None:
         self._entries: dict[Entry, int] = {}
         self._links: dict[tuple[int, int], int] = {}
-        """The number of each link, by the numbers of the link before it and of its entry."""
+        """Maps (the previous link's number, the entry's number) to the link's number."""
         self._logs: dict[ServerId, LogView] = {}
         self._links_by_index: dict[ServerId, dict[Index, int]] = {}
         self._skipped: dict[Index, NoteState] = {}
@@ -41,10 +45,10 @@ class LogHistory:
         }
 
     def tables(self) -> ViewState:
-        """What the states refer to. A link has the distance to the one before it."""
+        """The tables that the states refer to. A link stores its distance to the previous one."""
         return {
             "entries": [entry_state(entry) for entry in self._entries],
-            "link_steps": [number - before for (before, _), number in self._links.items()],
+            "link_steps": [number - previous for (previous, _), number in self._links.items()],
             "link_entries": [entry for _, entry in self._links],
             "skipped": list(self._skipped.values()),
         }
@@ -58,26 +62,26 @@ class LogHistory:
     def _record_log(self, server: ServerId, log: LogView) -> int:
         """Link the entries that are new in this log, and return its last link."""
         links = self._links_by_index.setdefault(server, {})
-        kept = _last_kept(self._logs.get(server, LogView()), log)
+        unchanged_index = _last_unchanged_index(self._logs.get(server, LogView()), log)
         self._logs[server] = log
-        link = links[kept] if kept > log.base_index else NO_LINK
-        for index in range(kept + 1, log.last_index + 1):
-            entry = self._entries.setdefault(log[index], len(self._entries))
-            link = self._links.setdefault((link, entry), len(self._links))
+        link = links[unchanged_index] if unchanged_index > log.base_index else NO_LINK
+        for index in range(unchanged_index + 1, log.last_index + 1):
+            entry_number = self._entries.setdefault(log[index], len(self._entries))
+            link = self._links.setdefault((link, entry_number), len(self._links))
             links[index] = link
         return link
 
 
-def _last_kept(old: LogView, new: LogView) -> Index:
+def _last_unchanged_index(old: LogView, new: LogView) -> Index:
     """An index up to which the new log has only entries of the old one."""
     if new is old:
         return new.last_index
     base = new.base_index
-    kept = min(old.last_index, new.last_index)
-    if old.base_index > base or kept <= base:
+    index = min(old.last_index, new.last_index)
+    if old.base_index > base or index <= base:
         return base
-    while kept > base and old[kept] != new[kept]:
-        kept -= 1
+    while index > base and old[index] != new[index]:
+        index -= 1
     # A wrong rule may have broken Log Matching.
-    is_same_before = old.compact(base, new.base_term).truncate(kept) == new.truncate(kept)
-    return kept if is_same_before else base
+    is_same_before = old.compact(base, new.base_term).truncate(index) == new.truncate(index)
+    return index if is_same_before else base

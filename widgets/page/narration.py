@@ -14,21 +14,23 @@ MAX_SENTENCES = 1_000
 """The sentences of a longer run are thinned out."""
 
 
-def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> list[dict[str, Any]]:
+def narrations_of(
+    run: Run, notable_events: NotableEvents, check_report: CheckReport
+) -> list[dict[str, Any]]:
     """The sentences, each with its times and the servers and log entry that it is about."""
-    events = sorted(notable.all(), key=lambda event: event.position)
-    kept = thinned(
+    events = sorted(notable_events.all(), key=lambda event: event.position)
+    thinned_events = thinned(
         events, MAX_SENTENCES, lambda event: event.at_ms, lambda event: {event.kind: event.at_ms}
     )
-    chosen = {event.at_ms for event in kept}
-    cause = checked.failure.cause if checked.failure else None
+    times_ms = {event.at_ms for event in thinned_events}
+    cause = check_report.failure.cause if check_report.failure else None
     if cause and cause.servers:
-        chosen.add(cause.at_ms)
-    frames = (frame_at(run, at_ms, checked) for at_ms in sorted(chosen))
-    narrated = [(frame.view, narration_of(frame)) for frame in frames]
-    start = run.trace.view_at(0)
+        times_ms.add(cause.at_ms)
+    frames = (frame_at(run, at_ms, check_report) for at_ms in sorted(times_ms))
+    narrations = [(frame.view, narration_of(frame)) for frame in frames]
+    initial_view = run.trace.view_at(0)
     sentences = []
-    for view, narration in [(start, beginning(start)), *narrated]:
+    for view, narration in [(initial_view, beginning(initial_view)), *narrations]:
         sentence = {
             "at_ms": view.at_ms,
             "until_ms": view.at_ms + narration_span_ms(view),
@@ -40,11 +42,11 @@ def narrations_of(run: Run, notable: NotableEvents, checked: CheckReport) -> lis
     return sentences
 
 
-def frame_at(run: Run, at_ms: float, checked: CheckReport) -> Frame:
-    """The paused run at this time."""
+def frame_at(run: Run, at_ms: float, check_report: CheckReport) -> Frame:
+    """The frame of the run, paused at this time."""
     return Frame(
         view=run.trace.view_at(at_ms),
         trace=run.trace,
         position=run.trace.position_at(at_ms),
-        check_report=checked,
+        check_report=check_report,
     )

@@ -8,7 +8,7 @@ from typing import Any, TypeAlias
 
 Patch: TypeAlias = list[Any] | dict[str, Any]
 
-EXACT = frozenset({int, str, bool, type(None)})
+EXACT_TYPES = frozenset({int, str, bool, type(None)})
 """The types that need no rounding. Most values have one, so skipping them saves most calls."""
 
 
@@ -20,13 +20,15 @@ def patch(old: Any, new: Any) -> Patch | None:
     >>> patch([1, 2], [1, 2, 3])
     [[1, 2, 3]]
     """
-    return None if old == new else _change(old, new)
+    return None if old == new else _patch_between(old, new)
 
 
-def _change(old: Any, new: Any) -> Patch:
+def _patch_between(old: Any, new: Any) -> Patch:
     """The patch between two values that differ."""
     if isinstance(old, dict) and isinstance(new, dict) and old.keys() == new.keys():
-        return {key: _change(old[key], value) for key, value in new.items() if old[key] != value}
+        return {
+            key: _patch_between(old[key], value) for key, value in new.items() if old[key] != value
+        }
     if (
         isinstance(old, list)
         and isinstance(new, list)
@@ -34,9 +36,9 @@ def _change(old: Any, new: Any) -> Patch:
         and any(isinstance(value, dict) for value in new)
     ):
         return {
-            str(place): _change(old[place], value)
-            for place, value in enumerate(new)
-            if old[place] != value
+            str(position): _patch_between(old[position], value)
+            for position, value in enumerate(new)
+            if old[position] != value
         }
     return [rounded(new)]
 
@@ -50,7 +52,9 @@ def rounded(value: Any) -> Any:
     if isinstance(value, float):
         return round(value, 2)
     if isinstance(value, dict):
-        return {key: one if type(one) in EXACT else rounded(one) for key, one in value.items()}
+        return {
+            key: part if type(part) in EXACT_TYPES else rounded(part) for key, part in value.items()
+        }
     if isinstance(value, (list, tuple)):
-        return [one if type(one) in EXACT else rounded(one) for one in value]
+        return [part if type(part) in EXACT_TYPES else rounded(part) for part in value]
     return value

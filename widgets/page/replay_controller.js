@@ -27,7 +27,7 @@ const UPDATE_MS = 100; // as in the lab: ten states a second, with animation in 
 const FIRST_SPEED = 1 / 10;
 const COVER_SPEED = 1 / 25;
 const ACTION_KEYS = new Set(SHORTCUTS.filter(({ acts }) => acts).flatMap(({ keys }) => keys));
-const IGNORED = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss"]);
+const IGNORED_COMMANDS = new Set(["OpenView", "CloseView", "ConfirmFrame", "Dismiss"]);
 
 /** Takes the place of a view's model in the kernel. */
 class ViewModel {
@@ -58,7 +58,7 @@ class ViewModel {
 
   /** @type {Send} */
   send = (command) => {
-    if (!IGNORED.has(command.type)) this.handle(command);
+    if (!IGNORED_COMMANDS.has(command.type)) this.handle(command);
   };
 
   /** @param {object} state */
@@ -75,11 +75,11 @@ class ReplayController {
     this.replayData = replayData;
     this.page = page;
     this.now = replayData.run.start;
-    this.drawn = this.now;
+    this.drawnTime = this.now;
     this.playing = false;
     this.speed = FIRST_SPEED;
-    this.animation = 0;
-    this.update = 0;
+    this.animationFrame = 0;
+    this.drawFrame = 0;
     this.discontinuity = 0;
     this.story = replayData.run.story;
     /** @type {LogWindow} */
@@ -130,9 +130,9 @@ class ReplayController {
     const namesStep = Boolean(this.story?.steps[index]);
     const mayMove = !matchMedia("(prefers-reduced-motion: reduce)").matches;
     if (this.cover) this.cover.hidden = namesStep;
-    if (namesStep) this.tell(index, "story", false);
+    if (namesStep) this.showStep(index, "story", false);
     else if (this.cover) this.preview(Number(this.cover.dataset.cover) - 1, mayMove);
-    else this.tell(0, "story", mayMove);
+    else this.showStep(0, "story", mayMove);
   }
 
   get showsCover() {
@@ -151,8 +151,11 @@ class ReplayController {
     this.setPlaying(play);
   }
 
-  /** @param {number} index @param {CaptionState["mode"]} mode @param {boolean} play */
-  tell(index, mode, play) {
+  /**
+   * Goes to a step of the story, by playing from the previous step if `play`.
+   * @param {number} index @param {CaptionState["mode"]} mode @param {boolean} play
+   */
+  showStep(index, mode, play) {
     if (!this.story) return;
     const { from_ms, at_ms, speed } = this.story.steps[index];
     this.story = { ...this.story, index, mode };
@@ -160,12 +163,12 @@ class ReplayController {
     this.speed = mode === "story" ? speed : FIRST_SPEED;
     const start = Math.round((play ? from_ms : at_ms) * 1000);
     if (start !== this.now) this.seek(start);
-    this.setPlaying(this.now < this.goal && play);
+    this.setPlaying(this.now < this.stopTime && play);
     if (index || location.hash) history.replaceState(null, "", `#${index + 1}`);
   }
 
-  /** Where playing stops. */
-  get goal() {
+  /** The time at which playing stops, in microseconds. */
+  get stopTime() {
     const { story, replayData } = this;
     if (story?.mode !== "story" || this.showsCover) return replayData.end;
     return Math.min(Math.round(story.steps[story.index].at_ms * 1000), replayData.end);
@@ -183,24 +186,24 @@ class ReplayController {
 
   /** Jumps to this time: messages in between are not animated. @param {number} now */
   seek(now) {
-    this.go(now);
-    this.drawn = this.now;
+    this.moveTo(now);
+    this.drawnTime = this.now;
     this.discontinuity += 1;
   }
 
-  /** @param {number} now */
-  go(now) {
+  /** Moves to this time, and animates the messages in between. @param {number} now */
+  moveTo(now) {
     this.now = Math.max(0, Math.min(this.replayData.end, Math.round(now)));
     this.showTime();
-    // a pointer moves more often than once a frame
-    this.update ||= requestAnimationFrame(() => this.draw());
+    // Draw at most once a frame, since a pointer moves more often than that.
+    this.drawFrame ||= requestAnimationFrame(() => this.draw());
   }
 
   /** @param {boolean} forward */
   step(forward) {
     this.playing = false;
     const moment = this.replayData.nextMoment(this.now, forward);
-    if (forward) this.go(moment);
+    if (forward) this.moveTo(moment);
     else this.seek(moment);
   }
 
@@ -224,16 +227,16 @@ class ReplayController {
     else if (command.type === "GoToTime") this.seek(command.at_ms * 1000);
     else if (command.type === "GoToEnd") this.seek(this.replayData.end);
     else if (command.type === "GoToStep" && this.showsCover) location.hash = "#1";
-    else if (command.type === "GoToStep") this.tell(command.index, "story", command.play);
-    else if (command.type === "LeaveStory") this.tell(this.story?.index ?? 0, "lab", false);
+    else if (command.type === "GoToStep") this.showStep(command.index, "story", command.play);
+    else if (command.type === "LeaveStory") this.showStep(this.story?.index ?? 0, "lab", false);
     else if (command.type === "ShowKeys") this.showKeys(command);
     else if (command.type === "ScrollLog") this.scrollLogs(command);
     else this.refuse();
   }
 
-  /** @param {LogWindow} asked */
-  scrollLogs(asked) {
-    this.logWindow = asked;
+  /** @param {LogWindow} request */
+  scrollLogs(request) {
+    this.logWindow = request;
     queueMicrotask(() => this.drawLogs()); // the view asks while it draws
   }
 
@@ -248,6 +251,7 @@ class ReplayController {
     this.models.kv.show(this.stores.stateAt(this.now, kv, this.keysRequest));
   }
 
+  /** Says in the status line that a recorded run can't be changed. */
   refuse() {
     find(this.page, ".rl-status").dispatchEvent(
       new CustomEvent("rl-refused", { detail: PAGE.readOnly }),
@@ -262,38 +266,39 @@ class ReplayController {
 
   // ---- time
 
-  /** @param {number} last */
-  play(last) {
-    cancelAnimationFrame(this.animation);
-    let updated = last;
+  /** @param {number} previousMs The real time of the previous animation frame. */
+  play(previousMs) {
+    cancelAnimationFrame(this.animationFrame);
+    let lastDrawMs = previousMs;
     const animate = (/** @type {number} */ now) => {
       if (!this.playing) return;
-      // in a busy browser, the first frame has begun before the click
-      const passed = Math.max(0, Math.min(now - last, UPDATE_MS));
-      this.now = Math.min(this.goal, this.now + passed * this.speed * 1000);
-      last = now;
+      // In a busy browser the first frame may have begun before the click, so the difference can be
+      // negative.
+      const elapsedMs = Math.max(0, Math.min(now - previousMs, UPDATE_MS));
+      this.now = Math.min(this.stopTime, this.now + elapsedMs * this.speed * 1000);
+      previousMs = now;
       this.showTime();
-      if (this.now >= this.goal && this.showsCover) this.seek(0);
-      if (this.now >= this.goal) this.playing = false;
-      if (now - updated >= UPDATE_MS || !this.playing) {
-        updated = now;
+      if (this.now >= this.stopTime && this.showsCover) this.seek(0);
+      if (this.now >= this.stopTime) this.playing = false;
+      if (now - lastDrawMs >= UPDATE_MS || !this.playing) {
+        lastDrawMs = now;
         this.draw();
       }
-      this.animation = requestAnimationFrame(animate);
+      this.animationFrame = requestAnimationFrame(animate);
     };
-    this.animation = requestAnimationFrame(animate);
+    this.animationFrame = requestAnimationFrame(animate);
   }
 
   draw() {
-    this.update = 0;
+    this.drawFrame = 0;
     const { replayData, models, now, playing, speed, discontinuity } = this;
-    if (this.story) models.caption.show({ ...this.story, arrived: now === this.goal });
+    if (this.story) models.caption.show({ ...this.story, arrived: now === this.stopTime });
     if (this.coverButton)
       setAttributes(this.coverButton, { text: playing ? PAGE.pause : PAGE.play });
     const state = replayData.stateAt(now);
     const messages = {
-      flights: replayData.flights(this.drawn, now),
-      dropped: replayData.drops(this.drawn, now),
+      flights: replayData.flights(this.drawnTime, now),
+      dropped: replayData.drops(this.drawnTime, now),
     };
     models.ring.show({
       ...state.ring,
@@ -321,7 +326,7 @@ class ReplayController {
       lines: replayData.linesAt(now),
       playing,
     });
-    this.drawn = now;
+    this.drawnTime = now;
     this.showTime();
   }
 
@@ -329,14 +334,15 @@ class ReplayController {
     const { replayData, logWindow, discontinuity } = this;
     const { log } = replayData.stateAt(this.now);
     const inputs = [log, logWindow, discontinuity];
-    if (inputs.every((input, place) => input === this.logInputs[place])) return;
+    if (inputs.every((input, position) => input === this.logInputs[position])) return;
     this.logInputs = inputs;
     this.models.log.show({ ...logState(replayData.run.logs, log, logWindow), discontinuity });
   }
 
   showTime() {
     const { playing, speed } = this;
-    const [now_ms, end_ms] = [this.now / 1000, this.replayData.end / 1000];
+    const now_ms = this.now / 1000;
+    const end_ms = this.replayData.end / 1000;
     this.models.timeline.show({ at_ms: now_ms, end_ms, span_ms: end_ms || 1 });
     const past = now_ms < end_ms;
     this.models.playback.show({
@@ -351,7 +357,7 @@ class ReplayController {
       is_real_time: false,
       has_programs: false,
       nemesis_every_ms: 0,
-      seed: "", // the title has it
+      seed: "", // the page's title shows the seed
       recipe: "",
       clipboard: { text: "", number: 0 },
     });
@@ -398,31 +404,31 @@ function changeTheme() {
   document.documentElement.dataset.theme = isDark ? "light" : "dark";
 }
 
-/** @param {HTMLElement} scenario @param {HTMLElement} result */
-async function copyScenario(scenario, result) {
+/** @param {HTMLElement} scenario @param {HTMLElement} feedback */
+async function copyScenario(scenario, feedback) {
   try {
     await navigator.clipboard.writeText(scenario.textContent ?? "");
-    setAttributes(result, { text: PAGE.copied });
+    setAttributes(feedback, { text: PAGE.copied });
   } catch {
     getSelection()?.selectAllChildren(scenario);
-    setAttributes(result, { text: PAGE.selected });
+    setAttributes(feedback, { text: PAGE.selected });
   }
 }
 
 async function open() {
   const page = find(document, ".replay");
-  const wait = find(document, "[data-wait]");
+  const loadingNote = find(document, "[data-wait]");
   const scenario = find(document, "[data-scenario]");
   find(document, "[data-do=theme]").addEventListener("click", changeTheme);
   find(document, "[data-do=copy]").addEventListener("click", () =>
     copyScenario(scenario, find(document, "[data-copied]")),
   );
   if (!("DecompressionStream" in window)) {
-    setAttributes(wait, { text: PAGE.tooOld });
+    setAttributes(loadingNote, { text: PAGE.tooOld });
     return;
   }
   const replayData = await unpack(find(document, "[data-replay]").textContent ?? "");
-  setAttributes(wait, { hidden: true });
+  setAttributes(loadingNote, { hidden: true });
   setAttributes(page, { hidden: false });
   const controller = new ReplayController(replayData, page);
   document.addEventListener("keydown", (event) => controller.handleKey(event), true);

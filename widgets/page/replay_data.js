@@ -70,7 +70,8 @@ export function sums(steps) {
  * @param {number[]} numbers @param {number} limit
  */
 export function countUpTo(numbers, limit) {
-  let [low, high] = [0, numbers.length];
+  let low = 0;
+  let high = numbers.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (numbers[middle] <= limit) low = middle + 1;
@@ -83,10 +84,10 @@ export function countUpTo(numbers, limit) {
  * Applies a patch of patches.py. The result shares what did not change.
  * @param {any} old @param {any} patch @returns {any}
  */
-export function patched(old, patch) {
+export function applyPatch(old, patch) {
   if (Array.isArray(patch)) return patch[0];
   const copy = Array.isArray(old) ? [...old] : { ...old };
-  for (const [key, change] of Object.entries(patch)) copy[key] = patched(copy[key], change);
+  for (const [key, change] of Object.entries(patch)) copy[key] = applyPatch(copy[key], change);
   return copy;
 }
 
@@ -111,17 +112,17 @@ class Track {
 
   /** The rows up to `now`, newest first. @param {number} now */
   *backFrom(now) {
-    for (let place = countUpTo(this.times, now) - 1; place >= 0; place -= 1) yield this.rows[place];
+    for (let index = countUpTo(this.times, now) - 1; index >= 0; index -= 1) yield this.rows[index];
   }
 }
 
 /** @param {Columns} columns @param {string[]} kinds @returns {Row[]} */
 function unpackRows(columns, kinds) {
   const times = sums(columns.at);
-  return sums(columns.n).map((position, place) => ({
+  return sums(columns.n).map((position, index) => ({
     position,
-    at: times[place],
-    kind: kinds[columns.kind[place]],
+    at: times[index],
+    kind: kinds[columns.kind[index]],
   }));
 }
 
@@ -140,18 +141,18 @@ function unpackMessages({ messages, kinds, names, marks, texts }) {
 
 /** @param {PackedRun} run @param {Message[]} messages @returns {Drop[]} */
 function unpackDrops({ drops, kinds, texts }, messages) {
-  return unpackRows(drops, kinds).map((row, place) => ({
-    message: messages[drops.message[place]],
-    reason: texts[drops.reason[place]],
+  return unpackRows(drops, kinds).map((row, index) => ({
+    message: messages[drops.message[index]],
+    reason: texts[drops.reason[index]],
     ...row,
   }));
 }
 
 /** @param {PackedRun} run @returns {Line[]} */
 function unpackLines({ lines, kinds, names, texts }) {
-  return unpackRows(lines, kinds).map((row, place) => ({
-    who: lines.who[place].map((name) => names[name]),
-    text: texts[lines.text[place]],
+  return unpackRows(lines, kinds).map((row, index) => ({
+    who: lines.who[index].map((name) => names[name]),
+    text: texts[lines.text[index]],
     ...row,
   }));
 }
@@ -190,16 +191,19 @@ export class ReplayData {
     this.run = run;
     this.end = run.end;
     this.times = sums(run.at);
-    // computed up to the latest moment that was shown, and kept: they share their parts
+    // States are computed on demand and kept. That is cheap, since they share unchanged parts.
     this.states = [run.first];
     this.narrationTimes = run.narrations.map(({ at_ms }) => Math.round(at_ms * 1000));
 
     const messages = unpackMessages(run);
     const drops = unpackDrops(run, messages);
-    this.sent = new Track(messages);
-    this.dropped = new Track(drops);
+    this.messageTrack = new Track(messages);
+    this.dropTrack = new Track(drops);
     this.droppedAt = new Map(drops.map((drop) => [drop.message, drop.at]));
-    this.longest = messages.reduce((longest, { duration }) => Math.max(longest, duration), 0);
+    this.longestDuration = messages.reduce(
+      (longest, { duration }) => Math.max(longest, duration),
+      0,
+    );
 
     const tables = [
       unpackLines(run),
@@ -207,19 +211,19 @@ export class ReplayData {
       drops.map((drop) => messageLine(drop, drop.message, `dropped (${drop.reason}): `)),
     ];
     this.linesByKind = tables.flatMap((lines) => splitByKind(lines, run.kinds));
-    this.lines = tables.flat().sort((one, other) => one.position - other.position);
+    this.lines = tables.flat().sort((a, b) => a.position - b.position);
     this.positions = this.lines.map((line) => line.position);
     this.moments = [...this.lines.map((line) => line.at), run.end];
   }
 
   /** @param {number} now */
   stateAt(now) {
-    const wanted = countUpTo(this.times, now);
-    while (this.states.length <= wanted) {
+    const stateIndex = countUpTo(this.times, now);
+    while (this.states.length <= stateIndex) {
       const latest = this.states.length - 1;
-      this.states.push(patched(this.states[latest], this.run.patches[latest]));
+      this.states.push(applyPatch(this.states[latest], this.run.patches[latest]));
     }
-    return this.states[wanted];
+    return this.states[stateIndex];
   }
 
   /**
@@ -235,11 +239,11 @@ export class ReplayData {
   /** The latest narration, while it is recent. @param {number} now @returns {NarrationState} */
   narrationAt(now) {
     const { narrations } = this.run;
-    const place = countUpTo(this.narrationTimes, now) - 1;
-    const isOld = now > Math.round(narrations[place].until_ms * 1000);
+    const index = countUpTo(this.narrationTimes, now) - 1;
+    const isOld = now > Math.round(narrations[index].until_ms * 1000);
     const { text, servers, entry } = isOld
       ? { text: "", servers: [], entry: 0 }
-      : narrations[place];
+      : narrations[index];
     return {
       text,
       servers,
@@ -247,7 +251,7 @@ export class ReplayData {
       message: 0,
       playing: false,
       has_previous: now > 0,
-      has_next: place + 1 < narrations.length,
+      has_next: index + 1 < narrations.length,
     };
   }
 
@@ -256,10 +260,10 @@ export class ReplayData {
    * @param {number} now @param {boolean} forward
    */
   nextNarration(now, forward) {
-    const place = forward
+    const index = forward
       ? countUpTo(this.narrationTimes, now)
       : countUpTo(this.narrationTimes, now - 1) - 1;
-    return this.narrationTimes[place] ?? now;
+    return this.narrationTimes[index] ?? now;
   }
 
   /** The time of the event at this position of the trace. @param {number} position */
@@ -272,13 +276,14 @@ export class ReplayData {
    * @param {number} before @param {number} now
    */
   flights(before, now) {
-    const found = [];
-    for (const message of this.sent.backFrom(now)) {
-      if (found.length === this.run.max_flights || message.at + this.longest <= before) break;
+    const flights = [];
+    for (const message of this.messageTrack.backFrom(now)) {
+      if (flights.length === this.run.max_flights || message.at + this.longestDuration <= before)
+        break;
       const end = this.droppedAt.get(message) ?? message.at + message.duration;
-      if (end > before) found.push(flightOf(message));
+      if (end > before) flights.push(flightOf(message));
     }
-    return found.reverse();
+    return flights.reverse();
   }
 
   /**
@@ -286,7 +291,7 @@ export class ReplayData {
    * @param {number} before @param {number} now @returns {DropState[]}
    */
   drops(before, now) {
-    return this.dropped
+    return this.dropTrack
       .between(before, now)
       .map(({ message, at, reason }) => ({ ...flightOf(message), at_ms: at / 1000, reason }));
   }
@@ -296,6 +301,6 @@ export class ReplayData {
     return this.linesByKind
       .flatMap((track) => track.latest(this.run.max_lines_per_kind, now))
       .map(({ position, at, kind, who, text }) => ({ position, at_ms: at / 1000, kind, who, text }))
-      .sort((one, other) => other.position - one.position);
+      .sort((a, b) => b.position - a.position);
   }
 }

@@ -123,12 +123,12 @@ def deltas(values: Sequence[int]) -> list[int]:
 def shown_events(
     events: list[tuple[int, E]], most: int, matters: Callable[[E], bool]
 ) -> list[tuple[int, E]]:
-    """At most `most` of these events with their positions.
+    """Thin out these (position, event) pairs to at most `most`.
 
-    Those that don't matter are thinned out first, down to a quarter of the limit.
+    The events for which `matters` is false are thinned out first, down to a quarter of the limit.
     """
-    important = [one for one in events if matters(one[1])]
-    routine = [one for one in events if not matters(one[1])]
+    important = [(position, event) for position, event in events if matters(event)]
+    routine = [(position, event) for position, event in events if not matters(event)]
     important = thinned_by_type(important, most - min(len(routine), most // 4))
     routine = thinned_by_type(routine, max(1, most - len(important)))
     return sorted([*important, *routine], key=itemgetter(0))
@@ -140,7 +140,9 @@ def thinned_by_type(events: list[tuple[int, E]], most: int) -> list[tuple[int, E
     def type_of(event: Event) -> type:
         return type(event.message if isinstance(event, MessageSent) else event)
 
-    return thinned(events, most, lambda one: one[1].at_ms, lambda one: {type_of(one[1]): one[0]})
+    return thinned(
+        events, most, lambda pair: pair[1].at_ms, lambda pair: {type_of(pair[1]): pair[0]}
+    )
 
 
 # ---- states
@@ -149,25 +151,27 @@ def thinned_by_type(events: list[tuple[int, E]], most: int) -> list[tuple[int, E
 def view_states_of(run: Run) -> ReplayData:
     """The first state, and the patches to the later ones with their times.
 
-    In a long run some come a little late, never early.
+    A long run has fewer states, so a change may appear a little late, but never early.
     """
     logs = LogHistory()
     stores = StoreHistory()
-    shown: ViewState = {}
-    first: ViewState | None = None
+    previous_state: ViewState = {}
+    first_state: ViewState | None = None
     times: list[int] = []
     patches: list[Patch] = []
     with closing(RunProgress(run.now_ms, "exporting the run: drew")) as progress:
         for at_ms, state in changed_view_states(run, ViewStateBuilder(logs, stores)):
-            if first is None:
-                first = rounded(state)
-            elif (change := patch(shown, state)) is not None:
-                times.append(microseconds(at_ms))
-                patches.append(change)
-            shown = state
+            if first_state is None:
+                first_state = rounded(state)
+            else:
+                change = patch(previous_state, state)
+                if change is not None:
+                    times.append(microseconds(at_ms))
+                    patches.append(change)
+            previous_state = state
             progress.show(at_ms)
     return {
-        "first": first,
+        "first": first_state,
         "at": deltas(times),
         "patches": patches,
         "logs": logs.tables(),
@@ -204,22 +208,24 @@ def packed_stores(stores: StoreHistory) -> ReplayData:
     }
 
 
-def changed_view_states(run: Run, draw: "ViewStateBuilder") -> Iterator[tuple[float, ViewState]]:
+def changed_view_states(
+    run: Run, build_state: "ViewStateBuilder"
+) -> Iterator[tuple[float, ViewState]]:
     """The state at the beginning, and after each moment that changes it."""
     events = run.trace
-    yield 0.0, draw(events.view_after(0), ())
+    yield 0.0, build_state(events.view_after(0), ())
     gap_ms = view_state_interval_ms(events)
     new_events: list[Event] = []
     next_ms = 0.0
-    last = len(events)
-    for position, event in enumerate(events[:last], 1):
+    event_count = len(events)
+    for position, event in enumerate(events[:event_count], 1):
         if changes_view_state(event):
             new_events.append(event)
         if not new_events:
             continue
         is_due = event.at_ms >= next_ms
-        if position == last or (is_due and events[position].at_ms > event.at_ms):
-            yield event.at_ms, draw(events.view_after(position), new_events)
+        if position == event_count or (is_due and events[position].at_ms > event.at_ms):
+            yield event.at_ms, build_state(events.view_after(position), new_events)
             new_events = []
             next_ms = event.at_ms + gap_ms
 
@@ -227,7 +233,7 @@ def changed_view_states(run: Run, draw: "ViewStateBuilder") -> Iterator[tuple[fl
 class ViewStateBuilder:
     """Makes the states of all views.
 
-    Those of logs and stores are made again only after events that can change them.
+    The states of logs and stores are rebuilt only after events that can change them.
     """
 
     def __init__(self, logs: LogHistory, stores: StoreHistory) -> None:
@@ -236,16 +242,15 @@ class ViewStateBuilder:
         self._logs_and_stores: ViewState = {}
 
     def __call__(self, view: ClusterView, new_events: Sequence[Event]) -> ViewState:
-        if not self._logs_and_stores or not all(
-            isinstance(event, TIMER_EVENTS) for event in new_events
-        ):
+        has_only_timers = all(isinstance(event, TIMER_EVENTS) for event in new_events)
+        if not self._logs_and_stores or not has_only_timers:
             self._logs_and_stores = {
                 "log": self._logs.follow(view),
                 "kv": self._stores.follow(view),
             }
         return {
             "ring": ring_state(view),
-            # a page has no kernel that could explain it
+            # A page has no kernel to answer "Why?", so the status line must not offer it.
             "status": {**status_state(Frame(view=view)), "unclear": False},
             **self._logs_and_stores,
         }
@@ -254,7 +259,7 @@ class ViewStateBuilder:
 def changes_view_state(event: Event) -> bool:
     """Whether an event changes a state.
 
-    Messages are stored apart; only those of votes and clients also change the ring.
+    Messages are stored separately. Only vote replies and clients' messages also change the ring.
     """
     return not isinstance(event, TRAFFIC) or isinstance(
         event.message, MESSAGES_THAT_CHANGE_THE_RING
@@ -277,54 +282,59 @@ def messages_of(
 
     The column "n" has the position of each event in the trace.
     """
-    all_sent = [(n, event) for n, event in enumerate(run.trace) if type(event) is MessageSent]
-    shown = shown_events(all_sent, MAX_MESSAGES, is_significant)
-    numbers = {sent.id: number for number, (_, sent) in enumerate(shown)}
-    lost = [
-        (n, event)
-        for n, event in enumerate(run.trace)
-        if type(event) is MessageDropped and event.id in numbers
+    all_send_events = [
+        (position, event) for position, event in enumerate(run.trace) if type(event) is MessageSent
     ]
-    rescheduled = rescheduled_arrivals(run)
+    send_events = shown_events(all_send_events, MAX_MESSAGES, is_significant)
+    number_by_id = {send.id: number for number, (_, send) in enumerate(send_events)}
+    drop_events = [
+        (position, event)
+        for position, event in enumerate(run.trace)
+        if type(event) is MessageDropped and event.id in number_by_id
+    ]
+    arrival_ms_by_id = rescheduled_arrivals(run)
     kinds = LineKinds()
-    flights = [flight(sent) for _, sent in shown]
-    shape = itemgetter(*SHAPE_FIELDS)
+    flights = [flight(send) for _, send in send_events]
+    shape_of = itemgetter(*SHAPE_FIELDS)
     messages = {
-        "n": deltas([n for n, _ in shown]),
-        "at": deltas([microseconds(sent.at_ms) for _, sent in shown]),
+        "n": deltas([position for position, _ in send_events]),
+        "at": deltas([microseconds(send.at_ms) for _, send in send_events]),
         "durations": [
-            microseconds(rescheduled.get(sent.id, sent.deliver_at_ms)) - microseconds(sent.at_ms)
-            for _, sent in shown
+            microseconds(arrival_ms_by_id.get(send.id, send.deliver_at_ms))
+            - microseconds(send.at_ms)
+            for _, send in send_events
         ],
-        "kind": [KINDS.index(kinds.of(sent)) for _, sent in shown],
-        "source": [names[sent.source] for _, sent in shown],
-        "target": [names[sent.target] for _, sent in shown],
-        "mark": [marks[shape(one)] for one in flights],
-        "text": [texts[message_text(sent.message)] for _, sent in shown],
+        "kind": [KINDS.index(kinds.of(send)) for _, send in send_events],
+        "source": [names[send.source] for _, send in send_events],
+        "target": [names[send.target] for _, send in send_events],
+        "mark": [marks[shape_of(flight_state)] for flight_state in flights],
+        "text": [texts[message_text(send.message)] for _, send in send_events],
     }
     drops = {
-        "n": deltas([n for n, _ in lost]),
-        "at": deltas([microseconds(event.at_ms) for _, event in lost]),
-        "kind": [KINDS.index(kinds.of(event)) for _, event in lost],
-        "message": [numbers[event.id] for _, event in lost],
-        "reason": [texts[event.reason.value] for _, event in lost],
+        "n": deltas([position for position, _ in drop_events]),
+        "at": deltas([microseconds(event.at_ms) for _, event in drop_events]),
+        "kind": [KINDS.index(kinds.of(event)) for _, event in drop_events],
+        "message": [number_by_id[event.id] for _, event in drop_events],
+        "reason": [texts[event.reason.value] for _, event in drop_events],
     }
-    return messages, drops, len(all_sent) - len(shown)
+    return messages, drops, len(all_send_events) - len(send_events)
 
 
 def rescheduled_arrivals(run: Run) -> dict[int, float]:
     """The arrival time of each held or delayed message by id; the run's end if it never arrived."""
-    rescheduled = {event.id: run.now_ms for event in run.trace if type(event) is MessageRescheduled}
-    return rescheduled | {
+    arrival_ms_by_id = {
+        event.id: run.now_ms for event in run.trace if type(event) is MessageRescheduled
+    }
+    return arrival_ms_by_id | {
         event.id: event.at_ms
         for event in run.trace
-        if type(event) is MessageDelivered and event.id in rescheduled
+        if type(event) is MessageDelivered and event.id in arrival_ms_by_id
     }
 
 
-def is_significant(sent: MessageSent) -> bool:
-    """Whether it is neither a heartbeat nor a successful reply to one."""
-    message = sent.message
+def is_significant(send_event: MessageSent) -> bool:
+    """Whether the message is neither a heartbeat nor a successful reply to one."""
+    message = send_event.message
     if isinstance(message, AppendEntries):
         return bool(message.entries)
     return not (isinstance(message, AppendEntriesReply) and message.success)
@@ -338,20 +348,20 @@ def feed_lines_of(
     replay_data.js makes the lines of messages itself.
     """
     view = run.trace.view()
-    hidden = (*hidden_events(view), *TRAFFIC)
-    listed = [
-        (n, cast("AnyEvent", event))
-        for n, event in enumerate(run.trace)
-        if not isinstance(event, hidden)
+    hidden_types = (*hidden_events(view), *TRAFFIC)
+    all_events = [
+        (position, cast("AnyEvent", event))
+        for position, event in enumerate(run.trace)
+        if not isinstance(event, hidden_types)
     ]
-    shown = shown_events(
-        listed, MAX_LINES, lambda event: event_kind(event) not in ("log", "clients")
+    feed_events = shown_events(
+        all_events, MAX_LINES, lambda event: event_kind(event) not in ("log", "clients")
     )
     lines = {
-        "n": deltas([n for n, _ in shown]),
-        "at": deltas([microseconds(event.at_ms) for _, event in shown]),
-        "kind": [KINDS.index(event_kind(event)) for _, event in shown],
-        "who": [[names[name] for name in event_participants(event)] for _, event in shown],
-        "text": [texts[clip(event_text(event, view), LONGEST_LINE)] for _, event in shown],
+        "n": deltas([position for position, _ in feed_events]),
+        "at": deltas([microseconds(event.at_ms) for _, event in feed_events]),
+        "kind": [KINDS.index(event_kind(event)) for _, event in feed_events],
+        "who": [[names[name] for name in event_participants(event)] for _, event in feed_events],
+        "text": [texts[clip(event_text(event, view), LONGEST_LINE)] for _, event in feed_events],
     }
-    return lines, len(listed) - len(shown)
+    return lines, len(all_events) - len(feed_events)

@@ -19,7 +19,7 @@ class StoreHistory:
     Attributes:
         rows: For the first MAX_KEYS keys that were written, each new row with its time in
             milliseconds. The row is None while no running server has the key.
-        left_out: The other keys.
+        left_out: The keys beyond MAX_KEYS, which are not recorded.
     """
 
     def __init__(self) -> None:
@@ -39,19 +39,21 @@ class StoreHistory:
     def _follow_keys(self, view: ClusterView) -> list[str]:
         """Update the keys, and return those whose row may have changed."""
         keys = self._keys
-        layout, troubles, reference = self._layout(), self._troubles(), keys.reference.id
+        old_columns = self._columns()
+        old_troubles = self._troubled_servers()
+        old_reference = keys.reference.id
         keys.follow(view)
-        if self._layout() != layout:
+        if self._columns() != old_columns:
             return [*self.rows, *keys.all]
-        if self._troubles() != troubles:
+        if self._troubled_servers() != old_troubles:
             return [*keys.changed, *keys.differing]
-        return [*keys.changed, *keys.differing_from_reference(reference)]
+        return [*keys.changed, *keys.differing_from_reference(old_reference)]
 
-    def _layout(self) -> tuple[list[ServerId], list[ServerId]]:
-        """The columns of every row, and those with crosses."""
+    def _columns(self) -> tuple[list[ServerId], list[ServerId]]:
+        """All servers, which are the table's columns, and the crashed ones, which have crosses."""
         return list(self._keys.standings), self._keys.servers_in("crashed")
 
-    def _troubles(self) -> tuple[list[ServerId], list[ServerId]]:
+    def _troubled_servers(self) -> tuple[list[ServerId], list[ServerId]]:
         return self._keys.servers_in("stale"), self._keys.servers_in("diverged")
 
     def _record(self, key: str, at_ms: float) -> None:

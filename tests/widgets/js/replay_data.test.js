@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { countUpTo, patched, ReplayData, sums } from "../../../widgets/page/replay_data.js";
+import { applyPatch, countUpTo, ReplayData, sums } from "../../../widgets/page/replay_data.js";
 
 test("sums adds up differences", () => {
   assert.deepEqual(sums([3, 0, 4]), [3, 3, 7]);
@@ -16,7 +16,7 @@ test("countUpTo counts the numbers up to a limit", () => {
 
 test("a patch replaces what changed and shares the rest", () => {
   const old = { a: { x: 1 }, b: [{ c: 1 }, { c: 2 }] };
-  const state = patched(old, { b: { 1: { c: [5] } } });
+  const state = applyPatch(old, { b: { 1: { c: [5] } } });
   assert.deepEqual(state, { a: { x: 1 }, b: [{ c: 1 }, { c: 5 }] });
   assert.equal(state.a, old.a);
   assert.equal(state.b[0], old.b[0]);

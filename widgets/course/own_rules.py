@@ -21,7 +21,7 @@ from widgets.lab import Lab, switch_lab
 from widgets.story import StoryLab
 
 SOON_MS = 1_000.0
-"""Half a minute at the lab's default speed."""
+"""How far the lab's own run is searched for a difference, in simulated time."""
 
 
 @public_function
@@ -54,34 +54,36 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     """
     if not rules:
         raise ConfigError("try_it was given no rule; write try_it(answer_request_vote=mine)")
-    table = Rules(**rules)
+    rule_table = Rules(**rules)
     lab = _open_lab()
-    playing = lab.playing
+    was_playing = lab.playing
     lab.pause()
     run = _fork_for_try(lab.cluster)
     with simulation_of(run).one_gesture():
         if server is not None:
             run.swap_rules(Rules())  # the others may still follow rules of an earlier try
-        run.swap_rules(table, server)
-    needs_search = server is None and _needs_search(run, table)
-    other = _other_run(table) if needs_search else None
-    if other is None:
-        who = f"Only {server} follows" if server else "All servers follow"
+        run.swap_rules(rule_table, server)
+    needs_search = server is None and _needs_search(run, rule_table)
+    other_run = _run_with_difference(rule_table) if needs_search else None
+    if other_run is None:
+        subject = f"Only {server} follows" if server else "All servers follow"
         text = (
-            f"{who} your {', '.join(rules)} from {run.now_ms:,.0f} ms on, "
+            f"{subject} your {', '.join(rules)} from {run.now_ms:,.0f} ms on, "
             f"in the run with seed {run.scenario.seed}."
         )
-        switch_lab(lab, run, run.now_ms, playing=playing)
+        switch_lab(lab, run, run.now_ms, playing=was_playing)
     else:
         text = (
             f"Your {', '.join(rules)} behaves like Raft in the lab's current run, "
             "so the lab shows another one, in which it does not."
         )
-        lab.show(other, other.now_ms, playing=playing)  # unrelated, so the cluster keeps its run
+        lab.show(
+            other_run, other_run.now_ms, playing=was_playing
+        )  # unrelated, so the cluster keeps its run
     text = f"{text} The lab pauses at the first difference from Raft."
-    if needs_search and other is None:
+    if needs_search and other_run is None:
         text = f"{text} A short search found none, but `grade` also tries rarer situations."
-    # as Markdown, it breaks between words
+    # Markdown wraps between words, unlike plain text.
     display({"text/markdown": text, "text/plain": text}, raw=True)
 
 
@@ -92,9 +94,9 @@ def _needs_search(run: Cluster, rules: Rules) -> bool:
 
 
 @unattended()
-def _other_run(rules: Rules) -> Cluster | None:
+def _run_with_difference(rules: Rules) -> Cluster | None:
     """Find a run in which the rules are about to differ from Raft's."""
-    # as in grading, a teacher's exercise replaces the built-in one on the same rule
+    # As in grading, a teacher's exercise replaces the built-in one for the same rule.
     return run_before_difference(_exercises_of(rules)[-1], rules)
 
 
@@ -104,13 +106,13 @@ def _exercises_of(rules: Rules) -> list[Exercise]:
 
 def _differs_soon(run: Cluster) -> bool:
     try:
-        ahead = run.fork()
+        fork = run.fork()
         run_until_view(
-            ahead, lambda view: ahead.rule_difference or view.at_ms >= run.now_ms + SOON_MS
+            fork, lambda view: fork.rule_difference or view.at_ms >= run.now_ms + SOON_MS
         )
     except RuleError:  # the lab will show it
         return True
-    return ahead.rule_difference is not None
+    return fork.rule_difference is not None
 
 
 def _fork_for_try(cluster: Cluster) -> Cluster:
@@ -118,7 +120,7 @@ def _fork_for_try(cluster: Cluster) -> Cluster:
     difference = cluster.rule_difference
     at_ms = nextafter(difference.at_ms, 0.0) if difference else cluster.now_ms
     try:
-        # Cluster.fork would take this time for that of the difference, with a rounding error.
+        # Cluster.fork would round this time up to that of the difference.
         fork = begin_fork(cluster, at_ms, reference=Rules())
         fork.run_to(at_ms)
     except RuleError:  # an earlier rule depends on a variable or a function that has changed since
@@ -133,8 +135,8 @@ def _fork_for_try(cluster: Cluster) -> Cluster:
 def _open_lab() -> Lab:
     """The latest open lab that shows a cluster.
 
-    Without one, dock the latest whose pane was closed, or else a new one. Stories are left out,
-    because their captions would be false for another run.
+    If none is visible, dock the latest whose pane was closed, or else a new one. Stories are
+    left out, because their captions would be false for another run.
     """
     labs = [
         output

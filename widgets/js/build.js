@@ -35,7 +35,7 @@ function bundle(path, format) {
 }
 
 /** @returns {Map<string, string>} */
-function committed() {
+function committedBundles() {
   return new Map(readdirSync(DIST).map((name) => [name, readFileSync(join(DIST, name), "utf-8")]));
 }
 
@@ -45,12 +45,12 @@ const bundles = new Map([
 ]);
 
 if (process.argv.includes("--check")) {
-  const found = committed();
-  const stale = [...new Set([...bundles.keys(), ...found.keys()])].filter(
-    (name) => bundles.get(name) !== found.get(name),
+  const oldBundles = committedBundles();
+  const staleNames = [...new Set([...bundles.keys(), ...oldBundles.keys()])].filter(
+    (name) => bundles.get(name) !== oldBundles.get(name),
   );
-  if (stale.length) {
-    console.error(`widgets/js/dist is out of date: ${stale.join(", ")}. Run: npm run build`);
+  if (staleNames.length) {
+    console.error(`widgets/js/dist is out of date: ${staleNames.join(", ")}. Run: npm run build`);
     process.exit(1);
   }
 } else {

@@ -1,11 +1,11 @@
-// The script of the heartbeat's model, of which a page has one. It tells the kernel that the page
-// is there (presence.py), and keeps the notebook's pictures current (updatable_output.py).
-// It needs no timer, since browsers slow down those of tabs in the background.
+// The script of the heartbeat model; each page has one. It tells the kernel that the page is still
+// open (presence.py), and keeps the notebook's pictures up to date (updatable_output.py). It uses
+// no timer, since browsers slow down timers in background tabs.
 
 import { isKernelGone, parseTexts } from "./kernel_model.js";
 import loader from "./view_loader.js";
 
-/** All views miss the heartbeat at about the same time, and one message is enough. */
+/** The shortest time between confirmations. All views ask for one at about the same time. */
 const MIN_INTERVAL_MS = 1000;
 
 /**
@@ -22,7 +22,7 @@ function* updatableOutputs(manager) {
 }
 
 /**
- * Applies an update to the outputs that JupyterLab has left out, as it does after a reload.
+ * Applies an update to the outputs that JupyterLab fails to update, as happens after a reload.
  * @param {any} manager @param {any} message
  */
 function applyUpdate(manager, { header, content: { data, metadata } }) {

@@ -1,23 +1,23 @@
-// A view's model as the kernel sends it.
+// Helpers for a view's model, which the kernel keeps up to date.
 
 /** @import { Model } from "./runtime.js" */
 
-/** What the kernel sends as JSON texts. */
+/** The model's attributes that the kernel sends as JSON text. */
 const JSON_TEXTS = ["state", "drawing", "overview"];
 
 /**
- * The model with these texts parsed, once for each change. After a restart of the kernel it sends
- * nothing, where JupyterLab raises an error.
+ * Wraps a model so that `get` parses the JSON_TEXTS, once for each change. After a restart of the
+ * kernel, `send` does nothing instead of throwing JupyterLab's error.
  * @param {Model} model @returns {Model}
  */
 export function parseTexts(model) {
   /** @type {Map<string, { text: string, data: object }>} */
-  const parsed = new Map();
+  const cache = new Map();
   const get = (/** @type {string} */ name) => {
     const text = model.get(name);
     if (!JSON_TEXTS.includes(name)) return text;
-    if (parsed.get(name)?.text !== text) parsed.set(name, { text, data: JSON.parse(text) });
-    return parsed.get(name)?.data;
+    if (cache.get(name)?.text !== text) cache.set(name, { text, data: JSON.parse(text) });
+    return cache.get(name)?.data;
   };
   const send = (/** @type {any} */ command) => {
     try {
@@ -59,8 +59,9 @@ export function canDraw(model) {
 }
 
 /**
- * Calls `draw` for new states, and returns what ends that. A kernel's states are drawn in the next
- * animation frame: so the views share one layout, and a browser that is behind skips to the latest.
+ * Calls `draw` for each new state, and returns a function that stops this. A kernel's states are
+ * drawn in the next animation frame, so that the views share one layout pass and a slow browser
+ * skips to the latest state.
  * @param {Model} model @param {() => void} draw
  */
 export function followState(model, draw) {
@@ -68,7 +69,7 @@ export function followState(model, draw) {
   let request = 0;
   const onChange = () => {
     cancelAnimationFrame(request);
-    // A hidden tab has no animation frames, and an exported page is in one already.
+    // A hidden tab has no animation frames, and an exported page is already inside one.
     if (document.hidden || isExported) draw();
     else request = requestAnimationFrame(draw);
   };

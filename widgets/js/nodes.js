@@ -1,4 +1,4 @@
-// Makes and updates nodes. Text that a person typed reaches the page only as text or as an
+// Makes and updates nodes. Text that the user typed reaches the page only as text or as an
 // attribute, never as markup.
 
 /** @typedef {Record<string, any>} Attributes */
@@ -50,7 +50,8 @@ export function svg(tag, attributes = {}, ...children) {
 }
 
 /**
- * Sets only what differs, since successive states are mostly the same. "text" is the text content.
+ * Sets the attributes that differ, since successive states are mostly the same. The attribute
+ * "text" stands for the text content.
  * @param {Element} node @param {Attributes} attributes
  */
 export function setAttributes(node, attributes) {
@@ -66,8 +67,9 @@ export function setAttributes(node, attributes) {
 }
 
 /**
- * Keeps the text node. When an element loses all its children, Chromium evaluates the `:has()`
- * selectors of all its ancestors again, which takes ten times as long as the change itself.
+ * Sets the text without replacing the text node. When an element loses all its children, Chromium
+ * evaluates the `:has()` selectors of all its ancestors again, which takes ten times as long as the
+ * change itself.
  * @param {Element} node @param {string | null} text
  */
 function setText(node, text) {
@@ -102,9 +104,9 @@ const childrenByKey = new WeakMap();
 export function reconcile(parent, items, keyOf, make, update) {
   const children = childrenByKey.get(parent) ?? new Map();
   childrenByKey.set(parent, children);
-  const wanted = new Set(items.map((item) => String(keyOf(item))));
+  const itemKeys = new Set(items.map((item) => String(keyOf(item))));
   for (const [key, node] of children) {
-    if (!wanted.has(key)) {
+    if (!itemKeys.has(key)) {
       node.remove();
       children.delete(key);
     }
@@ -156,10 +158,10 @@ export function button(label, attributes, ...children) {
  * @param {HTMLSelectElement} select @param {string[]} names
  */
 export function addOptions(select, names) {
-  const known = new Set([...select.options].map((option) => option.value));
+  const existingValues = new Set([...select.options].map((option) => option.value));
   select.append(
     ...names
-      .filter((name) => !known.has(name))
+      .filter((name) => !existingValues.has(name))
       .map((name) => html("option", { value: name }, name)),
   );
 }

@@ -3,20 +3,20 @@
 
 /** @import { Model } from "./runtime.js" */
 
-const OPENED = "raft-lab-pane-opened";
+const OPENED_EVENT = "raft-lab-pane-opened";
 
-/** How its title begins, as in dock_pane.py. Other widgets may have panes too. */
-const TITLE = "Raft lab";
+/** The start of a lab pane's title, as in dock_pane.py. Other widgets may have panes too. */
+const TITLE_PREFIX = "Raft lab";
 
 const TAB_CLASS = "rl-pane-tab";
 
-/** Marks a pane that has got its place. From then on, its size is the user's choice. */
-const PLACED = "data-rl-placed";
+/** Marks a pane that has been positioned. From then on, its size is the user's choice. */
+const PLACED_ATTRIBUTE = "data-rl-placed";
 
 /**
- * Closes the panes of the notebook's earlier kernels now, and the one of this kernel once another
- * notebook opens a lab in its own. A new pane gets half the window, and each lab sets its title.
- * Returns what ends this.
+ * Makes sure that only one lab pane is open. The panes of this notebook's earlier kernels close
+ * now, and this kernel's pane closes when another notebook opens one. A new pane gets half the
+ * window, and each lab sets its title. Returns a function that stops all this.
  * @param {Model} model @param {HTMLElement} root
  */
 export function keepOnePane(model, root) {
@@ -25,20 +25,20 @@ export function keepOnePane(model, root) {
   const makeRoom = (/** @type {any} */ { detail }) => {
     if (detail !== notebook) closePanes(model, () => true);
   };
-  const opening = new ResizeObserver(() => {
+  const openObserver = new ResizeObserver(() => {
     const node = root.closest(".jupyterlab-sidecar");
     if (!node) return;
-    opening.disconnect();
-    // sizes must not change while the browser reports them
+    openObserver.disconnect();
+    // Wait for the next frame, since sizes must not change inside a ResizeObserver.
     requestAnimationFrame(() => placeOnce(model, node));
     showHeading(model, node);
-    window.dispatchEvent(new CustomEvent(OPENED, { detail: notebook }));
+    window.dispatchEvent(new CustomEvent(OPENED_EVENT, { detail: notebook }));
   });
-  window.addEventListener(OPENED, makeRoom);
-  opening.observe(root);
+  window.addEventListener(OPENED_EVENT, makeRoom);
+  openObserver.observe(root);
   return () => {
-    window.removeEventListener(OPENED, makeRoom);
-    opening.disconnect();
+    window.removeEventListener(OPENED_EVENT, makeRoom);
+    openObserver.disconnect();
   };
 }
 
@@ -48,7 +48,7 @@ async function labPanes(model) {
   return /** @type {any[]} */ (models)
     .map(({ value }) => value)
     .filter((value) => value?.get("_model_name") === "SidecarModel")
-    .filter((pane) => pane.get("title").startsWith(TITLE));
+    .filter((pane) => pane.get("title").startsWith(TITLE_PREFIX));
 }
 
 /** @param {Model} model @param {(pane: any) => boolean} isOld */
@@ -99,14 +99,14 @@ function headingAbove(cells, cellId) {
  * @param {Model} model @param {Element} node
  */
 async function placeOnce(model, node) {
-  if (node.hasAttribute(PLACED)) return;
-  node.setAttribute(PLACED, "");
+  if (node.hasAttribute(PLACED_ATTRIBUTE)) return;
+  node.setAttribute(PLACED_ATTRIBUTE, "");
   const pane = (await paneView(model, node))?._outputView;
   const dock = pane?.parent;
   if (dock?.mode !== "multiple-document") return; // the simple interface shows one tab at a time
-  const rest = oneColumn(dock.saveLayout().main, pane, model.widget_manager?.context);
-  if (!rest) return;
-  const children = [rest, { type: "tab-area", widgets: [pane], currentIndex: 0 }];
+  const otherArea = oneColumn(dock.saveLayout().main, pane, model.widget_manager?.context);
+  if (!otherArea) return;
+  const children = [otherArea, { type: "tab-area", widgets: [pane], currentIndex: 0 }];
   dock.restoreLayout({
     main: { type: "split-area", orientation: "horizontal", children, sizes: [0.5, 0.5] },
   });
@@ -120,18 +120,18 @@ async function placeOnce(model, node) {
  */
 function oneColumn(area, pane, context) {
   const parts = area.children?.map((/** @type {any} */ child) => oneColumn(child, pane, context));
-  const kept = parts?.filter(Boolean);
-  if (kept?.length === 1) return kept[0];
+  const remainingParts = parts?.filter(Boolean);
+  if (remainingParts?.length === 1) return remainingParts[0];
   if (area.orientation === "vertical") {
     const sizes = area.sizes.filter((/** @type {number} */ _, /** @type {number} */ i) => parts[i]);
-    return { ...area, children: kept, sizes };
+    return { ...area, children: remainingParts, sizes };
   }
   const widgets = tabsOf(area).filter((widget) => widget !== pane);
   if (widgets.length === 0) return null;
-  const front =
+  const frontWidget =
     widgets.find((widget) => context && widget.context === context) ??
     widgets.find((widget) => widget.isVisible);
-  return { type: "tab-area", widgets, currentIndex: Math.max(0, widgets.indexOf(front)) };
+  return { type: "tab-area", widgets, currentIndex: Math.max(0, widgets.indexOf(frontWidget)) };
 }
 
 /** @param {any} area @returns {any[]} */

@@ -1,32 +1,32 @@
-// Shows at once that a click was heard: the kernel may be busy. The control is marked until the
-// kernel has carried out the command.
+// Marks a clicked control as busy until the kernel has carried out its command, so that the user
+// sees a response even while the kernel is busy.
 
 /** @import { Model } from "./runtime.js" */
 
 /**
- * `noteCommand` is called before each command is sent.
+ * Tracks a view's busy controls. Call the result's `noteCommand` before sending each command.
  * @param {Model} model @param {HTMLElement} root
  */
 export function showPending(model, root) {
   /** @type {Element | null} */
-  let pressed = null;
+  let clickedControl = null;
   /** @type {Set<Element>} */
-  const pending = new Set();
-  const note = (/** @type {Event} */ { target }) => {
-    pressed = target instanceof Element ? target.closest("button, [role=button]") : null;
+  const busyControls = new Set();
+  const noteClick = (/** @type {Event} */ { target }) => {
+    clickedControl = target instanceof Element ? target.closest("button, [role=button]") : null;
   };
-  root.addEventListener("click", note, true);
+  root.addEventListener("click", noteClick, true);
   const finish = () => {
-    for (const control of pending) control.removeAttribute("aria-busy");
-    pending.clear();
+    for (const control of busyControls) control.removeAttribute("aria-busy");
+    busyControls.clear();
   };
   model.on("change:handled", finish);
   return {
     noteCommand: () => {
       // an exported page has no kernel to wait for
-      if (!pressed || model.get("handled") === undefined) return;
-      pressed.setAttribute("aria-busy", "true");
-      pending.add(pressed);
+      if (!clickedControl || model.get("handled") === undefined) return;
+      clickedControl.setAttribute("aria-busy", "true");
+      busyControls.add(clickedControl);
     },
     stop: () => model.off("change:handled", finish),
   };

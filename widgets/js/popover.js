@@ -6,8 +6,8 @@ import { html, setAttributes, viewOf } from "./nodes.js";
 const GAP_PX = 5;
 
 /**
- * Below the node, or above it if there is no room below; within its view if that is wide enough,
- * always within the window.
+ * Positions a panel below the node, or above it if there is no room below. The panel stays within
+ * the node's view if that is wide enough, and always within the window.
  * @param {HTMLElement} panel @param {Element} node
  */
 export function placeBeside(panel, node) {
@@ -19,7 +19,7 @@ export function placeBeside(panel, node) {
 }
 
 /**
- * The panel, which belongs somewhere in the view of its button.
+ * Creates the panel that `opener` opens. The caller must add it to the opener's view.
  * @param {HTMLButtonElement} opener @param {(Node | string)[]} children
  */
 export function makePopover(opener, ...children) {

@@ -44,8 +44,8 @@ const INPUT_METHOD_KEY_CODE = 229;
 // ---- keys
 
 /**
- * Leaves the focus on the view when a button is clicked, so that Space plays and does not press it
- * again. Tab still reaches it.
+ * Keeps the focus on the view when a button is clicked, so that Space plays the run instead of
+ * pressing the button again. Tab still reaches the button.
  * @param {HTMLElement} root
  */
 function keepFocusOnClick(root) {
@@ -87,8 +87,8 @@ function dispatchKeys(root) {
 }
 
 /**
- * JupyterLab cancels Enter in the inputs of a cell, and then they never say that they have changed.
- * This hides the event from it.
+ * JupyterLab cancels Enter in a cell's inputs, so they would never fire "change". This hides the
+ * event from JupyterLab.
  * @param {HTMLElement} root
  */
 function letEnterChangeInputs(root) {
@@ -110,7 +110,10 @@ function ignoreInputMethodKeys(root) {
   root.addEventListener("keydown", hide, { capture: true });
 }
 
-/** @param {EventTarget | null} node @param {string} key */
+/**
+ * Whether the focused node needs this key itself, so that it is not a shortcut of the lab.
+ * @param {EventTarget | null} node @param {string} key
+ */
 export function handlesKeysItself(node, key) {
   if (!(node instanceof Element)) return false;
   if (node.matches("[data-takes-arrows]")) return key.startsWith("Arrow");
@@ -133,7 +136,7 @@ export function shareInLab(node, name, detail) {
 // ---- views
 
 /**
- * Whether a person sees this sentence of an overlay: it is neither hidden nor scrolled away.
+ * Whether the user can see this text of an overlay: it is neither hidden nor scrolled away.
  * @param {Element} text
  */
 function isInSight(text) {
@@ -146,14 +149,14 @@ function isInSight(text) {
 }
 
 /**
- * Whether a later view in sight says the same, as all do when their kernel has stopped.
+ * Whether a later view in sight shows the same text, as all do when their kernel has stopped.
  * @param {Element} text
  */
 function isRepeated(text) {
   if (!isInSight(text)) return false;
-  const all = [...document.querySelectorAll(".rl-stopped > .rl-overlay span")];
-  return all
-    .slice(all.indexOf(text) + 1)
+  const texts = [...document.querySelectorAll(".rl-stopped > .rl-overlay span")];
+  return texts
+    .slice(texts.indexOf(text) + 1)
     .some((other) => other.textContent === text.textContent && isInSight(other));
 }
 
@@ -165,12 +168,13 @@ function isRepeated(text) {
 function watchKernel(model, heartbeat, root) {
   const text = html("span");
   root.append(html("div", { class: "rl-overlay", role: "status" }, text));
-  // checks without a heartbeat; not the time, since a busy browser handles both late
-  let missed = 0;
+  // This counts checks rather than seconds, since a busy browser delays both the checks and the
+  // heartbeats.
+  let missedHeartbeats = 0;
   const findReason = () => {
     if (model.get("ended")) return model.get("ended");
     if (isKernelGone(heartbeat)) return LAB.kernelStopped;
-    return missed > MAX_MISSED_HEARTBEATS ? LAB.kernelSilent : "";
+    return missedHeartbeats > MAX_MISSED_HEARTBEATS ? LAB.kernelSilent : "";
   };
   const show = () => {
     const reason = findReason();
@@ -179,14 +183,15 @@ function watchKernel(model, heartbeat, root) {
     text.style.visibility = reason && isRepeated(text) ? "hidden" : "";
   };
   const onMessage = () => {
-    const wasSilent = missed > MAX_MISSED_HEARTBEATS;
-    missed = 0;
+    const wasSilent = missedHeartbeats > MAX_MISSED_HEARTBEATS;
+    missedHeartbeats = 0;
     if (wasSilent) show();
   };
   const check = () => {
-    missed = document.hidden ? 0 : missed + 1;
+    missedHeartbeats = document.hidden ? 0 : missedHeartbeats + 1;
     // A kernel that thinks this page has left stays silent until it hears from it (heartbeat.js).
-    const isReminderDue = missed > 0 && missed % MISSED_HEARTBEATS_PER_REMINDER === 0;
+    const isReminderDue =
+      missedHeartbeats > 0 && missedHeartbeats % MISSED_HEARTBEATS_PER_REMINDER === 0;
     if (isReminderDue && !model.get("ended")) widgetOf(heartbeat).trigger("rl-silence");
     show();
   };
@@ -204,8 +209,8 @@ function watchKernel(model, heartbeat, root) {
 }
 
 /**
- * A panel in the drawer is open while it is visible. JupyterLab removes a closed pane from the
- * page, but does not end its views.
+ * Whether a view is open. A panel in the drawer is open while it is visible. JupyterLab removes a
+ * closed pane from the page without ending its views, so that is checked too.
  * @param {HTMLElement} root
  */
 export function isOpenInPage(root) {
@@ -217,17 +222,17 @@ export function isOpenInPage(root) {
  * Tells the kernel when the view is opened and closed, so that a closed one costs nothing.
  * @param {Model} model @param {HTMLElement} root
  */
-function countOpen(model, root) {
+function reportOpenAndClose(model, root) {
   let isOpen = false;
-  const set = (/** @type {boolean} */ open) => {
+  const setOpen = (/** @type {boolean} */ open) => {
     if (open !== isOpen) model.send({ type: open ? "OpenView" : "CloseView" });
     isOpen = open;
   };
-  const observer = new ResizeObserver(() => set(isOpenInPage(root)));
+  const observer = new ResizeObserver(() => setOpen(isOpenInPage(root)));
   observer.observe(root);
   return () => {
     observer.disconnect();
-    set(false);
+    setOpen(false);
   };
 }
 
@@ -236,7 +241,7 @@ function countOpen(model, root) {
  * browser would check them all again whenever a view adds a node.
  * @param {HTMLElement} root
  */
-function markHolders(root) {
+function markAncestors(root) {
   const mark = () => {
     let isPlaced = false;
     for (let node = root.parentElement; node; node = node.parentElement) {
@@ -245,7 +250,8 @@ function markHolders(root) {
         setAttributes(node, { "data-rl-holds": isPlaced ? "placed" : "view" });
     }
   };
-  // The view is not in the page yet. Sizes must not change while the browser reports them.
+  // The view is not in the page yet, so wait until it has a size. Marking waits one more frame,
+  // since sizes must not change inside a ResizeObserver.
   const observer = new ResizeObserver(() => requestAnimationFrame(mark));
   observer.observe(root);
   return () => observer.disconnect();
@@ -260,7 +266,7 @@ function markHolders(root) {
  */
 export function defineView(name, start) {
   /**
-   * An exported page has no kernel, and no heartbeat.
+   * Renders the view, and returns a function that removes it. An exported page has no `heartbeat`.
    * @param {{ model: Model, el: Element, heartbeat?: Model }} context
    */
   function render({ model, el, heartbeat }) {
@@ -287,10 +293,10 @@ export function defineView(name, start) {
     const stopFollowing = followState(model, update);
     update();
     const stopWatching = heartbeat && watchKernel(model, heartbeat, root);
-    const close = countOpen(model, root);
-    const stopMarking = markHolders(root);
+    const reportClosed = reportOpenAndClose(model, root);
+    const stopMarking = markAncestors(root);
     return () => {
-      close();
+      reportClosed();
       stopMarking();
       stopFollowing();
       stopWatching?.();
@@ -301,7 +307,7 @@ export function defineView(name, start) {
     };
   }
   /**
-   * For view_loader.js, which gets what `initialize` returns.
+   * Renders the view for a kernel's model. view_loader.js gets this from `initialize`.
    * @param {{ model: Model, el: Element, heartbeat: Model }} context
    */
   const renderLive = ({ model, ...context }) => render({ model: parseTexts(model), ...context });

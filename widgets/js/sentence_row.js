@@ -3,7 +3,7 @@
 
 import { setAttributes } from "./nodes.js";
 
-/** The most important one first. */
+/** The kinds of sentences, the most important first. */
 const KINDS = /** @type {const} */ (["challenge", "difference", "recipe", "narration", "status"]);
 
 /** Ways to fit a sentence into the row, with the most legible one first (layout.css). */
@@ -23,8 +23,8 @@ export class Sentence {
     node.classList.add("rl-row-text");
     // The first state may come before the view is in its row. Sizes must not change while the
     // browser reports them.
-    this.resizes = new ResizeObserver(() => requestAnimationFrame(() => this.arrange()));
-    this.resizes.observe(root);
+    this.resizeObserver = new ResizeObserver(() => requestAnimationFrame(() => this.arrange()));
+    this.resizeObserver.observe(root);
   }
 
   /** Call this after writing the text into the node. @param {string} text "" offers nothing. */
@@ -39,11 +39,12 @@ export class Sentence {
     if (!box) return;
     setAttributes(box, { "data-offer": this.text ? this.kind : null });
     const boxes = [...(box.closest(".rl-lab-narration")?.children ?? [])];
-    const [shown] = KINDS.flatMap((kind) =>
-      boxes.filter((one) => one.getAttribute("data-offer") === kind),
+    const [shownBox] = KINDS.flatMap((kind) =>
+      boxes.filter((candidate) => candidate.getAttribute("data-offer") === kind),
     );
-    for (const one of boxes) setAttributes(one, { "data-sentence": one === shown && "shown" });
-    if (box === shown) requestAnimationFrame(() => this.fit());
+    for (const sibling of boxes)
+      setAttributes(sibling, { "data-sentence": sibling === shownBox && "shown" });
+    if (box === shownBox) requestAnimationFrame(() => this.fit());
   }
 
   fit() {
@@ -54,6 +55,6 @@ export class Sentence {
   }
 
   stop() {
-    this.resizes.disconnect();
+    this.resizeObserver.disconnect();
   }
 }

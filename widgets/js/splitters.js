@@ -1,12 +1,15 @@
-// The two lines of the lab's grid, as ARIA's window splitters. They only note the user's choice on
-// the grid, and layout.css applies it.
+// The two draggable dividers of the lab's grid, as ARIA window splitters. They only record the
+// user's choice on the grid element, and layout.css applies it.
 
 import { SPLITTERS } from "../text/views.js";
 import { html, setAttributes, unitOf } from "./nodes.js";
 
 const KEY_STEP_PX = 20;
 
-/** `sides` and `arrows` begin at the top or left. A side below `smallest` × --rl-px is hidden. */
+/**
+ * The two axes. `sides` and `arrows` list the top or left one first. A side that is dragged to less
+ * than `smallest` × --rl-px is hidden.
+ */
 const AXES = /** @type {const} */ ([
   {
     name: "row",
@@ -36,8 +39,8 @@ class Splitter {
     /** The pane outlives its labs, so it keeps the share for the next one. */
     this.pane = grid.closest(".jupyterlab-sidecar");
     this.paneAttribute = `data-rl-${axis.name}-share`;
-    /** The distance from the line at which the pointer took hold of it. */
-    this.grip = 0;
+    /** The distance between the pointer and the divider when the drag began. */
+    this.grabOffset = 0;
     this.node = html("div", {
       class: `rl-splitter rl-${axis.name}-splitter`,
       role: "separator",
@@ -57,11 +60,11 @@ class Splitter {
     node.addEventListener("pointerdown", (event) => {
       if (event.button !== 0) return;
       node.setPointerCapture(event.pointerId);
-      this.grip = event[axis.coordinate] - this.origin - this.position;
+      this.grabOffset = event[axis.coordinate] - this.origin - this.position;
     });
     node.addEventListener("pointermove", (event) => {
       if (!node.hasPointerCapture(event.pointerId)) return;
-      this.moveTo(event[axis.coordinate] - this.origin - this.grip);
+      this.moveTo(event[axis.coordinate] - this.origin - this.grabOffset);
     });
     // The focus stays where it is, so that Space still plays after a drag.
     node.addEventListener("mousedown", (event) => event.preventDefault());
@@ -132,7 +135,8 @@ class Splitter {
 }
 
 /**
- * Adds the splitters to the grid around a ring, once it is in the page. Returns what removes them.
+ * Adds the splitters to the grid around a ring, once it is in the page. Returns a function that
+ * removes them.
  * @param {HTMLElement} ring
  */
 export function addSplitters(ring) {
@@ -143,14 +147,14 @@ export function addSplitters(ring) {
     const grid = ring.closest(".rl-lab-run:not(.rl-lab-compared)")?.parentElement;
     if (grid) splitters = AXES.map((axis) => new Splitter(grid, axis));
   };
-  const opening = new ResizeObserver(() => {
+  const openObserver = new ResizeObserver(() => {
     if (!ring.offsetParent) return;
-    opening.disconnect();
-    frame = requestAnimationFrame(add); // Sizes must not change while the browser reports them.
+    openObserver.disconnect();
+    frame = requestAnimationFrame(add); // Sizes must not change inside a ResizeObserver.
   });
-  opening.observe(ring);
+  openObserver.observe(ring);
   return () => {
-    opening.disconnect();
+    openObserver.disconnect();
     cancelAnimationFrame(frame);
     for (const { node } of splitters) node.remove();
   };

@@ -5,7 +5,8 @@ const STEPS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowD
 /** @typedef {{ x: number, y: number }} Place */
 
 /**
- * The nearest place in a direction, or -1. Those that lie aside count as farther away.
+ * The index of the nearest place in a direction, or -1. Places off to the side count as farther
+ * away.
  * @param {Place} from @param {Place[]} places @param {number[]} step
  */
 export function nearestInDirection(from, places, [right, down]) {
@@ -14,8 +15,8 @@ export function nearestInDirection(from, places, [right, down]) {
     const aside = Math.abs((x - from.x) * down) + Math.abs((y - from.y) * right);
     return along > 1 ? along + 4 * aside : Infinity;
   });
-  const least = Math.min(...distances);
-  return least === Infinity ? -1 : distances.indexOf(least);
+  const minDistance = Math.min(...distances);
+  return minDistance === Infinity ? -1 : distances.indexOf(minDistance);
 }
 
 /** @param {Element} node @returns {Place} */
@@ -30,17 +31,17 @@ function middleOf(node) {
  */
 export function shareTabStop(group, selector) {
   /** @type {Element | null} */
-  let stop = null;
+  let tabStop = null;
   const controls = () =>
     [...group.querySelectorAll(selector)].filter(
       (node) => !node.matches(":disabled") && !node.closest("[hidden]"),
     );
 
   function refresh() {
-    const all = controls();
-    if (!stop || !all.includes(stop)) stop = all[0] ?? null;
-    for (const node of all) {
-      const tabindex = node === stop ? "0" : "-1";
+    const nodes = controls();
+    if (!tabStop || !nodes.includes(tabStop)) tabStop = nodes[0] ?? null;
+    for (const node of nodes) {
+      const tabindex = node === tabStop ? "0" : "-1";
       if (node.getAttribute("tabindex") !== tabindex) node.setAttribute("tabindex", tabindex);
     }
   }
@@ -49,16 +50,16 @@ export function shareTabStop(group, selector) {
   if (group instanceof SVGElement) group.setAttribute("tabindex", "-1");
   group.addEventListener("focusin", ({ target }) => {
     if (!(target instanceof Element) || !target.matches(selector)) return;
-    stop = target;
+    tabStop = target;
     refresh();
   });
   group.addEventListener("keydown", (/** @type {any} */ event) => {
     const step = STEPS[/** @type {keyof typeof STEPS} */ (event.key)];
     if (!step || !event.target.matches(selector)) return;
     event.preventDefault();
-    const all = controls().filter((node) => node.checkVisibility());
-    const next = nearestInDirection(middleOf(event.target), all.map(middleOf), step);
-    if (next >= 0) /** @type {HTMLElement} */ (all[next]).focus();
+    const nodes = controls().filter((node) => node.checkVisibility());
+    const next = nearestInDirection(middleOf(event.target), nodes.map(middleOf), step);
+    if (next >= 0) /** @type {HTMLElement} */ (nodes[next]).focus();
   });
   return refresh;
 }

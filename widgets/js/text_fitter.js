@@ -1,9 +1,9 @@
-// Measures and cuts texts without a layout of the page. Widths are in pixels at the lab's
-// smallest size; --rl-px scales them.
+// Measures and cuts texts without making the browser lay out the page. Widths are in pixels at
+// the lab's smallest size; --rl-px scales them.
 
 import { html } from "./nodes.js";
 
-const MAX_MEASURED = 2000;
+const MAX_CACHED_WIDTHS = 2000;
 
 export class TextFitter {
   /** @param {string} family The font's family. @param {number} size */
@@ -18,7 +18,7 @@ export class TextFitter {
   measure(text, weight = 400) {
     let width = this.widths.get(weight + text);
     if (width === undefined) {
-      if (this.widths.size > MAX_MEASURED) this.widths.clear();
+      if (this.widths.size > MAX_CACHED_WIDTHS) this.widths.clear();
       this.context.font = `${weight} ${this.font}`;
       width = Math.ceil(this.context.measureText(text).width);
       this.widths.set(weight + text, width);
@@ -31,7 +31,7 @@ export class TextFitter {
    * @param {string} text @param {number} width
    */
   fit(text, width, weight = 400) {
-    return clip(text, (it) => this.measure(it, weight) <= width);
+    return clip(text, (candidate) => this.measure(candidate, weight) <= width);
   }
 }
 
@@ -43,12 +43,12 @@ export function clip(text, fits) {
   if (fits(text)) return text;
   const letters = [...text]; // so that no emoji is split
   const cutTo = (/** @type {number} */ length) => `${letters.slice(0, length).join("")}…`;
-  let fitting = 0;
+  let fittingLength = 0;
   let tooLong = letters.length;
-  while (tooLong - fitting > 1) {
-    const middle = Math.floor((fitting + tooLong) / 2);
-    if (fits(cutTo(middle))) fitting = middle;
+  while (tooLong - fittingLength > 1) {
+    const middle = Math.floor((fittingLength + tooLong) / 2);
+    if (fits(cutTo(middle))) fittingLength = middle;
     else tooLong = middle;
   }
-  return cutTo(fitting);
+  return cutTo(fittingLength);
 }

@@ -75,7 +75,7 @@ type KernelCommand =
 
 /** A challenge, and the progress of the run that is shown in it.
 
-points, lesson: "" until it is solved. allowed: "" from then on. */
+`points` and `lesson` are "" until the challenge is solved, and `allowed` is "" afterwards. */
 interface ChallengeState {
   name: string;
   goal: string;
@@ -88,7 +88,7 @@ interface ChallengeState {
   verdict: "open" | "solved" | "over";
 }
 
-/** Whether an answer is right, and why. solution: the right options. */
+/** Whether an answer is right, and why. `solution` has the right options. */
 interface VerdictState {
   right: boolean;
   title: string;
@@ -98,9 +98,13 @@ interface VerdictState {
 
 /** A question, and its verdict once it is answered.
 
-seed: None if a cluster was given. facts: information that the picture lacks. unit: for a
-numeric answer. has_picture: whether its cluster is drawn above it. can_show: whether there is a
-continuation to play. */
+Attributes:
+    seed: None if the question is about a cluster that the user gave.
+    facts: Information that the picture lacks.
+    has_picture: Whether the cluster is drawn above the question.
+    unit: The unit of a numeric answer.
+    given: The student's answer, or None until there is one.
+    can_show: Whether there is a continuation to play. */
 interface PredictionState {
   question: string;
   seed: number | null;

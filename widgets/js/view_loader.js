@@ -1,6 +1,6 @@
-// The script of each view's own model. It takes a view's code from the model that holds it once for
-// all views of the kind, and lifts anywidget's two time limits, which a busy browser exceeds.
-// It is short because the browser keeps one copy for each view that ever was in the page.
+// The script of each view's own model. It loads the view's code from a model that all views of that
+// kind share, and works around anywidget's two time limits, which a busy browser exceeds. Keep it
+// short: the browser keeps one copy for each view that was ever in the page.
 
 import { widgetOf } from "./kernel_model.js";
 
@@ -11,9 +11,9 @@ import { widgetOf } from "./kernel_model.js";
  */
 
 /**
- * If a model's script took more than two seconds to load, anywidget rejects all its messages for
- * good. An empty message shows that. Then ipywidgets' own handler takes over, and the kernel sends
- * the state that was lost.
+ * If a model's script took more than two seconds to load, anywidget rejects all its messages from
+ * then on. This detects that with an empty message, hands the messages to ipywidgets' own handler,
+ * and asks the kernel for the state that was lost.
  * @param {any} widget
  */
 async function recoverFromLateStart(widget) {
@@ -58,8 +58,8 @@ export default {
   initialize({ model }) {
     // not awaited, since messages wait until this function returns
     recoverFromLateStart(widgetOf(model));
-    // As long as a kernel runs, JupyterLab 4.6 keeps the comm of each closed widget. So it must not
-    // lead to the widget, and to all that this showed.
+    // JupyterLab 4.6 keeps the comm of each closed widget while the kernel runs. Remove its
+    // handlers, so that it does not keep the widget and its data in memory.
     model.on("destroy", (/** @type {any} */ { comm }) => {
       comm?.on_msg(() => {});
       comm?.on_close(() => {});

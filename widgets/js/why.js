@@ -1,4 +1,4 @@
-// The answer to a person's question "Why?", beside the element that was asked about. The browser
+// The answer to the user's question "Why?", beside the element that was asked about. The browser
 // closes it on Escape and on a click elsewhere.
 
 import { button, html, icon, setAttributes } from "./nodes.js";
@@ -7,8 +7,8 @@ import { placeBeside } from "./popover.js";
 /** @import { Command, Model } from "./runtime.js" */
 
 /**
- * The popover of a view. It belongs to the element that was clicked last, or where a key was
- * pressed.
+ * A view's popover for answers. It appears beside the element that was last clicked or got a key
+ * press.
  */
 class AnswerPopover {
   /** @param {Model} model @param {HTMLElement} root */
@@ -32,7 +32,7 @@ class AnswerPopover {
     root.append(this.node);
     for (const name of ["click", "keydown"])
       root.addEventListener(name, ({ target }) => this.noteAnchor(target), true);
-    this.follow = () => this.anchor.isConnected && placeBeside(this.node, this.anchor);
+    this.reposition = () => this.anchor.isConnected && placeBeside(this.node, this.anchor);
     this.update = () => this.show(model.get("answer"));
     model.on("change:answer", this.update);
   }
@@ -45,8 +45,8 @@ class AnswerPopover {
 
   /** @param {boolean} open */
   toggle(open) {
-    if (open) window.addEventListener("scroll", this.follow, true);
-    else window.removeEventListener("scroll", this.follow, true);
+    if (open) window.addEventListener("scroll", this.reposition, true);
+    else window.removeEventListener("scroll", this.reposition, true);
     if (!open) this.model.send({ type: "CloseAnswer" });
   }
 
@@ -56,30 +56,30 @@ class AnswerPopover {
     setAttributes(this.question, { text: "" });
     setAttributes(this.answer, { text: "…" });
     this.node.showPopover();
-    this.follow();
+    this.reposition();
   }
 
-  /** @param {{ question?: string, answer?: string }} known */
+  /** @param {{ question?: string, answer?: string }} state */
   show({ question, answer }) {
     if (!answer || !this.node.matches(":popover-open")) return;
     setAttributes(this.question, { text: question });
     setAttributes(this.answer, { text: answer });
-    this.follow();
+    this.reposition();
   }
 
   stop() {
     this.model.off("change:answer", this.update);
-    window.removeEventListener("scroll", this.follow, true);
+    window.removeEventListener("scroll", this.reposition, true);
   }
 }
 
 /**
- * Shows the answers to the questions of a view. `noteCommand` is told each command before it is
- * sent.
+ * Shows the answers to a view's questions. Call the result's `noteCommand` with each command before
+ * it is sent.
  * @param {Model} model @param {HTMLElement} root
  */
 export function answerQuestions(model, root) {
-  // an exported page has nobody to ask
+  // An exported page has no kernel to ask.
   const popover = model.get("answer") === undefined ? null : new AnswerPopover(model, root);
   return {
     noteCommand: (/** @type {Command} */ { type }) => type.startsWith("AskAbout") && popover?.ask(),

@@ -29,7 +29,7 @@ HEADER = (
     "// Written by `python -m widgets.js.write_types` from each state.py and play/commands.py. "
     "Do not edit.\n"
 )
-SIMPLE: dict[Any, str] = {
+SIMPLE_TYPES: dict[Any, str] = {
     str: "string",
     int: "number",
     float: "number",
@@ -45,15 +45,15 @@ def type_text(hint: Any) -> str:
     >>> type_text(list[int | None]), type_text(tuple[float, str]), type_text(dict[str, bool])
     ('(number | null)[]', '[number, string]', 'Record<string, boolean>')
     """
-    if hint in SIMPLE:
-        return SIMPLE[hint]
+    if hint in SIMPLE_TYPES:
+        return SIMPLE_TYPES[hint]
     if is_typeddict(hint):
         return str(hint.__name__)
     origin = get_origin(hint)
     args = get_args(hint)
     if origin is Literal:
         return " | ".join(f'"{value}"' for value in args)
-    parts = [type_text(one) for one in args if one not in (UnsetType, Ellipsis)]
+    parts = [type_text(arg) for arg in args if arg not in (UnsetType, Ellipsis)]
     if origin in (Union, UnionType):
         return " | ".join(dict.fromkeys(parts))
     if origin is list or Ellipsis in args:
@@ -69,11 +69,10 @@ def interface_text(kind: type) -> str:
     """A TypedDict as an interface with all its fields."""
     lines = [f"/** {inspect.getdoc(kind)} */", f"interface {kind.__name__} {{"]
     for name, hint in get_type_hints(kind, include_extras=True).items():
-        optional = get_origin(hint) is NotRequired
-        lines.append(
-            f"  {name}{'?' if optional else ''}: "
-            f"{type_text(get_args(hint)[0] if optional else hint)};"
-        )
+        if get_origin(hint) is NotRequired:
+            lines.append(f"  {name}?: {type_text(get_args(hint)[0])};")
+        else:
+            lines.append(f"  {name}: {type_text(hint)};")
     return "\n".join([*lines, "}", ""])
 
 
@@ -85,21 +84,21 @@ def command_text(kind: type[Struct]) -> str:
     '{ type: "Crash"; server: string; power_loss?: boolean }'
     """
     hints = get_type_hints(kind)
-    sent = [
+    sent_fields = [
         field
         for field in fields(kind)
         if field.name != "at_ms" or kind.__name__ not in ACTION_TYPES
     ]
     texts = [
         f"{field.name}{'' if field.required else '?'}: {type_text(hints[field.name])}"
-        for field in sent
+        for field in sent_fields
     ]
     texts.insert(0, f'type: "{kind.__name__}"')
     return f"{{ {'; '.join(texts)} }}"
 
 
 def typed_dicts_in(hint: Any) -> Iterator[type]:
-    """The TypedDicts in a type, also nested ones, which a model may define."""
+    """The TypedDicts in a type, including nested ones, which widgets.models may define."""
     parts = get_type_hints(hint).values() if is_typeddict(hint) else get_args(hint)
     for part in parts:
         yield from typed_dicts_in(part)
@@ -108,7 +107,7 @@ def typed_dicts_in(hint: Any) -> Iterator[type]:
 
 
 def types_text() -> str:
-    """The whole file."""
+    """The text of types.d.ts."""
     root = Path(__file__).parents[2]
     files = sorted(root.glob("widgets/**/state.py"))
     modules = [

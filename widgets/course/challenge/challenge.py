@@ -51,7 +51,8 @@ class Challenge(Lab):
         spec = find_challenge(challenge)
         self._seed = seed if student is None else student_seed(student, spec.name)
         cluster = spec.start(self._seed)
-        self._start = start = Start(spec, cluster)
+        start = Start(spec, cluster)
+        self._start = start
         if spec.allowed != ALL_ACTIONS:
             self._available_commands = tuple(kind.__name__ for kind in spec.allowed)
         super().__init__(cluster if attempt is None else attempt, playing=False, layout=layout)
@@ -60,11 +61,11 @@ class Challenge(Lab):
             self._player.challenge_of = lambda run: "" if why_other_start(start, run) else spec.name
 
     def _create_views(self, run: Run) -> None:
-        self._player.hide_fates(inf)  # they would give several challenges away
+        self._player.hide_fates(inf)  # entries' fates would give several solutions away
         super()._create_views(run)
         self._panel = ChallengePanel(self._start, self._seed).follow(self._player)
-        narration, *others = self._narration.children
-        self._narration.children = (narration, self._panel, *others)
+        narration, *other_views = self._narration.children
+        self._narration.children = (narration, self._panel, *other_views)
 
     def _display_preface(self) -> None:
         challenge = self._start.challenge

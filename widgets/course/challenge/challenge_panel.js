@@ -11,7 +11,10 @@ import { CHALLENGE } from "../../text/views.js";
 /** Hints, which appear one at a time and stay when the challenge starts again. */
 function makeHints() {
   const list = html("ol", { "aria-label": CHALLENGE.hints, "aria-live": "polite", hidden: true });
-  const more = button("", { "data-do": "hint", onclick: () => show(list.childElementCount + 1) });
+  const hintButton = button("", {
+    "data-do": "hint",
+    onclick: () => show(list.childElementCount + 1),
+  });
   /** @type {string[]} */
   let hints = [];
 
@@ -19,21 +22,21 @@ function makeHints() {
   function show(count) {
     list.replaceChildren(...hints.slice(0, count).map((text) => html("li", {}, text)));
     setHidden(list, count === 0);
-    setAttributes(more, { text: count ? CHALLENGE.nextHint : CHALLENGE.hint });
-    setAvailability(more, count < hints.length ? "" : CHALLENGE.noHint, CHALLENGE.hintAbout);
+    setAttributes(hintButton, { text: count ? CHALLENGE.nextHint : CHALLENGE.hint });
+    setAvailability(hintButton, count < hints.length ? "" : CHALLENGE.noHint, CHALLENGE.hintAbout);
   }
 
-  /** @param {string[]} all @param {boolean} needed */
-  function update(all, needed) {
+  /** @param {string[]} allHints @param {boolean} areNeeded */
+  function update(allHints, areNeeded) {
     if (!hints.length) {
-      hints = all;
+      hints = allHints;
       show(0);
     }
-    setHidden(more, !needed || hints.length === 0);
-    setHidden(list, !needed || list.childElementCount === 0);
+    setHidden(hintButton, !areNeeded || hints.length === 0);
+    setHidden(list, !areNeeded || list.childElementCount === 0);
   }
 
-  return { list, more, update };
+  return { list, button: hintButton, update };
 }
 
 /** @param {HTMLButtonElement} opener @param {Send} send */
@@ -43,7 +46,7 @@ function makeDetails(opener, send) {
   const allowed = html("p", { class: "rl-soft" });
   const lesson = html("p", { class: "rl-lesson" });
   const hints = makeHints();
-  const again = button(CHALLENGE.again, {
+  const restartButton = button(CHALLENGE.again, {
     "data-do": "start-again",
     title: CHALLENGE.againAbout,
     onclick: () => {
@@ -51,7 +54,7 @@ function makeDetails(opener, send) {
       send({ type: "RestartChallenge" });
     },
   });
-  const buttons = html("div", { class: "rl-row" }, hints.more, again);
+  const buttons = html("div", { class: "rl-row" }, hints.button, restartButton);
   const node = makePopover(opener, name, goal, allowed, lesson, buttons, hints.list);
   node.classList.add("rl-task");
 

@@ -1,5 +1,7 @@
 """The panel of a challenge: the goal, the progress of the run that is shown, and hints."""
 
+from typing import Literal
+
 from raftcore.course.challenges.attempt import Attempt, Judgement
 from raftcore.course.challenges.challenge import MAX_POINTS, Start
 from raftcore.trace.view import ClusterView
@@ -15,9 +17,9 @@ from widgets.views.svg import text_svg
 
 
 class ChallengePanel(View):
-    """Sends RestartChallenge, which it handles itself.
+    """Shows a challenge's goal and progress, and handles the command RestartChallenge.
 
-    Each run of the lab is an attempt of its own, and counts up to the moment shown.
+    Each run of the lab is a separate attempt, which is judged up to the moment shown.
     """
 
     _esm = read_assets("js/dist/challenge_panel.js")
@@ -34,27 +36,24 @@ class ChallengePanel(View):
 
     def view_state(self, frame: Frame) -> ChallengeState:
         start = self._start
-        judged = self._judgement(frame)
+        judgement = self._judgement(frame)
         challenge = start.challenge
-        shows_allowed = challenge.allowed_text and not judged.solved
+        shows_allowed = challenge.allowed_text and not judgement.solved
         return {
             "name": challenge.name,
             "goal": start.text(challenge.goal),
             "allowed": f"You may: {challenge.allowed_text}." if shows_allowed else "",
             "hints": [start.text(hint) for hint in challenge.hints],
-            "status": judged.text,
-            "actions": _actions_text(judged.actions, challenge.budget),
-            "points": f"{judged.points} of {MAX_POINTS} points" if judged.solved else "",
-            "lesson": challenge.lesson if judged.solved else "",
-            "verdict": "solved" if judged.solved else "over" if judged.over else "open",
+            "status": judgement.text,
+            "actions": _actions_text(judgement.actions, challenge.budget),
+            "points": f"{judgement.points} of {MAX_POINTS} points" if judgement.solved else "",
+            "lesson": challenge.lesson if judgement.solved else "",
+            "verdict": _verdict(judgement),
         }
 
     def _judgement(self, frame: Frame) -> Judgement:
-        runs = (
-            {branch.number: branch.run for branch in self._player.playhead.branches}
-            if self._player
-            else {}
-        )
+        branches = self._player.playhead.branches if self._player else []
+        runs = {branch.number: branch.run for branch in branches}
         self._attempts = {
             number: attempt for number, attempt in self._attempts.items() if number in runs
         }
@@ -65,12 +64,14 @@ class ChallengePanel(View):
     def _handle(self, command: UiCommand) -> None:
         if command["type"] != "RestartChallenge":
             super()._handle(command)
-        elif (player := self._player) is not None:
+            return
+        player = self._player
+        if player is not None:
             handle_request(player, lambda: self._restart(player))
 
     def _restart(self, player: Player) -> None:
         challenge = self._start.challenge
-        # a recipe may have the same name
+        # The prefix tells this run apart from a recipe with the same name.
         show_from_start(player, challenge.start(self._seed), f"Challenge: {challenge.name}")
 
     def release_trace(self) -> None:
@@ -83,7 +84,13 @@ class ChallengePanel(View):
         return text_svg(self.state[part] for part in parts if self.state.get(part))
 
 
-def _actions_text(used: int, budget: int | None) -> str:
+def _verdict(judgement: Judgement) -> Literal["open", "solved", "over"]:
+    if judgement.solved:
+        return "solved"
+    return "over" if judgement.over else "open"
+
+
+def _actions_text(action_count: int, budget: int | None) -> str:
     if budget is None:
-        return counted(used, "action")
-    return f"{used} of {counted(budget, 'action')}"
+        return counted(action_count, "action")
+    return f"{action_count} of {counted(budget, 'action')}"

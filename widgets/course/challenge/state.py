@@ -1,4 +1,4 @@
-"""What the browser gets to draw a challenge."""
+"""The state from which the browser draws a challenge."""
 
 from typing import Literal, TypedDict
 
@@ -6,7 +6,7 @@ from typing import Literal, TypedDict
 class ChallengeState(TypedDict):
     """A challenge, and the progress of the run that is shown in it.
 
-    points, lesson: "" until it is solved. allowed: "" from then on.
+    `points` and `lesson` are "" until the challenge is solved, and `allowed` is "" afterwards.
     """
 
     name: str

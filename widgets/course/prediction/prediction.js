@@ -7,28 +7,28 @@ import { PREDICTION } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-let count = 0;
+let instanceCount = 0;
 
 /**
- * After Shift + Enter, JupyterLab keeps the next cell in view, and a growing output leaves at the
+ * After Shift + Enter, JupyterLab keeps the next cell in view, so a growing output scrolls off the
  * top. This scrolls the question and its picture back, until the user does something else.
  * @param {HTMLElement} root
- * @returns {() => void} Stops it.
+ * @returns {() => void} A function that stops the scrolling.
  */
 function keepInView(root) {
   let frame = 0;
-  let isWholeObserved = false;
+  let isWidgetObserved = false;
   const listeners = new AbortController();
   const observer = new ResizeObserver(() => {
     frame = requestAnimationFrame(reveal); // after JupyterLab's own reaction to the new size
   });
   function reveal() {
-    const whole = root.closest(".rl-predict");
-    if (!whole) return;
-    if (!isWholeObserved) observer.observe(whole); // the picture may appear after the question
-    isWholeObserved = true;
+    const widget = root.closest(".rl-predict");
+    if (!widget) return;
+    if (!isWidgetObserved) observer.observe(widget); // the picture may appear after the question
+    isWidgetObserved = true;
     if (root.closest(".jp-Cell")?.nextElementSibling?.matches(".jp-mod-active")) {
-      whole.scrollIntoView({ block: "nearest" });
+      widget.scrollIntoView({ block: "nearest" });
     }
   }
   function stop() {
@@ -62,33 +62,34 @@ class Prediction {
       can_show: false,
       notice: "",
     };
-    this.group = `rl-prediction-${++count}`;
+    instanceCount += 1;
+    this.questionId = `rl-prediction-${instanceCount}`;
     /** The options chosen so far, in the order of the clicks. @type {string[]} */
-    this.chosen = [];
+    this.chosenOptions = [];
     this.title = html("h4");
-    this.question = html("h3", { id: this.group });
+    this.question = html("h3", { id: this.questionId });
     this.facts = html("p", { class: "rl-facts" });
     this.hint = html("p", { class: "rl-soft" });
     this.options = html("div", {
       class: "rl-options",
       role: "group",
-      "aria-labelledby": this.group,
+      "aria-labelledby": this.questionId,
     });
     this.number = html("input", {
       type: "number",
       step: "any",
-      "aria-labelledby": this.group,
-      oninput: () => this.offer(),
+      "aria-labelledby": this.questionId,
+      oninput: () => this.updateAnswerButton(),
     });
     this.unit = html("span");
-    this.commit = html("button", { type: "submit", class: "rl-main" }, PREDICTION.answer);
-    this.replay = button(
+    this.answerButton = html("button", { type: "submit", class: "rl-main" }, PREDICTION.answer);
+    this.replayButton = button(
       PREDICTION.show,
       { onclick: () => send({ type: "ShowContinuation" }) },
       icon("play"),
       ` ${PREDICTION.show}`,
     );
-    this.again = button(PREDICTION.again, {
+    this.againButton = button(PREDICTION.again, {
       title: PREDICTION.againTitle,
       onclick: () => send({ type: "AskAgain" }),
     });
@@ -99,9 +100,9 @@ class Prediction {
       { onsubmit: (/** @type {Event} */ event) => this.answer(event) },
       this.options,
       html("label", { class: "rl-number" }, this.number, this.unit),
-      this.commit,
+      this.answerButton,
     );
-    const actions = html("div", { class: "rl-row" }, this.replay, this.again);
+    const actions = html("div", { class: "rl-row" }, this.replayButton, this.againButton);
     root.append(
       this.title,
       this.question,
@@ -117,50 +118,52 @@ class Prediction {
   /** @param {Event} event */
   answer(event) {
     event.preventDefault();
+    this.send({ type: "CommitAnswer", given: this.givenAnswer() });
+  }
+
+  givenAnswer() {
     const { kind } = this.state;
-    const given =
-      kind === "number"
-        ? Number(this.number.value)
-        : kind === "choice"
-          ? this.chosen[0]
-          : this.chosen;
-    this.send({ type: "CommitAnswer", given });
+    if (kind === "number") return Number(this.number.value);
+    return kind === "choice" ? this.chosenOptions[0] : this.chosenOptions;
   }
 
   /** @param {string} option */
   toggle(option) {
     if (this.state.verdict) return;
-    const others = this.chosen.filter((one) => one !== option);
-    if (this.state.kind === "choice") this.chosen = [option];
-    else this.chosen = this.chosen.includes(option) ? others : [...others, option];
+    const otherOptions = this.chosenOptions.filter((chosenOption) => chosenOption !== option);
+    if (this.state.kind === "choice") this.chosenOptions = [option];
+    else
+      this.chosenOptions = this.chosenOptions.includes(option)
+        ? otherOptions
+        : [...otherOptions, option];
     this.draw();
   }
 
   /**
-   * Enables the button once there is an answer. No option may be the right answer to a question
-   * with several.
+   * Enables the answer button once the answer is complete. If a question allows several options,
+   * choosing none is a valid answer.
    */
-  offer() {
+  updateAnswerButton() {
     const { kind, options, verdict } = this.state;
-    const complete = {
-      choice: this.chosen.length === 1,
+    const isComplete = {
+      choice: this.chosenOptions.length === 1,
       several: true,
-      order: this.chosen.length === options.length,
+      order: this.chosenOptions.length === options.length,
       number: this.number.value !== "",
     };
-    setAttributes(this.commit, { disabled: !complete[kind], hidden: verdict !== null });
+    setAttributes(this.answerButton, { disabled: !isComplete[kind], hidden: verdict !== null });
   }
 
   /** @param {PredictionState} state */
   update(state) {
     if (state.seed !== this.state.seed) {
-      this.chosen = [];
+      this.chosenOptions = [];
       this.number.value = "";
     }
     this.state = state;
     const { given, verdict } = state;
-    if (Array.isArray(given)) this.chosen = given;
-    else if (typeof given === "string") this.chosen = [given];
+    if (Array.isArray(given)) this.chosenOptions = given;
+    else if (typeof given === "string") this.chosenOptions = [given];
     else if (given !== null) this.number.value = String(given);
     setAttributes(this.title, {
       // after the answer, the lab may play this cluster too
@@ -177,8 +180,8 @@ class Prediction {
     setAttributes(/** @type {Element} */ (this.number.parentElement), {
       hidden: state.kind !== "number",
     });
-    setAttributes(this.replay, { hidden: verdict === null || !state.can_show });
-    setAttributes(this.again, { hidden: verdict === null || state.seed === null });
+    setAttributes(this.replayButton, { hidden: verdict === null || !state.can_show });
+    setAttributes(this.againButton, { hidden: verdict === null || state.seed === null });
     setAttributes(this.notice, { text: state.notice, hidden: !state.notice });
     setAttributes(this.verdict, {
       hidden: verdict === null,
@@ -194,7 +197,7 @@ class Prediction {
   }
 
   /**
-   * The options, each with its place among the chosen ones, and after the answer whether it is
+   * Draws the options, with a mark on the chosen ones. After the answer, the marks show which are
    * right.
    */
   draw() {
@@ -211,24 +214,24 @@ class Prediction {
           html("span", {}, option),
         ),
       (node, option) => {
-        const place = this.chosen.indexOf(option);
-        const label = kind === "order" && place >= 0 ? `${place + 1}. ${option}` : null;
+        const position = this.chosenOptions.indexOf(option);
+        const label = kind === "order" && position >= 0 ? `${position + 1}. ${option}` : null;
         const isRight = verdict?.solution.includes(option);
-        const isJudged = verdict !== null && kind !== "order" && (isRight || place >= 0);
+        const isJudged = verdict !== null && kind !== "order" && (isRight || position >= 0);
         setAttributes(node, {
-          "aria-pressed": String(place >= 0),
+          "aria-pressed": String(position >= 0),
           "aria-label": label,
           "aria-disabled": verdict ? "true" : null,
           "data-kind": kind,
           "data-right": isJudged ? String(isRight) : null,
         });
-        const chosen = kind === "order" ? String(place + 1) : "✓";
-        setAttributes(node.children[0], {
-          text: isJudged ? (isRight ? "✓" : "✕") : place < 0 ? "" : chosen,
-        });
+        let mark = "";
+        if (isJudged) mark = isRight ? "✓" : "✕";
+        else if (position >= 0) mark = kind === "order" ? String(position + 1) : "✓";
+        setAttributes(node.children[0], { text: mark });
       },
     );
-    this.offer();
+    this.updateAnswerButton();
   }
 }
 

@@ -18,10 +18,10 @@ KINDS: Mapping[type, AnswerKind] = {
 
 
 class PredictionView(View):
-    """Sends CommitAnswer, ShowContinuation and AskAgain.
+    """Shows a prediction, and sends the commands CommitAnswer, ShowContinuation and AskAgain.
 
-    notice: why something was not possible, or "".
-    has_picture: whether the question's cluster is drawn above it when it is asked.
+    `notice` says why the latest command failed, or is "". `has_picture` says whether the question's
+    cluster is drawn above the question.
     """
 
     _esm = read_assets("js/dist/prediction.js")
@@ -43,7 +43,7 @@ class PredictionView(View):
     def prediction_state(self) -> PredictionState:
         prediction = self.prediction
         answer = prediction.answer
-        given = prediction.given
+        given_answer = prediction.given
         return {
             "question": prediction.question.text,
             "seed": prediction.seed,
@@ -52,8 +52,8 @@ class PredictionView(View):
             "kind": KINDS[type(answer)],
             "options": list(answer.options),
             "unit": answer.unit if isinstance(answer, Number) else "",
-            "given": list(given) if isinstance(given, tuple) else given,
-            "verdict": verdict_state(prediction, answer) if given is not None else None,
+            "given": list(given_answer) if isinstance(given_answer, tuple) else given_answer,
+            "verdict": verdict_state(prediction, answer) if given_answer is not None else None,
             "can_show": prediction.run.now_ms > prediction.at_ms,
             "notice": self.notice,
         }
@@ -70,9 +70,13 @@ def verdict_state(prediction: Prediction, answer: Answer) -> VerdictState:
         "right": prediction.is_right,
         "title": "Right." if prediction.is_right else correction(answer),
         "sentences": [sentence for sentence in (remark, answer.reason) if sentence],
-        "solution": [answer.right]
-        if isinstance(answer, Choice)
-        else list(answer.right)
-        if isinstance(answer, Several | Order)
-        else [],
+        "solution": _right_options(answer),
     }
+
+
+def _right_options(answer: Answer) -> list[str]:
+    if isinstance(answer, Choice):
+        return [answer.right]
+    if isinstance(answer, Several | Order):
+        return list(answer.right)
+    return []

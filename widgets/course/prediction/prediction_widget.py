@@ -32,7 +32,7 @@ from widgets.views.static_output import StaticOutput
 
 
 class PredictionWidget(Unsendable, VBox):
-    """A prediction, and above it the situation, unless a lab or the question shows that.
+    """A prediction, below a picture of its situation unless a lab or the question shows that.
 
     The answer is saved in the notebook's folder.
     """
@@ -44,7 +44,7 @@ class PredictionWidget(Unsendable, VBox):
         self._view.on_command(self._handle)
         KernelHeartbeat(self._view)
         self._lab: Lab | None = None
-        self._others: list[ipywidgets.DOMWidget] = []
+        self._extra_widgets: list[ipywidgets.DOMWidget] = []
         super().__init__((), "rl-predict")
         place(self, None)
         with LIFECYCLE_LOCK:
@@ -55,7 +55,7 @@ class PredictionWidget(Unsendable, VBox):
     def ask(self, prediction: Prediction) -> None:
         """Show this prediction, with the answer that was given earlier, if there is one."""
         self.prediction, notice = _with_saved_answer(prediction, self._file, self._cell or "")
-        is_shown = self.prediction.question.in_words or _lab_with(self.prediction.cluster)
+        is_shown = self.prediction.question.in_words or _lab_showing(self.prediction.cluster)
         self._view.ask(self.prediction, notice, has_picture=not is_shown)
         self._hide_fates_until_answered()
         self._arrange([self._view] if is_shown else [situation(self.prediction), self._view])
@@ -68,10 +68,10 @@ class PredictionWidget(Unsendable, VBox):
 
     def _arrange(self, children: list[ipywidgets.DOMWidget]) -> None:
         """Show these widgets, and close those of the previous question."""
-        before = self._others
-        self._others = [child for child in children if child is not self._view]
+        old_widgets = self._extra_widgets
+        self._extra_widgets = [child for child in children if child is not self._view]
         self.children = children
-        _remove(before)
+        _remove_widgets(old_widgets)
 
     def _handle(self, command: UiCommand) -> None:
         with LIFECYCLE_LOCK:
@@ -97,15 +97,19 @@ class PredictionWidget(Unsendable, VBox):
         self._view.update_state()
 
     def show_continuation(self) -> None:
-        """Play how the run continues: in the lab that shows it, in the docked one unless that is a
-        challenge, or below the question.
+        """Play how the run continues.
+
+        This uses the lab that shows the run, or else the docked lab unless that is a challenge, or
+        else a lab below the question.
         """
-        docked = None if isinstance(dock_pane.shown, Challenge) else dock_pane.shown
-        candidates = (_lab_with(self.prediction.cluster), docked, self._lab)
-        lab = next((one for one in candidates if isinstance(one, Lab) and one.may_be_visible), None)
+        docked_widget = None if isinstance(dock_pane.shown, Challenge) else dock_pane.shown
+        candidates = (_lab_showing(self.prediction.cluster), docked_widget, self._lab)
+        labs = (candidate for candidate in candidates if isinstance(candidate, Lab))
+        lab = next((lab for lab in labs if lab.may_be_visible), None)
         continuation = separate_cluster(self.prediction.run)
         if lab is None:
-            lab = self._lab = Lab(continuation, playing=False)
+            lab = Lab(continuation, playing=False)
+            self._lab = lab
             self._arrange([self._view, lab])
         if is_same_run(lab.run, self.prediction.cluster):
             switch_lab(lab, continuation, self.prediction.at_ms)
@@ -114,32 +118,33 @@ class PredictionWidget(Unsendable, VBox):
 
     def close(self) -> None:
         """Stop the lab below the question, and remove the widgets from the browser."""
-        # closed already; the garbage collector calls this in any thread, which must not wait for
-        # the lock
+        # If the widget is already closed, return without the lock: the garbage collector calls this
+        # from any thread, and must not wait.
         if self.comm is None:
             return
         with LIFECYCLE_LOCK:
-            self.children = []  # when Python ends, it may have closed them before this
-            _remove(self._others)
-            self._others = []
+            self.children = []  # at exit, Python may have closed the children already
+            _remove_widgets(self._extra_widgets)
+            self._extra_widgets = []
             self._view.close()
             super().close()
-        # IPython keeps the results of all cells, and a prediction has two runs
+        # Free the prediction's two runs, since IPython keeps the result of every cell.
         for owner in (self, self._view):
             owner.__dict__.pop("prediction", None)
 
     def _ipython_display_(self) -> None:
-        """Display the question and then a static picture, which the question's style hides while a
-        kernel runs.
-        """
+        """Display the question, and a static picture that is hidden while a kernel runs."""
         display(super()._repr_mimebundle_() | {"text/plain": repr(self.prediction)}, raw=True)
         if not self.prediction.question.in_words:
             StaticOutput(moment_svg, "The situation").display(without_fates(self.prediction.view))
 
 
-def _remove(widgets: list[ipywidgets.DOMWidget]) -> None:
+def _remove_widgets(widgets: list[ipywidgets.DOMWidget]) -> None:
     for widget in widgets:
-        widget.remove() if isinstance(widget, Lab) else close_widgets([widget])
+        if isinstance(widget, Lab):
+            widget.remove()
+        else:
+            close_widgets([widget])
 
 
 def situation(prediction: Prediction) -> VBox:
@@ -151,29 +156,25 @@ def situation(prediction: Prediction) -> VBox:
     return VBox([Box([ring, logs], "rl-lab-situation")], "rl-lab", "rl-situation")
 
 
-def _lab_with(cluster: Cluster | None) -> Lab | None:
+def _lab_showing(cluster: Cluster | None) -> Lab | None:
     """The open lab that has this run."""
-    return next(
-        (
-            lab
-            for lab in cell_outputs.all_outputs()
-            if isinstance(lab, Lab) and lab.may_be_visible and has_run(lab, cluster)
-        ),
-        None,
-    )
+    for output in cell_outputs.all_outputs():
+        if isinstance(output, Lab) and output.may_be_visible and has_run(output, cluster):
+            return output
+    return None
 
 
 def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[Prediction, str]:
     """Restore a saved answer, if any. Also returns the error in reading the file, or ""."""
     try:
-        saved = next(
+        saved_answer = next(
             (answer for answer in load_answers(file) if answer.answers(prediction, cell)), None
         )
-        if saved is None:
+        if saved_answer is None:
             return prediction, ""
-        if (saved.at_ms, saved.scenario) != (prediction.at_ms, prediction.scenario):
-            return saved.restore(), ""
-        prediction.commit(saved.given)
+        if (saved_answer.at_ms, saved_answer.scenario) != (prediction.at_ms, prediction.scenario):
+            return saved_answer.restore(), ""
+        prediction.commit(saved_answer.given)
     except (RaftLabError, OSError) as error:
         return prediction, str(error)
     return prediction, ""

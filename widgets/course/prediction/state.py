@@ -1,4 +1,4 @@
-"""What the browser gets to draw a prediction."""
+"""The state from which the browser draws a prediction."""
 
 from typing import Literal, TypeAlias, TypedDict
 
@@ -6,7 +6,7 @@ AnswerKind: TypeAlias = Literal["choice", "several", "number", "order"]
 
 
 class VerdictState(TypedDict):
-    """Whether an answer is right, and why. solution: the right options."""
+    """Whether an answer is right, and why. `solution` has the right options."""
 
     right: bool
     title: str
@@ -17,9 +17,13 @@ class VerdictState(TypedDict):
 class PredictionState(TypedDict):
     """A question, and its verdict once it is answered.
 
-    seed: None if a cluster was given. facts: information that the picture lacks. unit: for a
-    numeric answer. has_picture: whether its cluster is drawn above it. can_show: whether there is a
-    continuation to play.
+    Attributes:
+        seed: None if the question is about a cluster that the user gave.
+        facts: Information that the picture lacks.
+        has_picture: Whether the cluster is drawn above the question.
+        unit: The unit of a numeric answer.
+        given: The student's answer, or None until there is one.
+        can_show: Whether there is a continuation to play.
     """
 
     question: str

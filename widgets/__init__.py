@@ -52,5 +52,5 @@ __all__ = [
     "to_html",
 ]
 
-# a lab opens without the model checker
+# ModelExplorer is imported lazily, so that opening a lab does not load the model checker.
 public_module(__name__, lazy={"ModelExplorer": "widgets.model_explorer"})

@@ -6,6 +6,6 @@ from pathlib import Path
 def read_assets(*names: str) -> str:
     """The text of these files below widgets/, joined.
 
-    The browser gets it from the kernel, and fetches nothing.
+    The kernel sends this text to the browser, which therefore needs no network.
     """
     return "\n".join((Path(__file__).parent / name).read_text(encoding="utf-8") for name in names)

@@ -22,16 +22,16 @@ class RunViews:
     def __init__(self, available_commands: tuple[str, ...] | None) -> None:
         self.ring = Ring(available_commands=available_commands)
         self.plot = CommitPlot()
-        places = {
+        view_by_class = {
             "rl-lab-ring": self.ring,
             "rl-lab-plot": self.plot,
             "rl-lab-title": RunTitle(),
             "rl-lab-logs": LogGrid(),
             "rl-lab-stores": KvTable(),
         }
-        for name, view in places.items():
-            view.add_class("rl-place").add_class(name)
-        self.all = tuple(places.values())
+        for css_class, view in view_by_class.items():
+            view.add_class("rl-place").add_class(css_class)
+        self.all = tuple(view_by_class.values())
         self.box = VBox(self.all, "rl-lab-run")
 
 
@@ -44,39 +44,39 @@ class CompareLayout(FrameObserver):
     def __init__(
         self,
         player: Player,
-        first: Box,
+        selected_box: Box,
         panels: Iterable[View],
         available_commands: tuple[str, ...] | None,
     ) -> None:
         self._player = player
-        self._first = first
+        self._selected_box = selected_box
         self._panels = tuple(panels)
         self._available_commands = available_commands
-        self._second: Box | None = None
-        self.box = Box([first, *self._panels], "rl-lab-runs")
+        self._compared_box: Box | None = None
+        self.box = Box([selected_box, *self._panels], "rl-lab-runs")
 
     def show(self, frame: Frame) -> None:
         """Show the selected run, and the compared one to the right of it."""
         is_comparing = frame.lab.compared_run is not None
-        if is_comparing == (self._second in self.box.children):
+        if is_comparing == (self._compared_box in self.box.children):
             return
         if is_comparing:
             self.box.add_class("rl-lab-comparing")
-            self.box.children = (self._first, *self._panels, self._compared_views())
+            self.box.children = (self._selected_box, *self._panels, self._compared_views())
         else:
-            self.box.children = (self._first, *self._panels)
+            self.box.children = (self._selected_box, *self._panels)
             self.box.remove_class("rl-lab-comparing")
 
     def end(self, _reason: str) -> None:
         """Close the views of a finished comparison, which no box contains any more."""
-        if self._second is not None and self._second not in self.box.children:
-            close_widgets([self._second])
+        if self._compared_box is not None and self._compared_box not in self.box.children:
+            close_widgets([self._compared_box])
 
     def _compared_views(self) -> Box:
-        if self._second is None:
+        if self._compared_box is None:
             views = RunViews(self._available_commands)
-            for part in views.all:
-                part.on_command(partial(handle_command, self._player, compared=True))
-                self._player.playhead.compared.attach(part)
-            self._second = views.box.add_class("rl-lab-compared")
-        return self._second
+            for view in views.all:
+                view.on_command(partial(handle_command, self._player, compared=True))
+                self._player.playhead.compared.attach(view)
+            self._compared_box = views.box.add_class("rl-lab-compared")
+        return self._compared_box

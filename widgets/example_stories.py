@@ -3,7 +3,7 @@
     from widgets import raft_in_five_minutes
     raft_in_five_minutes()
 
-Each function first stages a run, and then says what to see at which moment of it.
+Each function first stages a run, and then writes a caption for each moment to show.
 """
 
 from collections.abc import Collection
@@ -243,14 +243,14 @@ def figure_8() -> Story:
     _run_losing_entries(cluster, 260, S2=[3], S3=[3], S4=[3])
     cluster.crash("S5")  # (c)
     cluster.restart("S1")
-    cluster.time_out("S1")  # in vain: S3 and S4 have voted in term 3
+    cluster.time_out("S1")  # this election fails: S3 and S4 have voted in term 3
     cluster.run_to(290)
     cluster.time_out("S1")
     _run_losing_entries(cluster, 450, S2=[4], S3=[4], S4=[2, 4])
     cluster.crash("S1")  # (d)
     cluster.restart("S5")
     cluster.run_to(470)
-    cluster.time_out("S5")  # in vain: the others have voted in term 4
+    cluster.time_out("S5")  # this election fails: the others have voted in term 4
     cluster.run_to(500)
     cluster.time_out("S5")
     _run_losing_entries(cluster, 660, S2=[5], S3=[5], S4=[5])
@@ -258,7 +258,7 @@ def figure_8() -> Story:
     cluster.crash("S5")
     cluster.restart("S1")
     cluster.run_to(820)
-    cluster.time_out("S1")  # in vain: the others have voted in term 5
+    cluster.time_out("S1")  # this election fails: the others have voted in term 5
     cluster.run_to(850)
     cluster.time_out("S1")
     cluster.run_to(900)
@@ -342,11 +342,13 @@ def figure_8() -> Story:
     return Story("Figure 8 of the paper", cluster, steps)
 
 
-def _run_losing_entries(cluster: Cluster, until_ms: float, **lost: Collection[int]) -> None:
-    """Run, and drop the messages that carry entries of these terms: S3=[2] loses term 2 for S3."""
+def _run_losing_entries(cluster: Cluster, until_ms: float, **lost_terms: Collection[int]) -> None:
+    """Run, and drop messages with entries of some terms: `S3=[2]` keeps term 2 from S3."""
     while cluster.now_ms < until_ms:
-        for number, sent in cluster.view.messages.items():
-            entries = sent.message.entries if isinstance(sent.message, AppendEntries) else ()
-            if any(entry.term in lost.get(sent.target, ()) for entry in entries):
+        for number, send_event in cluster.view.messages.items():
+            entries = (
+                send_event.message.entries if isinstance(send_event.message, AppendEntries) else ()
+            )
+            if any(entry.term in lost_terms.get(send_event.target, ()) for entry in entries):
                 cluster.drop_message(number)
         cluster.run_for(5)

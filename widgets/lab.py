@@ -147,7 +147,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
                 "introduction=True needs a new cluster, and a lab that is playing: Lab(Cluster(), "
                 "introduction=True)"
             )
-        run.trace.subscribe()  # refuses a cluster without a trace, before another lab is closed
+        run.trace.subscribe()  # raises if there is no trace, before another lab is closed
         self._lifecycle = _Lifecycle.ACTIVE
         self._visibility = _Visibility.EXPECTED
         """Like `_lifecycle`, it changes only under LIFECYCLE_LOCK from here on."""
@@ -169,9 +169,9 @@ class Lab(Unsendable, VBox, PlayerTraits):
                 if introduction:
                     self._player.introduce()
                     self._narration.children += (Caption().follow(self._player),)
-                    # it begins when the browser shows it
+                    # In a notebook, the introduction waits until a browser shows the lab.
                     self._player.set_visible(not cell_outputs.has_kernel())
-        except BaseException:  # nobody has this lab, so nobody could close it
+        except BaseException:  # the caller never gets this lab, and so can't close it
             self.close()
             raise
 
@@ -312,7 +312,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         return lab_svg(view, self._plot.static_svg(view))
 
     def _saved_svg(self, view: ClusterView) -> str:
-        """What a saved notebook shows in place of the lab."""
+        """The picture that a saved notebook shows in place of the lab."""
         return self._static_svg(view)
 
     def close(self) -> None:
@@ -356,10 +356,10 @@ class Lab(Unsendable, VBox, PlayerTraits):
             ControlError: The lab is closed.
         """
         view = self._player.playhead.view
-        replaced = dock_pane.shown
-        if isinstance(replaced, Lab):
+        replaced_widget = dock_pane.shown
+        if isinstance(replaced_widget, Lab):
             # If no browser has opened it yet, none will report that it is hidden.
-            replaced._set_unless_visible(_Visibility.HIDDEN)  # noqa: SLF001  of the same class
+            replaced_widget._set_unless_visible(_Visibility.HIDDEN)  # noqa: SLF001  another Lab
         cell, self._docking_execution = cell_outputs.current_execution()
         pane = dock_pane.show(self, cell)
         self._set_unless_visible(_Visibility.EXPECTED)
@@ -372,10 +372,10 @@ class Lab(Unsendable, VBox, PlayerTraits):
         return self
 
     def _display_preface(self) -> None:
-        """Display what a subclass has to say in the cell that shows or docks the lab."""
+        """A hook for subclasses to display something first in the cell that shows the lab."""
 
     def _leave_cell(self, cell: str) -> None:
-        """Its cell runs again: stop the lab, and remove it unless another cell shows it."""
+        """Stop the lab because its cell runs again. Remove it unless another cell shows it."""
         if self._cells <= {cell}:
             self.remove()
         else:
@@ -400,18 +400,18 @@ class Lab(Unsendable, VBox, PlayerTraits):
             if self._visibility is not _Visibility.VISIBLE:
                 self._visibility = visibility
 
-    def _watch(self, watched: bool) -> None:
+    def _watch(self, is_watched: bool) -> None:
         """Record whether any browser shows the lab, and stop time while none does."""
-        self._visibility = _Visibility.VISIBLE if watched else _Visibility.HIDDEN
-        dock_pane.watch(self, watched)
-        if not watched and self._cell_to_leave:
+        self._visibility = _Visibility.VISIBLE if is_watched else _Visibility.HIDDEN
+        dock_pane.watch(self, is_watched)
+        if not is_watched and self._cell_to_leave:
             self._leave_cell(self._cell_to_leave)
-        self._player.set_visible(watched)
+        self._player.set_visible(is_watched)
 
     def _ipython_display_(self) -> None:
         """Display the lab, and a static picture that is hidden while a kernel runs."""
         cell, execution = cell_outputs.current_execution()
-        # Lab(cluster).dock() is the last line of the cell
+        # If the cell ends with `Lab(cluster).dock()`, the lab is already shown in the pane.
         if execution is not None and execution == self._docking_execution:
             return
         self._cells.add(cell)
@@ -433,20 +433,20 @@ class _LabInCell:
 
     def close(self) -> None:
         if cell_outputs.current_page() == self._page:
-            self._lab._leave_cell(self._cell)  # noqa: SLF001  of the same module
+            self._lab._leave_cell(self._cell)  # noqa: SLF001  Lab is in this module
         else:
-            self._lab._leave_other_page(self._cell)  # noqa: SLF001  of the same module
+            self._lab._leave_other_page(self._cell)  # noqa: SLF001  Lab is in this module
 
 
 def has_run(lab: Lab, run: Run | None) -> bool:
     """Whether a run is one of a lab's runs. Raises ControlError if the lab is closed."""
     runs = lab.runs
-    return any(is_same_run(one, run) for one in runs)
+    return any(is_same_run(lab_run, run) for lab_run in runs)
 
 
 def switch_lab(lab: Lab, run: Run, at_ms: float, *, playing: bool = True) -> None:
     """Show a run as a click on a recipe does: the lab's cluster becomes that run."""
-    switch_to_run(lab._player, run, at_ms, playing=playing)  # noqa: SLF001  of the same module
+    switch_to_run(lab._player, run, at_ms, playing=playing)  # noqa: SLF001  Lab is in this module
 
 
 def _replace_predecessors(lab: Lab, run: Run) -> None:
@@ -454,9 +454,11 @@ def _replace_predecessors(lab: Lab, run: Run) -> None:
     cell, execution = cell_outputs.current_execution()
     if cell is not None:
         cell_outputs.register_output(_LabInCell(lab, cell), ("lab", cell), execution)
-    for other in cell_outputs.all_outputs():
-        if isinstance(other, Lab) and not other.is_closed and has_run(other, run):  # even as a fork
-            other.close()
+    for output in cell_outputs.all_outputs():
+        if (
+            isinstance(output, Lab) and not output.is_closed and has_run(output, run)
+        ):  # even as a fork
+            output.close()
     cell_outputs.register_output(lab, ("lab", id(run)), lab)
 
 
@@ -465,4 +467,4 @@ def _stop_all() -> None:
     """End the players with the kernel. The browser keeps the last frames."""
     for lab in cell_outputs.all_outputs():
         if isinstance(lab, Lab):
-            lab._player.close()  # noqa: SLF001  of the same module
+            lab._player.close()  # noqa: SLF001  Lab is in this module

@@ -57,7 +57,7 @@ class ModelExplorer(Unsendable, VBox):
         self._choices.on_command(self._handle)
         super().__init__([Box([ring, VBox([logs, self._choices])], "rl-lab-situation")], "rl-lab")
         place(self, layout)
-        self._show()
+        self._show_latest_state()
         cell, execution = cell_outputs.current_execution()
         if cell is not None:
             cell_outputs.register_output(self, ("model", cell), execution)
@@ -72,9 +72,9 @@ class ModelExplorer(Unsendable, VBox):
 
     def _handle(self, command: UiCommand) -> None:
         self._choices.handle(command)
-        self._show()
+        self._show_latest_state()
 
-    def _show(self) -> None:
+    def _show_latest_state(self) -> None:
         """Show the latest state.
 
         Each frame is a discontinuity: a choice also decides when an earlier message arrives.

@@ -1,6 +1,6 @@
-"""The colours of lines in plots, and those of terms, which runtime.css defines.
+"""The colours of terms, which are read from runtime.css, and of lines in plots.
 
-Those of terms repeat after twelve, so a term's number is always shown with its colour.
+The terms' colours repeat after twelve terms, so a term's number is always shown with its colour.
 """
 
 import re
@@ -14,7 +14,7 @@ NO_TERM, *TERMS = re.findall(r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*\}", STYLE)
 TINT_PERCENT = int(re.findall(r"--term-tint: .* (\d+)%", STYLE)[0])
 
 SERVER_LINE = "#8a949e"
-"""The line of a server's commit index. It has no hue, since hue means a term."""
+"""The colour of a server's commit index line. It is grey, because hues stand for terms."""
 
 LINE_COLOURS = (
     "#8a4fff",
@@ -27,7 +27,7 @@ LINE_COLOURS = (
     "#4a6cf7",
     "#7f8500",
 )
-"""For plots without terms, such as those of a user's function. They suit both themes."""
+"""The colours for plots without terms, such as a user's function. They suit both themes."""
 
 
 def term_colour(term: Term) -> str:

@@ -23,7 +23,7 @@ class Replay(Lab):
     """
 
     def __init__(self, run: Run, *, layout: LayoutLike = None) -> None:
-        if not all(hasattr(run, what) for what in ("trace", "scenario", "now_ms")):
+        if not all(hasattr(run, attribute) for attribute in ("trace", "scenario", "now_ms")):
             raise ConfigError(
                 f"{short_repr(run)} can't be replayed; give a recording or a cluster: "
                 'Replay(Recording.load("run.parquet"))'

@@ -17,7 +17,7 @@ from widgets.text.cluster_status import cluster_status
 from widgets.views.lab_svg import moment_svg
 from widgets.views.svg import output_data
 
-RUNS = [
+RUN_CLASSES = [
     ("raftcore.cluster.cluster", "Cluster"),
     ("raftcore.live.live_cluster", "LiveCluster"),
 ]
@@ -32,15 +32,16 @@ def show_view(view: ClusterView) -> None:
 
 
 def show_run(run: Run) -> None:
-    """Display its latest moment; a cluster without a trace has none."""
+    """Display a run's latest moment and first violation; without a trace, only its repr."""
     try:
         view = run.view
     except ControlError:
         display({"text/plain": repr(run)}, raw=True)
     else:
         show_view(view)
-    with suppress(ControlError):  # its checks are off
-        if violations := getattr(run, "violations", ()):
+    with suppress(ControlError):  # raised if the run's checks are off
+        violations = getattr(run, "violations", ())
+        if violations:
             display({"text/plain": f"First violation: {violations[0]}"}, raw=True)
 
 
@@ -51,5 +52,5 @@ def register_pictures() -> None:
         return
     displays = shell.display_formatter.ipython_display_formatter
     displays.for_type(ClusterView, show_view)
-    for module, name in RUNS:
+    for module, name in RUN_CLASSES:
         displays.for_type_by_name(module, name, show_run)

@@ -63,18 +63,18 @@ class Story:
     def __init__(self, title: str, run: Run, steps: Sequence[Step]) -> None:
         self.title = check_text("title", title)
         require_run(run)
-        listed = as_list(steps)
-        if not listed or not all(isinstance(step, Step) for step in listed):
+        step_list = as_list(steps)
+        if not step_list or not all(isinstance(step, Step) for step in step_list):
             raise ConfigError(
                 f"steps={short_repr(steps)} must be a list of one or more steps, such as "
                 '[Step(0, "Five servers start.")]'
             )
-        self._given = run
+        self._user_run = run
         self._run = fixed_run(run)
-        self.steps = tuple(listed)
+        self.steps = tuple(step_list)
         for index, step in enumerate(self.steps):
             earliest_ms = self.steps[index - 1].at_ms if index else 0.0
-            problem = _problem(run, step, earliest_ms)
+            problem = _step_problem(run, step, earliest_ms)
             if problem:
                 raise ConfigError(f"step {index + 1}, at {precise_time(step.at_ms)}, {problem}")
 
@@ -84,8 +84,8 @@ class Story:
     @property
     def run(self) -> Run:
         """The run that the steps describe. It stays the same if a lab switches to another one."""
-        if is_same_run(self._given, self._run):
-            return self._given
+        if is_same_run(self._user_run, self._run):
+            return self._user_run
         return public_cluster(self._run) if isinstance(self._run, Cluster) else self._run
 
     def lab(self, step: int = 1) -> Lab:
@@ -125,22 +125,22 @@ class Story:
             for step in state["steps"]:
                 step["task"] = ""
         else:
-            listed = as_list(links)
-            if listed is None or len(listed) != len(self.steps):
+            link_list = as_list(links)
+            if link_list is None or len(link_list) != len(self.steps):
                 raise ConfigError(
                     f"links={short_repr(links)} must be a list with one address for each of the "
                     f"{len(self.steps)} steps"
                 )
-            for step, link in zip(state["steps"], listed, strict=True):
+            for step, link in zip(state["steps"], link_list, strict=True):
                 step["link"] = check_text("link", link)
-        text = page_html(self.run, state).encode()
-        save_atomically(target, lambda file: file.write_bytes(text))
+        page_bytes = page_html(self.run, state).encode()
+        save_atomically(target, lambda file: file.write_bytes(page_bytes))
 
     def _ipython_display_(self) -> None:
         display(self.lab())
 
 
-def _problem(run: Run, step: Step, earliest_ms: float) -> str:
+def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:
     """Why this step does not fit the run; "" if it does."""
     if is_later(earliest_ms, step.at_ms):
         earliest = precise_time(earliest_ms)
@@ -149,11 +149,14 @@ def _problem(run: Run, step: Step, earliest_ms: float) -> str:
         end = precise_time(run.now_ms)
         return f"is after the end of the run, at {end}; let the cluster run longer"
     servers = run.trace.view_at(step.at_ms).servers
-    if unknown := [name for name in step.servers if name not in servers]:
-        return f"names the server {short_repr(unknown[0])}; choose from {', '.join(servers)}"
-    last = max(servers[name].log.last_index for name in step.servers or servers)
-    if step.entry and step.entry > last:
-        return f"highlights entry {step.entry}, but the logs of its servers end at index {last}"
+    unknown_names = [name for name in step.servers if name not in servers]
+    if unknown_names:
+        return f"names the server {short_repr(unknown_names[0])}; choose from {', '.join(servers)}"
+    last_index = max(servers[name].log.last_index for name in step.servers or servers)
+    if step.entry and step.entry > last_index:
+        return (
+            f"highlights entry {step.entry}, but the logs of its servers end at index {last_index}"
+        )
     return ""
 
 
@@ -165,7 +168,8 @@ class StoryLab(Lab):
         super().__init__(run, playing=False)
         player = self._player
         player.show_step(story, play=story.index == 0)
-        player.set_visible(not cell_outputs.has_kernel())  # it begins when the browser shows it
+        # In a notebook, the story waits until a browser shows it.
+        player.set_visible(not cell_outputs.has_kernel())
         row = Box([Caption().follow(player)], "rl-lab-row", "rl-lab-caption")
         self.children: tuple[object, ...] = (row, *self.children)
 
@@ -188,16 +192,16 @@ def _steps_svg(run: Run, story: StoryProgress) -> str:
         heading = f"Step {number} of {len(story.steps)}, at {step.at_ms:,.0f} ms"
         parts.append(text_svg([heading, step.caption]))
         view = run.trace.view_at(step.at_ms)
-        beside = []
+        side_pictures = []
         if "logs" in step.show or "match_index" in step.show:
-            beside.append(log_svg(view))
+            side_pictures.append(log_svg(view))
         if "stores" in step.show:
-            beside.append(stores_svg(view))
+            side_pictures.append(stores_svg(view))
         if "plot" in step.show:
             window = Window(run.trace, step.at_ms, step.at_ms)
             window.follow(step.at_ms)
             lines = commit_lines(window.series, step.at_ms - SPAN_MS, step.at_ms)
-            beside.append(commit_svg(lines, view))
+            side_pictures.append(commit_svg(lines, view))
         ring = ring_svg(view) if "ring" in step.show else ""
-        parts.append(side_by_side(ring, column(*beside)))
+        parts.append(side_by_side(ring, column(*side_pictures)))
     return column(*parts)

@@ -37,9 +37,9 @@ def thinned(
     width_ms = 2.0 ** floor(log2(max(end_ms - time(items[0]), 1) / most))
     while True:
         items = [
-            items[place]
+            items[position]
             for interval in _intervals(items, time, width_ms)
-            for place in sorted(set(_extremes(items, interval, values)))
+            for position in sorted(set(_extremes(items, interval, values)))
         ]
         if len(items) <= most or width_ms > end_ms:
             return items
@@ -47,7 +47,7 @@ def thinned(
 
 
 def _intervals(items: Sequence[T], time: Callable[[T], float], width_ms: float) -> Iterator[range]:
-    """The places of the items in each interval that has any."""
+    """The positions of the items in each interval that has any."""
     first = 0
     while first < len(items):
         end_ms = (time(items[first]) // width_ms + 1) * width_ms
@@ -61,8 +61,12 @@ def _extremes(
 ) -> Iterable[int]:
     if values is None:
         return interval[0], interval[-1]
-    kinds: dict[Hashable, list[tuple[float, int]]] = {}
-    for place in interval:
-        for kind, value in values(items[place]).items():
-            kinds.setdefault(kind, []).append((value, place))
-    return [place for found in kinds.values() for _, place in (min(found), max(found))]
+    candidates_by_kind: dict[Hashable, list[tuple[float, int]]] = {}
+    for position in interval:
+        for kind, value in values(items[position]).items():
+            candidates_by_kind.setdefault(kind, []).append((value, position))
+    return [
+        position
+        for candidates in candidates_by_kind.values()
+        for _, position in (min(candidates), max(candidates))
+    ]

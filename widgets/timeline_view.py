@@ -17,13 +17,12 @@ from widgets.views.base import View, json_dict
 from widgets.views.timeline.state import TimelineState
 
 FRAMES_PER_MOMENT = 2
+"""While time passes, the moment shown is sent with every second frame."""
 FRAMES_PER_DRAWING = 4
-"""While time passes, shapes are sent with every fourth frame only: in a busy run they are many."""
+"""While time passes, shapes are sent with every fourth frame, since a busy run has many."""
 
 SPANS_MS = (1_000.0, 2_000.0, 5_000.0, 10_000.0, 20_000.0)
-"""What the timeline shows by default: the shortest of these that holds the whole run, or else the
-latest 20 s.
-"""
+"""The default spans. The timeline uses the shortest that holds the whole run, or else the last."""
 
 
 @public_class
@@ -41,9 +40,9 @@ class Timeline(View):
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._window: Window | None = None
-        self._drawn: object = None
+        self._drawing_inputs: object = None
         """What `drawing` was computed from. While it stays equal, nothing is drawn again."""
-        self._next_number = 0
+        self._next_drawing_frame = 0
         """While the run plays, the number of the first frame that may send new shapes."""
         self._figure: UpdatableOutput | None = None
         """The output that is reserved for the live plot."""
@@ -54,7 +53,7 @@ class Timeline(View):
         """Send the moment and any new shapes. While the run plays, skip every second frame."""
         if not self.is_due(frame, FRAMES_PER_MOMENT, turn=1):
             return
-        with self._lock, self.hold_sync():  # one message
+        with self._lock, self.hold_sync():  # send both changes in one message
             self._draw(frame)
             super().show(frame)
 
@@ -62,7 +61,7 @@ class Timeline(View):
         super().release_trace()
         self._window = None
         self._latest_frame = None
-        self._drawn = None
+        self._drawing_inputs = None
 
     def view_state(self, frame: Frame) -> TimelineState:
         """The moment shown, the run's end, and the span of time to show unless the user zooms."""
@@ -70,7 +69,7 @@ class Timeline(View):
             "at_ms": frame.view.at_ms,
             "end_ms": frame.end_ms,
             "span_ms": next((span for span in SPANS_MS if frame.end_ms <= span), SPANS_MS[-1]),
-            "drawing": self._next_number,
+            "drawing": self._next_drawing_frame,
             "has_figure": self._figure is not None,
         }
 
@@ -98,11 +97,11 @@ class Timeline(View):
         if self._figure is None:
             return
         self._figure.update({"text/plain": "Loading plotly …"})
-        earlier = self._plot
+        previous_plot = self._plot
         self._plot = LivePlot(player.playhead.run)
         self._figure.update(self._plot.output_data())
-        if earlier is not None:
-            earlier.close()
+        if previous_plot is not None:
+            previous_plot.close()
         player.confirmation = "The plot is in the notebook, below the cell of this lab."
 
     def close(self) -> None:
@@ -118,13 +117,13 @@ class Timeline(View):
         at_ms = frame.view.at_ms
         if self._window is None or not self._window.covers(frame.trace, at_ms, frame.end_ms):
             self._window = Window(frame.trace, at_ms, frame.end_ms)
-        elif frame.lab.playing and frame.number < self._next_number:
+        elif frame.lab.playing and frame.number < self._next_drawing_frame:
             return
         self._window.follow(frame.end_ms)
-        violations = tuple(broken.violation for broken in frame.check_report.visible_violations)
+        violations = tuple(report.violation for report in frame.check_report.visible_violations)
         inputs = (self._window, self._window.series.changes, violations)
-        if inputs != self._drawn:
-            self._drawn = inputs
-            self._next_number = frame.number + FRAMES_PER_DRAWING
+        if inputs != self._drawing_inputs:
+            self._drawing_inputs = inputs
+            self._next_drawing_frame = frame.number + FRAMES_PER_DRAWING
             shapes = draw(self._window.series, violations)
             self.drawing = browser_data(shapes, self._window.begin_ms)

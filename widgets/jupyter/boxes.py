@@ -31,10 +31,10 @@ def place(widget: ipywidgets.DOMWidget, layout: LayoutLike) -> None:
     if isinstance(layout, ipywidgets.Layout):
         widget.layout = layout
         return
-    own = ipywidgets.Layout(**(layout or {}))
-    widget.layout = own
+    own_layout = ipywidgets.Layout(**(layout or {}))
+    widget.layout = own_layout
     # A user's layout may be shared with other widgets, so only this one closes with the widget.
-    widget.observe(lambda _: own.close(), "comm")
+    widget.observe(lambda _: own_layout.close(), "comm")
 
 
 class OptionalLayout(traitlets.HasTraits):

@@ -27,17 +27,17 @@ def register_output(output: Closable, place: object, owner: object) -> None:
     """Add an output at this place, after closing those of a previous owner."""
     latest_owner, outputs = _outputs.get(place, (owner, []))
     if latest_owner != owner:
-        for old in tuple(outputs):
-            old.close()
+        for old_output in tuple(outputs):
+            old_output.close()
         outputs = []
     _outputs[place] = (owner, [*outputs, output])
 
 
 def unregister_output(output: Closable) -> None:
     for place, (owner, outputs) in list(_outputs.items()):
-        others = [other for other in outputs if other is not output]
-        if others:
-            _outputs[place] = (owner, others)
+        remaining_outputs = [other for other in outputs if other is not output]
+        if remaining_outputs:
+            _outputs[place] = (owner, remaining_outputs)
         else:
             del _outputs[place]
 

@@ -1,6 +1,6 @@
 """The output of a cell that docks a widget.
 
-Only the browser knows whether the pane is there: a front end may have none, and a reload can lose
+Only the browser knows whether the pane exists: a front end may have none, and a reload can lose
 it without a message to the kernel. So each such output asks the browser once.
 """
 
@@ -31,10 +31,11 @@ class PaneProbe(OptionalLayout, anywidget.AnyWidget):
 
 
 class DockOutput:
-    """Shows the docked widget below the cell where there is no pane, and reopens a lost pane.
+    """Shows the docked widget below the cell if there is no pane, and reopens a lost pane.
 
-    Until the browser answers, it has advice on what to install. The lab's style sheet hides that,
-    and loads only where anywidget works. While the pane shows another widget, it says so.
+    Until the browser answers, the output shows advice on what to install. The lab's style sheet
+    hides that advice, and loads only if anywidget works. While the pane shows another widget, the
+    output says so.
     """
 
     def __init__(self, widget: DOMWidget, pane: dict[str, str]) -> None:
@@ -42,7 +43,7 @@ class DockOutput:
         self._has_pane = False
         """Whether the browser has answered that it supports panes."""
         self._is_replaced = False
-        self._lock = RLock()  # the browser's answer may arrive on another thread than cells
+        self._lock = RLock()  # the browser's answer may arrive on another thread
         advice = HTML(_advice()).add_class("rl-docked")
         probe = PaneProbe(pane=pane)
         probe.on_msg(self._on_status)
@@ -50,11 +51,11 @@ class DockOutput:
         self._parts = (probe, advice, advice.layout, advice.style)
         self._box = VBox([advice, probe])
         widget.observe(self._on_removed, "comm")
-        data = self._box._repr_mimebundle_() | {"text/plain": advice.value}
+        bundle = self._box._repr_mimebundle_() | {"text/plain": advice.value}
         self._output = UpdatableOutput()
-        self._output.display(data)
-        for earlier in tuple(_outputs):
-            earlier.record_docking(widget)
+        self._output.display(bundle)
+        for earlier_output in tuple(_outputs):
+            earlier_output.record_docking(widget)
         _outputs.add(self)
 
     def record_docking(self, widget: DOMWidget) -> None:

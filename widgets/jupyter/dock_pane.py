@@ -17,10 +17,10 @@ class DockPane:
 
     def __init__(self) -> None:
         self._sidecar: Sidecar | None = None
-        self._shown: DOMWidget | None = None
+        self._widget: DOMWidget | None = None
         self._cell: str | None = None
         self._is_open = False
-        self._lock = RLock()  # the browser's messages may arrive on another thread than cells
+        self._lock = RLock()  # the browser's messages may arrive on another thread
 
     def show(self, widget: DOMWidget, cell: str | None) -> dict[str, str]:
         """Show this widget in place of the one before.
@@ -39,31 +39,31 @@ class DockPane:
             if self._sidecar is None:
                 self._open()
             assert self._sidecar is not None
-            self._shown = widget
+            self._widget = widget
             self._cell = cell
             self._is_open = True
-            data = widget._repr_mimebundle_()
+            bundle = widget._repr_mimebundle_()
             self._sidecar.outputs = (
-                {"output_type": "display_data", "data": data, "metadata": {"cell": cell}},
+                {"output_type": "display_data", "data": bundle, "metadata": {"cell": cell}},
             )
-            version = self._sidecar._model_module_version  # noqa: SLF001  of the widget protocol
+            version = self._sidecar._model_module_version  # noqa: SLF001  a widget protocol field
             return {"id": self._sidecar.model_id, "version": version}
 
     def reopen(self, widget: DOMWidget) -> None:
         """Show this widget in a new pane, unless another one has taken its place."""
         with self._lock:
-            if widget is self._shown:
+            if widget is self._widget:
                 self.close()
                 self.show(widget, self._cell)
 
     @property
     def shown(self) -> DOMWidget | None:
         """The widget in the pane; None while the pane is closed."""
-        return self._shown if self._is_open else None
+        return self._widget if self._is_open else None
 
     def watch(self, widget: DOMWidget, is_open: bool) -> None:
         """Record whether a browser shows the widget. If none does, the user closed the pane."""
-        if widget is self._shown:
+        if widget is self._widget:
             self._is_open = is_open
 
     def close(self) -> None:
@@ -72,26 +72,26 @@ class DockPane:
                 return
             shell = get_ipython()
             if shell is not None:
-                shell.events.unregister("post_run_cell", self._close_after_widget)
+                shell.events.unregister("post_run_cell", self._close_if_unused)
             self._sidecar.layout.close()
             self._sidecar.close()
             self._sidecar = None
-            self._shown = None
+            self._widget = None
 
     def _open(self) -> None:
         self._sidecar = Sidecar(title=_title(), anchor="split-right")
         shell = get_ipython()
         if shell is not None:
-            shell.events.register("post_run_cell", self._close_after_widget)
+            shell.events.register("post_run_cell", self._close_if_unused)
 
-    def _close_after_widget(self, _result: object) -> None:
-        """Close an unused pane only after the cell, which usually docks a new lab in it."""
-        if self._shown is not None and self._shown.comm is None:
+    def _close_if_unused(self, _result: object) -> None:
+        """Close the pane if its widget is closed. This runs after a cell, which may reuse it."""
+        if self._widget is not None and self._widget.comm is None:
             self.close()
 
 
 def _title() -> str:
-    """The title names the notebook, since the pane stays open beside other notebooks."""
+    """The pane's title. It names the notebook, since the pane stays open beside other notebooks."""
     notebook = Path(os.environ.get("JPY_SESSION_NAME", ""))
     return f"Raft lab: {notebook.stem}" if notebook.suffix == ".ipynb" else "Raft lab"
 

@@ -22,14 +22,17 @@ class UpdatableOutput:
         self._handle: DisplayHandle | None = None
         self._data: dict[str, Any] = {}
         self._version = 0
-        """It is written after the data and read before it, so old data never gets a new version."""
+        """Counts the updates. It is written after `_data` and read before it.
+
+        That order keeps old data from ever being sent with a new version.
+        """
 
     @property
     def is_displayed(self) -> bool:
         return self._handle is not None
 
     def display(self, data: dict[str, Any]) -> None:
-        """Display this data in the cell that runs, and in place of the earlier data."""
+        """Display this data in the running cell, and wherever it was displayed before."""
         _forget_unused_outputs()
         _outputs[self._id] = ref(self)
         self._data = data
@@ -57,7 +60,7 @@ class UpdatableOutput:
 
 
 def refresh_output(output_id: str, version: int) -> None:
-    """Update an output that a page has in this version, unless it is from another kernel."""
+    """Resend an output if the page's `version` is old. Unknown ids are from another kernel."""
     reference = _outputs.get(output_id)
     output = reference() if reference else None
     if output is not None:

@@ -37,11 +37,11 @@ def test_a_pane_that_a_person_closed_stops_time_and_opens_again():
 
 def test_the_pane_closes_after_the_cell_that_has_ended_its_lab():
     lab = Lab(Cluster(size=3)).dock()
-    dock_pane._close_after_widget(None)
+    dock_pane._close_if_unused(None)
     assert shown_model() == lab.model_id
     lab._cells = {"cell"}
     lab._leave_cell("cell")
-    dock_pane._close_after_widget(None)
+    dock_pane._close_if_unused(None)
     assert dock_pane._sidecar is None
 
 

@@ -400,13 +400,13 @@ class Lab(Unsendable, VBox, PlayerTraits):
             if self._visibility is not _Visibility.VISIBLE:
                 self._visibility = visibility
 
-    def _watch(self, is_watched: bool) -> None:
+    def _watch(self, watched: bool) -> None:
         """Record whether any browser shows the lab, and stop time while none does."""
-        self._visibility = _Visibility.VISIBLE if is_watched else _Visibility.HIDDEN
-        dock_pane.watch(self, is_watched)
-        if not is_watched and self._cell_to_leave:
+        self._visibility = _Visibility.VISIBLE if watched else _Visibility.HIDDEN
+        dock_pane.watch(self, watched)
+        if not watched and self._cell_to_leave:
             self._leave_cell(self._cell_to_leave)
-        self._player.set_visible(is_watched)
+        self._player.set_visible(watched)
 
     def _ipython_display_(self) -> None:
         """Display the lab, and a static picture that is hidden while a kernel runs."""

@@ -23,6 +23,7 @@ dependencies:
   - msgspec>=0.20
   - cloudpickle>=3.1
   - pyyaml>=6
+  - jinja2>=3.0.3
   - psutil>=6
   - pytest>=9
   - pytest-xdist>=3.8

@@ -13,7 +13,7 @@ ROOT = PARENTS["raftcore"]
 SOLVE_THE_PROJECT = ("raftcore/course/tutorial_raft.py", "labs/14_other_rafts.ipynb")
 
 CONTENTS = {
-    "raftcore": (".py", ".typed", ".go", ".json"),
+    "raftcore": (".py", ".typed", ".go", ".json", ".jinja"),
     "widgets": (".py", ".typed", ".js", ".css", ".json"),
     "docs": (".md", ".json", ".png"),
 }

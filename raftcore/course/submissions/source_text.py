@@ -116,25 +116,32 @@ def _add(cells: list[SourceCell], new: SourceCell) -> None:
     cell = parsed(new)
     if not _is_code(cell):
         return
-    is_begun = bool(cells) and not cells[-1].tree
-    if not ((is_begun or not cell.tree) and _join(cells, cell)):
+    follows_unfinished_cell = bool(cells) and not cells[-1].tree
+    may_be_rest = follows_unfinished_cell or not cell.tree
+    reassembly = _reassemble(cells, cell) if may_be_rest else None
+    if reassembly is None:
         cells.append(cell)
+    else:
+        first_part, whole_cell = reassembly
+        cells[first_part:] = [whole_cell]
 
 
-def _join(cells: list[SourceCell], rest: SourceCell) -> bool:
-    """Join the rest of a split cell to the last cells. Return False if they don't parse."""
+def _reassemble(cells: list[SourceCell], rest: SourceCell) -> tuple[int, SourceCell] | None:
+    """Put a split cell together from the last of `cells` and `rest`.
+
+    Returns the position of its first part and the whole cell, or None if the parts don't parse.
+    """
     text = rest.text
     for start in reversed(range(len(cells))[-MAX_PARTS:]):
         if cells[start].file != rest.file or cells[start].is_unreadable or rest.is_unreadable:
-            return False
+            return None
         text = f"{cells[start].text}\n{text}"
-        joined = parsed(replace(cells[start], text=text, is_code=True))
-        if joined.tree:
-            cells[start:] = [joined]
-            return True
+        whole_cell = parsed(replace(cells[start], text=text, is_code=True))
+        if whole_cell.tree:
+            return start, whole_cell
         if cells[start].tree:
-            return False
-    return False
+            return None
+    return None
 
 
 def _is_code(cell: SourceCell) -> bool:

@@ -1,11 +1,11 @@
 """Challenges: situations with a goal to reach in a few actions, judged from the trace.
 
-from raftcore.course.challenges import CHALLENGES, verify
+For example, this plays a challenge's model solution and gets its points:
 
-challenge = CHALLENGES["Three split votes"]
-cluster = challenge.start(seed=1)
-challenge.solution(cluster)
-verify(cluster, challenge.name).points
+    challenge = CHALLENGES["Three split votes"]
+    cluster = challenge.start(seed=1)
+    challenge.solution(cluster)
+    verify(cluster, challenge.name).points
 """
 
 from raftcore.course.challenges.attempt import Judgement

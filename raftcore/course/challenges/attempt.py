@@ -24,8 +24,9 @@ from raftcore.vocabulary.scenario import Scenario, gesture_numbers
 class Judgement(Struct, frozen=True):
     """The state of an attempt.
 
-    text: the status in words, or why the attempt does not count. actions: how many calls or
-    clicks were used.
+    Attributes:
+        text: The status in words, or why the attempt does not count.
+        actions: The number of calls or clicks that the student has used.
     """
 
     text: str
@@ -41,7 +42,7 @@ class Judgement(Struct, frozen=True):
 
 
 class _GestureCounter:
-    """Counts a student's gestures, from the actions in a trace."""
+    """Counts a student's gestures in a trace. A gesture is one call or click, with its actions."""
 
     def __init__(self, run: Run, position: int) -> None:
         self._run = run
@@ -81,7 +82,7 @@ class _GestureCounter:
 class Attempt:
     """Judges a run of a challenge as it grows. Each event is read once.
 
-    error: what the challenge's own code raised, which ends the attempt; None if nothing.
+    If the challenge's own code raises an exception, the attempt ends and `error` holds it.
     """
 
     def __init__(self, start: Start, run: Run) -> None:
@@ -93,15 +94,16 @@ class Attempt:
         self._position = start.position
         self._counter = _GestureCounter(run, len(start.scenario.actions))
         self.error: Exception | None = None
-        # each with the position from which it holds
         self._judgements = [(0, Judgement(next(self._judge)))]
+        """Each judgement so far, with the position in the trace from which it holds."""
 
     def judgement_at(self, position: int) -> Judgement:
         """The judgement after the given number of events."""
         if position > self._position and not self._is_over:
             self._read(position)
-        place = bisect_right(self._judgements, position, key=lambda judged: judged[0])
-        return self._judgements[place - 1][1]
+        count = bisect_right(self._judgements, position, key=lambda pair: pair[0])
+        _, judgement = self._judgements[count - 1]
+        return judgement
 
     @property
     def _is_over(self) -> bool:
@@ -110,62 +112,65 @@ class Attempt:
 
     def _read(self, until: int) -> None:
         """Judge the events up to this position, or until the attempt is over."""
-        if self._position == self._start.position and (
-            why := why_other_start(self._start, self._run.scenario)
-        ):
-            self._judgements.append((self._position + 1, Judgement(why, over=True)))
-            return
+        if self._position == self._start.position:
+            why = why_other_start(self._start, self._run.scenario)
+            if why:
+                self._judgements.append((self._position + 1, Judgement(why, over=True)))
+                return
         for event in self._run.trace[self._position : until]:
             self._view = apply_event(self._view, event)
             self._position += 1
-            latest = self._judgements[-1][1]
-            judged = self._judge_next(event)
-            if judged != latest:
-                self._judgements.append((self._position, judged))
-            if judged.solved or judged.over:
+            previous_judgement = self._judgements[-1][1]
+            judgement = self._judge_next(event)
+            if judgement != previous_judgement:
+                self._judgements.append((self._position, judgement))
+            if judgement.solved or judgement.over:
                 return
 
     def _judge_next(self, event: Event) -> Judgement:
-        judged = self._judgements[-1][1]
+        judgement = self._judgements[-1][1]
         if event.at_ms > self._start.at_ms + LIMIT_MS:
             return replace(
-                judged,
+                judgement,
                 text=f"The limit of {LIMIT_MS / 1000:g} simulated seconds is over. Start again.",
                 over=True,
             )
         if isinstance(event, Acted):
-            judged = self._count(judged, event.action)
-        if judged.over:
-            return judged
+            judgement = self._count(judgement, event.action)
+        if judgement.over:
+            return judgement
         try:
-            return replace(judged, text=self._judge.send((event, self._view)))
+            return replace(judgement, text=self._judge.send((event, self._view)))
         except StopIteration as end:
             return replace(
-                judged, text=end.value, solved=True, points=self._challenge.points(judged.actions)
+                judgement,
+                text=end.value,
+                solved=True,
+                points=self._challenge.points(judgement.actions),
             )
-        except GoalMissed as missed:
-            return replace(judged, text=f"{missed} Undo that, or start again.", over=True)
+        except GoalMissed as error:
+            return replace(judgement, text=f"{error} Undo that, or start again.", over=True)
         except Exception as error:  # noqa: BLE001  a teacher's function may raise anything
             # The generator has ended, which the next event would take for a solution.
             self.error = error
-            return replace(judged, text=_error_text(error, event.at_ms), over=True)
+            return replace(judgement, text=_error_text(error, event.at_ms), over=True)
 
-    def _count(self, judged: Judgement, action: Action) -> Judgement:
+    def _count(self, judgement: Judgement, action: Action) -> Judgement:
         """The judgement after one more action, which may end the attempt."""
         challenge = self._challenge
-        is_students = self._counter.absorb(action)
-        if not is_students:
-            return judged
+        is_by_student = self._counter.absorb(action)
+        if not is_by_student:
+            return judgement
         if not isinstance(action, challenge.allowed):
-            return refuse(action, judged)
-        used = self._counter.count
-        if not challenge.is_within_budget(used):
+            return refuse(action, judgement)
+        action_count = self._counter.count
+        if not challenge.is_within_budget(action_count):
             text = (
-                f"That was action {used}, but the limit is {challenge.budget}. Undo it, or start "
-                "again."
+                f"That was action {action_count}, but the limit is {challenge.budget}. Undo it, or "
+                "start again."
             )
-            return replace(judged, text=text, actions=used, over=True)
-        return replace(judged, actions=used)
+            return replace(judgement, text=text, actions=action_count, over=True)
+        return replace(judgement, actions=action_count)
 
 
 def _error_text(error: Exception, at_ms: float) -> str:
@@ -175,35 +180,34 @@ def _error_text(error: Exception, at_ms: float) -> str:
     return f"The challenge has a mistake: at {at_ms:,.0f} ms, {place} raised {short_repr(error)}."
 
 
-def refuse(action: Action, judged: Judgement) -> Judgement:
+def refuse(action: Action, judgement: Judgement) -> Judgement:
     """The judgement when an action is not allowed, which ends the attempt."""
     text = f"Not allowed here: {name_action(type(action))}. Undo it, or start again."
-    return replace(judged, text=text, over=True)
+    return replace(judgement, text=text, over=True)
 
 
-def is_other_direction(one: Action, other: Action) -> bool:
+def is_other_direction(first: Action, second: Action) -> bool:
     """Whether these actions, taken in a row, change both directions of a link alike.
 
-    That counts once even as two gestures, which is how copied code and older files cut a link.
+    Such a pair counts as one gesture, since copied code and older files cut a link in two steps.
     """
     return (
-        isinstance(one, SetLink)
-        and isinstance(other, SetLink)
-        and other == replace(one, at_ms=other.at_ms, source=one.target, target=one.source)
+        isinstance(first, SetLink)
+        and isinstance(second, SetLink)
+        and second == replace(first, at_ms=second.at_ms, source=first.target, target=first.source)
     )
 
 
 def why_other_start(start: Start, scenario: Scenario) -> str:
     """Why a run with this scenario did not begin as the challenge does; "" if it did."""
-    begun = start.scenario
+    expected_scenario = start.scenario
     for field in ("size", "seed", "config", "rules", "logs", "term", "application"):
-        if getattr(begun, field) != getattr(scenario, field):
+        if getattr(expected_scenario, field) != getattr(scenario, field):
             return f"This run began with a different {field} than the challenge. Start again."
-    count = len(begun.actions)
-    later = scenario.actions[count : count + 1]
-    if scenario.actions[:count] != begun.actions or any(
-        action.at_ms < start.at_ms for action in later
-    ):
+    count = len(expected_scenario.actions)
+    has_same_setup = scenario.actions[:count] == expected_scenario.actions
+    has_early_action = len(scenario.actions) > count and scenario.actions[count].at_ms < start.at_ms
+    if not has_same_setup or has_early_action:
         return (
             f"This run differs from the challenge before its start at {start.at_ms:,.0f} ms. "
             "Start again."

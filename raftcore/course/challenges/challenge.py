@@ -1,8 +1,8 @@
-"""What a challenge consists of.
+"""The definition of a challenge, and its starting situation for a seed.
 
-Its judge is a generator: it receives each event with the cluster's view after it, yields the status
-in words, and returns a sentence once the goal is reached, or raises GoalMissed. It must not look
-back over the run, or its cost would grow.
+A challenge's judge is a generator. It yields the status in words, and receives each event with the
+cluster's view after it. It returns a sentence once the goal is reached, or raises GoalMissed. A
+judge must not reread earlier events, or each event would take longer than the last.
 """
 
 from collections.abc import Callable, Generator, Mapping
@@ -42,10 +42,10 @@ class GoalMissed(Exception):
 
 MAX_POINTS = 10
 MIN_POINTS = 5
-"""For a solution that uses the whole budget."""
+"""The least that a solution within the budget gets, however far it is over par."""
 
 LIMIT_MS = 60_000.0
-"""Simulated time for each challenge."""
+"""The simulated time within which a challenge must be solved."""
 
 ALL_ACTIONS: tuple[type[Action], ...] = get_args(Action)
 SOLVED_EXAMPLE = "solved=lambda view: len(view.leaders) == 2"
@@ -101,7 +101,7 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     teaches: str = ""
 
     def __post_init__(self) -> None:
-        # the class Cluster would take the seed as its size
+        # start=Cluster is refused, since the class would take the seed as its size.
         if isinstance(self.start, type) or not takes_one_argument(self.start):
             raise ConfigError(
                 f"start={short_repr(self.start)} must be a function that takes a seed and returns "
@@ -156,8 +156,8 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         """The points for a solution with this number of actions."""
         if not self.is_within_budget(used):
             return 0
-        extra = 0 if self.par is None else max(0, used - self.par)
-        return max(MIN_POINTS, MAX_POINTS - extra)
+        extra_actions = 0 if self.par is None else max(0, used - self.par)
+        return max(MIN_POINTS, MAX_POINTS - extra_actions)
 
 
 def _judge_by(solved: Callable[[ClusterView], object]) -> Judge:
@@ -187,10 +187,10 @@ def name_action(kind: type[Action]) -> str:
 
 
 class Start:
-    """The beginning of a challenge for one seed.
+    """The starting situation of a challenge for one seed.
 
-    position: how many events there are by then. Raises ConfigError if the challenge's own functions
-    don't give a situation that is still to be solved.
+    `position` is the number of events before the student's turn. Raises ConfigError if the
+    challenge's `start` does not return a cluster, or if the goal is already reached.
     """
 
     def __init__(self, challenge: ChallengeSpec, cluster: Cluster) -> None:
@@ -214,7 +214,7 @@ class Start:
         return judge
 
     def text(self, template: str) -> str:
-        """A goal or a hint, with the names of this variant. Other braces stay as they are."""
+        """Fill the servers' names into a goal or a hint. Other braces stay as they are."""
         text = template
         names = in_ring_order(self.view)
         for placeholder, name in zip(("{leader}", "{other}"), names, strict=False):
@@ -227,9 +227,9 @@ def _require_generator(judge: object) -> None:
         raise ConfigError(f"judge must return a generator; for a condition, pass {SOLVED_EXAMPLE}")
 
 
-def _require_cluster(started: object) -> None:
-    if not isinstance(started, Cluster):
-        raise ConfigError(f"start returned {short_repr(started)}; it must return the cluster")
+def _require_cluster(cluster: object) -> None:
+    if not isinstance(cluster, Cluster):
+        raise ConfigError(f"start returned {short_repr(cluster)}; it must return the cluster")
 
 
 def in_ring_order(view: ClusterView) -> list[ServerId]:

@@ -30,18 +30,20 @@ old one's lease.
 
 
 def judge_old_value(start: ClusterView) -> Judge:
-    written: Index = 0  # the latest write that a client knows of
-    known: dict[ClientId, Index] = {}  # the same when each read began
+    latest_write: Index = 0
+    # For each client, the latest write that had completed when its read began.
+    write_before_read: dict[ClientId, Index] = {}
+    status = "No client has read yet"
     while True:
-        event, _ = yield "All reads so far were up to date" if known else "No client has read yet"
+        event, _ = yield status
         if isinstance(event, Invoked) and isinstance(event.command, Get):
-            known[event.client] = written
+            write_before_read[event.client] = latest_write
+            status = "All reads so far were up to date"
         if isinstance(event, Completed) and event.ok:
+            is_outdated = event.index < write_before_read.get(event.client, 0)
             if not isinstance(event.command, Get):
-                written = max(written, event.index)
-            elif event.command.mode is not ReadMode.STALE and event.index < known.get(
-                event.client, 0
-            ):
+                latest_write = max(latest_write, event.index)
+            elif event.command.mode is not ReadMode.STALE and is_outdated:
                 return (
                     f"{event.client} read {event.command.key} = {event.value}, although a later "
                     "write had already completed"
@@ -58,7 +60,8 @@ def solve_old_value(cluster: Cluster) -> None:
     run_until_view(
         cluster,
         lambda view: any(
-            done.client == "C2" and done.command == Set("x", "1") for done in view.completed
+            completion.client == "C2" and completion.command == Set("x", "1")
+            for completion in view.completed
         ),
     )
     cluster.submit("GET x", client="C1", through=leader)
@@ -89,26 +92,30 @@ def solve_repeated(cluster: Cluster) -> None:
 
 
 def judge_applied_twice(start: ClusterView) -> Judge:
-    applied: dict[tuple[ClientId, int], Index] = {}
+    index_by_command: dict[tuple[ClientId, int], Index] = {}
     while True:
         event, view = yield "Each command was applied once"
         if not isinstance(event, Applied):
             continue
         entry = view.servers[event.server].log[event.index]
         if isinstance(entry.command, Append):
-            first = applied.setdefault((entry.client_id, entry.sequence_num), event.index)
-            if first != event.index:
+            first_index = index_by_command.setdefault(
+                (entry.client_id, entry.sequence_num), event.index
+            )
+            if first_index != event.index:
                 return (
                     f"{event.server} appended {entry.command.value} to {entry.command.key} twice, "
-                    f"for entries {first} and {event.index}"
+                    f"for entries {first_index} and {event.index}"
                 )
 
 
 @owns_clock
 def solve_applied_twice(cluster: Cluster) -> None:
     cluster.submit("APPEND x 1")
-    request = next(number for number, sent in cluster.view.messages.items() if sent.source == "C1")
-    cluster.duplicate_message(request)
+    request_number = next(
+        number for number, send in cluster.view.messages.items() if send.source == "C1"
+    )
+    cluster.duplicate_message(request_number)
     cluster.run_for(500)
 
 
@@ -116,16 +123,16 @@ def solve_applied_twice(cluster: Cluster) -> None:
 
 
 def judge_unknown(start: ClusterView) -> Judge:
-    applied: set[tuple[ClientId, int]] = set()
+    applied_commands: set[tuple[ClientId, int]] = set()
     while True:
         event, view = yield "No client has given up"
         if isinstance(event, Applied):
             entry = view.servers[event.server].log[event.index]
-            applied.add((entry.client_id, entry.sequence_num))
+            applied_commands.add((entry.client_id, entry.sequence_num))
         if (
             isinstance(event, Completed)
             and event.ok is None
-            and (event.client, event.sequence_num) in applied
+            and (event.client, event.sequence_num) in applied_commands
         ):
             return f"{event.client} has given up, although its command took effect"
 
@@ -165,7 +172,7 @@ CLIENTS = (
         ),
         solution=solve_old_value,
         section="thesis 6.4.1",
-        teaches=("Leases make reads faster, but rely on clocks. ReadIndex does not."),
+        teaches="Leases make reads faster, but rely on clocks. ReadIndex does not.",
     ),
     ChallengeSpec(
         name="Sent twice, applied once",

@@ -23,42 +23,40 @@ from raftcore.vocabulary.quorum import is_quorum
 
 
 def judge_chosen_leader(start: ClusterView) -> Judge:
-    _, wanted, *_ = in_ring_order(start)
-    status = f"{wanted} is not the leader yet"
+    _, chosen_server, *_ = in_ring_order(start)
+    status = f"{chosen_server} is not the leader yet"
     while True:
         _, view = yield status
-        if view.leader == wanted:
-            return f"{wanted} leads term {view.servers[wanted].current_term}"
+        if view.leader == chosen_server:
+            return f"{chosen_server} leads term {view.servers[chosen_server].current_term}"
         status = f"{view.leader} leads" if view.leader else "Nobody leads"
 
 
 def start_chosen_leader(seed: int) -> Cluster:
     cluster = cluster_with_leader(seed, config=PRODUCTION)
-    _, wanted, *_ = in_ring_order(cluster.view)
-    cluster.set_clock_rate(wanted, 0.5)  # so that luck does not help
+    _, chosen_server, *_ = in_ring_order(cluster.view)
+    cluster.set_clock_rate(chosen_server, 0.5)  # so that luck does not help
     return cluster
 
 
 @owns_clock
 def solve_chosen_leader(cluster: Cluster) -> None:
-    leader, wanted, *_ = in_ring_order(cluster.view)
+    leader, chosen_server, *_ = in_ring_order(cluster.view)
     cluster.crash(leader)
 
-    def wait_and_time_out(run: Cluster, wait_ms: int) -> Cluster:
+    def wait_and_time_out(run: Cluster, wait_ms: int) -> None:
         run.run_for(wait_ms)
-        run.time_out(wanted)
+        run.time_out(chosen_server)
         run.run_for(300)
-        return run
 
-    # rarely, another timer runs out at the same time
-    wait_and_time_out(
-        cluster,
-        next(
-            ms
-            for ms in (140, *range(130, 160))
-            if wait_and_time_out(cluster.fork(), ms).leader == wanted
-        ),
-    )
+    def wins_after(wait_ms: int) -> bool:
+        trial = cluster.fork()
+        wait_and_time_out(trial, wait_ms)
+        return trial.leader == chosen_server
+
+    # 140 ms usually works, but another timer may run out at the same time.
+    wait_ms = next(filter(wins_after, (140, *range(130, 160))))
+    wait_and_time_out(cluster, wait_ms)
 
 
 # ---- split votes
@@ -66,7 +64,7 @@ def solve_chosen_leader(cluster: Cluster) -> None:
 
 def judge_split_votes(start: ClusterView) -> Judge:
     splits = 0
-    votes: dict[ServerId, ServerId] = {}  # of the latest term: by voter, for whom
+    votes: dict[ServerId, ServerId] = {}  # each voter's candidate in the latest term
     term = 0
     while splits < 3:
         event, view = yield f"{splits} of 3 split votes"
@@ -78,15 +76,15 @@ def judge_split_votes(start: ClusterView) -> Judge:
             term = event.term
             votes = {}
         votes[event.server] = event.candidate
-        running = {server.id for server in view.servers.values() if server.alive}
-        shares = [
+        running_servers = {server.id for server in view.servers.values() if server.alive}
+        voter_groups = [
             {voter for voter in votes if votes[voter] == candidate}
             for candidate in set(votes.values())
         ]
-        is_split = running <= votes.keys() and not any(
-            is_quorum(view.configuration, share) for share in shares
-        )
-        splits += is_split
+        have_all_voted = running_servers <= votes.keys()
+        has_winner = any(is_quorum(view.configuration, voters) for voters in voter_groups)
+        if have_all_voted and not has_winner:
+            splits += 1
     return "Three terms in a row had no winner, though all servers voted"
 
 
@@ -100,9 +98,11 @@ def start_split_votes(seed: int) -> Cluster:
 
 @owns_clock
 def solve_split_votes(cluster: Cluster) -> None:
-    running = [server.id for server in cluster.view.servers.values() if server.alive]
+    running_servers = [server.id for server in cluster.view.servers.values() if server.alive]
     for _ in range(3):
-        cluster.set_timers(dict.fromkeys(running, cluster.view.config.election_timeout_ms[0]))
+        cluster.set_timers(
+            dict.fromkeys(running_servers, cluster.view.config.election_timeout_ms[0])
+        )
         cluster.run_for(200)
 
 
@@ -113,10 +113,12 @@ def judge_two_leaders(start: ClusterView) -> Judge:
     while True:
         _, view = yield "No more than one leader so far"
         if len(view.leaders) > 1:
-            one, other = sorted(view.leaders, key=lambda server: server.current_term)[-2:]
+            old_leader, new_leader = sorted(view.leaders, key=lambda server: server.current_term)[
+                -2:
+            ]
             return (
-                f"{one.id} leads term {one.current_term}, and {other.id} leads term "
-                f"{other.current_term}"
+                f"{old_leader.id} leads term {old_leader.current_term}, and {new_leader.id} leads "
+                f"term {new_leader.current_term}"
             )
 
 

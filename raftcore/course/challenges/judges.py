@@ -10,33 +10,17 @@ from raftcore.vocabulary.messages import Entry
 
 def judge_lost_write(start: ClusterView) -> Judge:
     """Solved when a leader lacks an acknowledged write from an earlier term."""
-    acknowledged: dict[Index, Entry] = {}
+    acknowledged_writes: dict[Index, Entry] = {}
     while True:
-        (
-            event,
-            view,
-        ) = yield (
-            f"{len(acknowledged) or 'No'} write{'s' * (len(acknowledged) != 1)} acknowledged, "
-            "none lost"
-        )
+        noun = "write" if len(acknowledged_writes) == 1 else "writes"
+        event, view = yield f"{len(acknowledged_writes) or 'No'} {noun} acknowledged, none lost"
         if isinstance(event, Completed) and event.ok and not isinstance(event.command, Get):
-            logs = [server.log for server in view.servers.values()]
-            same = (
-                log[event.index] for log in logs if log.base_index < event.index <= log.last_index
-            )
-            entry = next(
-                (
-                    entry
-                    for entry in same
-                    if (entry.client_id, entry.command) == (event.client, event.command)
-                ),
-                None,
-            )
+            entry = _entry_of(event, view)
             if entry:
-                acknowledged[event.index] = entry
+                acknowledged_writes[event.index] = entry
         if isinstance(event, RoleChanged) and event.role is LEADER:
             log = view.servers[event.server].log
-            for index, entry in acknowledged.items():
+            for index, entry in acknowledged_writes.items():
                 if (
                     entry.term < event.term
                     and log.base_index < index
@@ -48,7 +32,19 @@ def judge_lost_write(start: ClusterView) -> Judge:
                     )
 
 
-def removed_entries(before: ClusterView, event: LogTruncated) -> tuple[tuple[Index, Entry], ...]:
-    """What the server removed from its log, with the indexes."""
-    log = before.servers[event.server].log
+def _entry_of(write: Completed, view: ClusterView) -> Entry | None:
+    """The log entry of a completed write, or None if no server has it any more."""
+    for server in view.servers.values():
+        if server.log.base_index < write.index <= server.log.last_index:
+            entry = server.log[write.index]
+            if (entry.client_id, entry.command) == (write.client, write.command):
+                return entry
+    return None
+
+
+def removed_entries(
+    previous_view: ClusterView, event: LogTruncated
+) -> tuple[tuple[Index, Entry], ...]:
+    """The entries that a truncation removed from the server's log, each with its index."""
+    log = previous_view.servers[event.server].log
     return tuple(enumerate(log.window(event.last_index + 1, log.last_index), event.last_index + 1))

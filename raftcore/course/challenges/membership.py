@@ -17,14 +17,14 @@ from raftcore.vocabulary.basic_types import ClientId, ServerId, Term
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Completed, Invoked, RoleChanged
 
-OLD = ("S1", "S2", "S3")
-NEW = ("S4", "S5", "S6")
+OLD_SERVERS = ("S1", "S2", "S3")
+NEW_SERVERS = ("S4", "S5", "S6")
 
 
 def with_new_servers(seed: int) -> Cluster:
     """S1 to S3 are the voters, and S4 to S6 exist, but belong to no cluster yet."""
     cluster = cluster_with_leader(seed, size=3, clients=1, config=PRODUCTION)
-    for name in NEW:
+    for name in NEW_SERVERS:
         cluster.create_server(name)
     return cluster
 
@@ -35,11 +35,11 @@ def with_new_servers(seed: int) -> Cluster:
 def judge_halfway(start: ClusterView) -> Judge:
     since_ms = None
     while True:
-        _, view = (
-            yield "No change is under way"
-            if since_ms is None
-            else "The joint configuration holds. Let a second pass"
-        )
+        if since_ms is None:
+            status = "No change is under way"
+        else:
+            status = "The joint configuration holds. Let a second pass"
+        _, view = yield status
         if not view.configuration.is_joint:
             since_ms = None
         elif since_ms is None:
@@ -50,9 +50,9 @@ def judge_halfway(start: ClusterView) -> Judge:
 
 @owns_clock
 def solve_halfway(cluster: Cluster) -> None:
-    cluster.change_membership((*OLD, *NEW))
+    cluster.change_membership((*OLD_SERVERS, *NEW_SERVERS))
     run_until_view(cluster, lambda view: view.configuration.is_joint)
-    cluster.partition(OLD, NEW)
+    cluster.partition(OLD_SERVERS, NEW_SERVERS)
     cluster.run_for(2_000)
 
 
@@ -60,28 +60,30 @@ def solve_halfway(cluster: Cluster) -> None:
 
 
 def judge_all_replaced(start: ClusterView) -> Judge:
-    # the clients that have asked since the old servers went down
     view = start
-    waiting = set[ClientId]()
+    waiting_clients = set[ClientId]()  # they asked after the old servers went down
     while True:
         event, view = yield f"The voters are {', '.join(view.configuration.voters)}"
-        if isinstance(event, Invoked) and not any(view.servers[name].alive for name in OLD):
-            waiting.add(event.client)
-        if isinstance(event, Completed) and event.ok and event.client in waiting:
+        if isinstance(event, Invoked) and not any(view.servers[name].alive for name in OLD_SERVERS):
+            waiting_clients.add(event.client)
+        if isinstance(event, Completed) and event.ok and event.client in waiting_clients:
             return "All the original servers are down, and clients are still served"
 
 
 @owns_clock
 def solve_all_replaced(cluster: Cluster) -> None:
-    cluster.change_membership((*OLD, *NEW))
+    cluster.change_membership((*OLD_SERVERS, *NEW_SERVERS))
     run_until_view(
         cluster,
         lambda view: len(view.configuration.voters) == 6 and not view.configuration.is_joint,
     )
     cluster.run_for(100)
-    cluster.change_membership(NEW)
-    run_until_view(cluster, lambda view: view.configuration.voters == NEW and view.leader in NEW)
-    for name in OLD:
+    cluster.change_membership(NEW_SERVERS)
+    run_until_view(
+        cluster,
+        lambda view: view.configuration.voters == NEW_SERVERS and view.leader in NEW_SERVERS,
+    )
+    for name in OLD_SERVERS:
         cluster.crash(name)
     cluster.submit("SET x 1")
     cluster.run_for(3_000)
@@ -93,20 +95,20 @@ def solve_all_replaced(cluster: Cluster) -> None:
 def judge_removed_server(start: ClusterView) -> Judge:
     leader = start.leader
     assert leader
-    first_in_term: dict[Term, ServerId] = {}
+    starter_by_term: dict[Term, ServerId] = {}
     members = start.configuration.members
     while True:
-        event, view = (
-            yield "All servers are members"
-            if len(members) == len(start.servers)
-            else f"The members are {', '.join(members)}"
-        )
+        if len(members) == len(start.servers):
+            status = "All servers are members"
+        else:
+            status = f"The members are {', '.join(members)}"
+        event, view = yield status
         members = view.servers[leader].configuration.members
         if isinstance(event, RoleChanged):
-            first = first_in_term.setdefault(event.term, event.server)
-            if event.server == leader and leader in members and first not in members:
+            term_starter = starter_by_term.setdefault(event.term, event.server)
+            if event.server == leader and leader in members and term_starter not in members:
                 return (
-                    f"{first}, which was removed, has deposed {leader} by starting "
+                    f"{term_starter}, which was removed, has deposed {leader} by starting "
                     f"term {event.term}"
                 )
 
@@ -191,7 +193,7 @@ MEMBERSHIP = (
                 "to get elected."
             ),
             "Isolate {other}. Then click More …, Members and Remove.",
-            ("Click Heal. {other} gets no heartbeats, and starts elections in ever higher terms."),
+            "Click Heal. {other} gets no heartbeats, and starts elections in ever higher terms.",
         ),
         solution=solve_removed_server,
         section="thesis 4.2.3",

@@ -12,10 +12,11 @@ from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.events import Completed, Invoked, LinkChanged, RoleChanged
 
 
-def is_cut(view: ClusterView, one: ServerId, other: ServerId) -> bool:
+def is_cut(view: ClusterView, first: ServerId, second: ServerId) -> bool:
     """Whether no message gets through between two servers, in either direction."""
     return all(
-        ends in view.links and not view.links[ends].carries for ends in ((one, other), (other, one))
+        ends in view.links and not view.links[ends].carries
+        for ends in ((first, second), (second, first))
     )
 
 
@@ -25,11 +26,11 @@ def is_cut(view: ClusterView, one: ServerId, other: ServerId) -> bool:
 def judge_no_majority(start: ClusterView) -> Judge:
     since_ms = None
     while True:
-        _, view = (
-            yield "A server leads"
-            if since_ms is None
-            else ("There is no leader. Let two seconds pass")
-        )
+        if since_ms is None:
+            status = "A server leads"
+        else:
+            status = "There is no leader. Let two seconds pass"
+        _, view = yield status
         if view.leaders:
             since_ms = None
         elif since_ms is None:
@@ -40,9 +41,9 @@ def judge_no_majority(start: ClusterView) -> Judge:
 
 @owns_clock
 def solve_no_majority(cluster: Cluster) -> None:
-    one, two, three, *_ = cluster.server_ids
-    cluster.partition([one, two])
-    cluster.isolate(three)
+    first, second, third, *_ = cluster.server_ids
+    cluster.partition([first, second])
+    cluster.isolate(third)
     cluster.run_for(3_000)
 
 
@@ -61,7 +62,7 @@ def judge_one_cut_link(start: ClusterView) -> Judge:
             raise GoalMissed("Only one link may change.")
         if isinstance(event, RoleChanged) and event.role is LEADER and event.server != leader:
             leader = event.server
-            changes = changes + 1
+            changes += 1
     return "One cut link has changed the leader twice"
 
 
@@ -98,24 +99,29 @@ def solve_deaf_leader(cluster: Cluster) -> None:
 
 def judge_two_links(start: ClusterView) -> Judge:
     pairs = list(combinations(start.servers, 2))
-    cut = 0
-    invoked = False
+    cut_count = 0
+    has_sent_command = False  # since the eighth link was cut
     while True:
-        event, view = yield f"{cut} of 8 links cut" + (", now send a command" if cut >= 8 else "")
+        status = f"{cut_count} of 8 links cut"
+        if cut_count >= 8:
+            status += ", now send a command"
+        event, view = yield status
         if isinstance(event, LinkChanged):
-            cut = sum(is_cut(view, *pair) for pair in pairs)
-        if isinstance(event, Invoked) or cut < 8:
-            invoked = cut >= 8
-        if isinstance(event, Completed) and event.ok and invoked:
+            cut_count = sum(is_cut(view, *pair) for pair in pairs)
+        if cut_count < 8:
+            has_sent_command = False
+        elif isinstance(event, Invoked):
+            has_sent_command = True
+        if isinstance(event, Completed) and event.ok and has_sent_command:
             return "Two links are left, and the cluster still commits"
 
 
 @owns_clock
 def solve_two_links(cluster: Cluster) -> None:
-    _, one, other, four, five = in_ring_order(cluster.view)
-    cluster.isolate(four)
-    cluster.isolate(five)
-    cluster.cut(one, other)
+    _, second, third, fourth, fifth = in_ring_order(cluster.view)
+    cluster.isolate(fourth)
+    cluster.isolate(fifth)
+    cluster.cut(second, third)
     cluster.submit("SET x 1")
     cluster.run_for(500)
 
@@ -132,7 +138,7 @@ PARTITIONS = (
         hints=(
             "A candidate needs three of five votes.",
             "In a group of two servers, nobody gets three votes.",
-            ("Click Partition, then Leader in the minority. Isolate one of the other three."),
+            "Click Partition, then Leader in the minority. Isolate one of the other three.",
         ),
         solution=solve_no_majority,
         section="§5.2",

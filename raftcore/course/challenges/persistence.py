@@ -1,6 +1,4 @@
-"""Challenges about disks (Figure 2: persistent state is on stable storage before a
-server answers).
-"""
+"""Challenges about disks. A server must store its state before it answers (Figure 2)."""
 
 from msgspec.structs import replace
 
@@ -21,13 +19,13 @@ SHORT_TIMEOUTS = replace(
 
 
 def judge_slow_disk(start: ClusterView) -> Judge:
-    first = start.leader
+    first_leader = start.leader
     while True:
-        _, view = yield f"{first} leads"
+        _, view = yield f"{first_leader} leads"
         if not all(server.alive for server in view.servers.values()):
             raise GoalMissed("All servers must keep running.")
-        if view.leader not in (first, None):
-            return f"{view.leader} has replaced {first}, which is still running"
+        if view.leader not in (first_leader, None):
+            return f"{view.leader} has replaced {first_leader}, which is still running"
 
 
 @owns_clock
@@ -41,7 +39,7 @@ def solve_slow_disk(cluster: Cluster) -> None:
 # ---- disks that lose writes
 
 
-def start_false_disks(seed: int) -> Cluster:
+def start_lossy_disks(seed: int) -> Cluster:
     cluster = cluster_with_leader(seed, size=3, config=PRODUCTION)
     for name in cluster.server_ids:
         cluster.set_disk(name, loses_writes=True)
@@ -49,13 +47,13 @@ def start_false_disks(seed: int) -> Cluster:
 
 
 @owns_clock
-def solve_false_disks(cluster: Cluster) -> None:
-    leader, one, other = in_ring_order(cluster.view)
+def solve_lossy_disks(cluster: Cluster) -> None:
+    leader, *followers = in_ring_order(cluster.view)
     cluster.submit("SET x 1")
     cluster.run_for(200)
-    for name in (leader, one, other):
+    for name in (leader, *followers):
         cluster.crash(name)
-    for name in (one, other):
+    for name in followers:
         cluster.restart(name)
     cluster.run_for(1_000)
 
@@ -65,16 +63,16 @@ def solve_false_disks(cluster: Cluster) -> None:
 
 def judge_full_disk(start: ClusterView) -> Judge:
     leader = start.leader
-    halted = False
+    has_halted = False
     while True:
-        event, _ = (
-            yield (f"{leader} has halted, and the client is still waiting")
-            if halted
-            else f"{leader} runs"
-        )
+        if has_halted:
+            status = f"{leader} has halted, and the client is still waiting"
+        else:
+            status = f"{leader} runs"
+        event, _ = yield status
         if isinstance(event, Halted) and event.server == leader:
-            halted = True
-        if isinstance(event, Completed) and event.ok and halted and event.attempts > 1:
+            has_halted = True
+        if isinstance(event, Completed) and event.ok and has_halted and event.attempts > 1:
             return f"{event.client} has its answer, though {leader} could not store the command"
 
 
@@ -132,7 +130,7 @@ PERSISTENCE = (
             "These disks report writes as done, but lose them in a crash. Lose a write "
             "that a client was told had succeeded."
         ),
-        start=start_false_disks,
+        start=start_lossy_disks,
         allowed=(Submit, Crash, Restart),
         budget=9,
         par=6,
@@ -145,7 +143,7 @@ PERSISTENCE = (
                 "They elect a leader without the entry."
             ),
         ),
-        solution=solve_false_disks,
+        solution=solve_lossy_disks,
         section="Figure 2",
         teaches="Raft is safe only if the disk keeps what it has reported as written.",
     ),

@@ -27,15 +27,15 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def judge_removed_entries(start: ClusterView) -> Judge:
-    before = start
-    most = 0
-    while most < 3:
-        event, view = yield f"{most} of 3 commands removed at once"
+    previous_view = start
+    most_removed = 0
+    while most_removed < 3:
+        event, view = yield f"{most_removed} of 3 commands removed at once"
         if isinstance(event, LogTruncated):
-            most = max(
-                most, sum(entry.client_id != "" for _, entry in removed_entries(before, event))
-            )
-        before = view
+            entries = removed_entries(previous_view, event)
+            command_count = sum(entry.client_id != "" for _, entry in entries)
+            most_removed = max(most_removed, command_count)
+        previous_view = view
     return "A server has removed three commands that were never committed"
 
 
@@ -64,10 +64,10 @@ def judge_missing_entry(start: ClusterView) -> Judge:
 def solve_missing_entry(cluster: Cluster) -> None:
     cluster.submit("SET x 1")
     run_until_view(
-        cluster, lambda view: any(_has_entries(sent.message) for sent in view.messages.values())
+        cluster, lambda view: any(_has_entries(send.message) for send in view.messages.values())
     )
     cluster.drop_message(
-        next(number for number, sent in cluster.view.messages.items() if _has_entries(sent.message))
+        next(number for number, send in cluster.view.messages.items() if _has_entries(send.message))
     )
     cluster.run_for(200)
 

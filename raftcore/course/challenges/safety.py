@@ -55,12 +55,14 @@ def solve_figure_7(cluster: Cluster) -> None:
 
 
 def judge_figure_8(start: ClusterView) -> Judge:
-    before = start
-    majority = set[tuple[Index, Term]]()
+    previous_view = start
+    entries_on_majority = set[tuple[Index, Term]]()
     while True:
-        event, view = (
-            yield "An entry is on a majority of the servers" if majority else "No such entry yet"
-        )
+        if entries_on_majority:
+            status = "An entry is on a majority of the servers"
+        else:
+            status = "No such entry yet"
+        event, view = yield status
         if isinstance(event, EntriesAppended):
             for index, entry in enumerate(event.entries, event.first_index):
                 holders = {
@@ -69,15 +71,15 @@ def judge_figure_8(start: ClusterView) -> Judge:
                     if entry in server.log.window(index, index)
                 }
                 if is_quorum(view.configuration, holders):
-                    majority.add((index, entry.term))
+                    entries_on_majority.add((index, entry.term))
         if isinstance(event, LogTruncated):
-            for index, entry in removed_entries(before, event):
-                if (index, entry.term) in majority:
+            for index, entry in removed_entries(previous_view, event):
+                if (index, entry.term) in entries_on_majority:
                     return (
                         f"{event.server} has replaced entry {index} of term {entry.term}, which "
                         "was on a majority of servers but not committed"
                     )
-        before = view
+        previous_view = view
 
 
 @owns_clock
@@ -119,20 +121,23 @@ def solve_figure_8_e(cluster: Cluster) -> None:
 
 
 def judge_two_commits(start: ClusterView) -> Judge:
-    committed: dict[Index, tuple[Term, ServerId]] = {}
-    before = start
+    first_commits: dict[Index, tuple[Term, ServerId]] = {}
+    previous_view = start
     while True:
-        entries = counted(len(committed), "entry", "entries")
+        entries = counted(len(first_commits), "entry", "entries")
         event, view = yield f"{entries} committed, without a conflict"
         if isinstance(event, Committed):
             server = view.servers[event.server]
-            for index in range(before.servers[server.id].commit_index + 1, event.index + 1):
-                term, first = committed.setdefault(index, (server.log.term_at(index), server.id))
+            for index in range(previous_view.servers[server.id].commit_index + 1, event.index + 1):
+                term, first_id = first_commits.setdefault(
+                    index, (server.log.term_at(index), server.id)
+                )
                 if term != server.log.term_at(index):
                     return (
-                        f"{first} and {server.id} have committed different entries at index {index}"
+                        f"{first_id} and {server.id} have committed different entries at index "
+                        f"{index}"
                     )
-        before = view
+        previous_view = view
 
 
 @owns_clock
@@ -157,20 +162,20 @@ def solve_vote_for_any_log(cluster: Cluster) -> None:
 
 
 def judge_vote_for_all(start: ClusterView) -> Judge:
-    elected: dict[Term, ServerId] = {}
+    leader_by_term: dict[Term, ServerId] = {}
     while True:
         event, _ = yield "No term has two leaders"
         if isinstance(event, RoleChanged) and event.role is LEADER:
-            first = elected.setdefault(event.term, event.server)
-            if first != event.server:
-                return f"{first} and {event.server} were both elected in term {event.term}"
+            first_leader = leader_by_term.setdefault(event.term, event.server)
+            if first_leader != event.server:
+                return f"{first_leader} and {event.server} were both elected in term {event.term}"
 
 
 @owns_clock
 def solve_vote_for_all(cluster: Cluster) -> None:
-    _, one, other, *_ = in_ring_order(cluster.view)
-    cluster.time_out(one)
-    cluster.time_out(other)
+    _, first_follower, second_follower, *_ = in_ring_order(cluster.view)
+    cluster.time_out(first_follower)
+    cluster.time_out(second_follower)
     cluster.run_for(100)
 
 

@@ -55,23 +55,23 @@ def solve_needed_snapshot(cluster: Cluster) -> None:
 
 def judge_interrupted_snapshot(start: ClusterView) -> Judge:
     status = "No transfer was interrupted"
-    receiving: set[ServerId] = set()
-    interrupted: set[ServerId] = set()
+    receivers: set[ServerId] = set()
+    crashed_receivers: set[ServerId] = set()
     while True:
         event, view = yield status
         if isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot):
             # A repeated part may arrive after the snapshot is complete.
             is_new = view.servers[event.target].log.base_index < event.message.last_included_index
-            if is_new and event.target not in receiving:
-                receiving.add(event.target)
+            if is_new and event.target not in receivers:
+                receivers.add(event.target)
                 status = f"{event.target} has a part of the snapshot"
-        elif isinstance(event, Crashed) and event.server in receiving:
-            interrupted.add(event.server)
+        elif isinstance(event, Crashed) and event.server in receivers:
+            crashed_receivers.add(event.server)
             status = f"{event.server} crashed during a transfer"
         elif isinstance(event, SnapshotInstalled):
-            if event.server in interrupted:
+            if event.server in crashed_receivers:
                 return f"{event.server} has the whole snapshot, after a crash in the middle"
-            receiving.discard(event.server)
+            receivers.discard(event.server)
             status = f"Too late: {event.server} got the whole snapshot. Rewind, and crash it sooner"
 
 
@@ -95,11 +95,11 @@ def start_interrupted_snapshot(seed: int) -> Cluster:
 def solve_interrupted_snapshot(cluster: Cluster) -> None:
     _, other, _ = in_ring_order(cluster.view)
     cluster.restart(other)
-    before = len(cluster.trace)
+    start_position = len(cluster.trace)
     cluster.run_until(
         lambda _: any(
             isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot)
-            for event in cluster.trace[before:]
+            for event in cluster.trace[start_position:]
         )
     )
     cluster.crash(other)
@@ -132,7 +132,7 @@ SNAPSHOTS = (
         ),
         solution=solve_needed_snapshot,
         section="§7",
-        teaches=("Snapshots keep logs short, and let followers catch up after a long absence."),
+        teaches="Snapshots keep logs short, and let followers catch up after a long absence.",
     ),
     ChallengeSpec(
         name="Interrupted snapshot",

@@ -22,24 +22,24 @@ from raftcore.vocabulary.events import Acted, Completed, Crashed, RoleChanged
 
 def judge_fast_failover(start: ClusterView) -> Judge:
     leader = start.leader
-    crashed = None
+    crash = None
     status = f"{start.leader} leads"
-    term = 0  # the latest at the crash
+    term_at_crash = 0
     while True:
         event, view = yield status
         if isinstance(event, Crashed) and event.server == leader:
-            crashed = event
+            crash = event
             status = f"{leader} has crashed"
-            term = max(server.current_term for server in view.servers.values())
+            term_at_crash = max(server.current_term for server in view.servers.values())
         if isinstance(event, RoleChanged) and event.role is LEADER:
             leader = event.server
             status = f"{event.server} leads"
-            if crashed:
-                took_ms = event.at_ms - crashed.at_ms
-                if took_ms < 150 and event.term > term:
-                    return f"{leader} leads {took_ms:.0f} ms after the crash"
-                crashed = None
-                status = f"{leader} leads, but only after {took_ms:.0f} ms"
+            if crash:
+                failover_ms = event.at_ms - crash.at_ms
+                if failover_ms < 150 and event.term > term_at_crash:
+                    return f"{leader} leads {failover_ms:.0f} ms after the crash"
+                crash = None
+                status = f"{leader} leads, but only after {failover_ms:.0f} ms"
 
 
 @owns_clock
@@ -57,16 +57,17 @@ def solve_fast_failover(cluster: Cluster) -> None:
 
 
 def judge_endless_elections(start: ClusterView) -> Judge:
-    terms = 0
-    latest = max(server.current_term for server in start.servers.values())
-    while terms < 10:
-        event, view = yield f"{terms} of 10 terms without a leader"
+    leaderless_terms = 0
+    latest_term = max(server.current_term for server in start.servers.values())
+    while leaderless_terms < 10:
+        event, view = yield f"{leaderless_terms} of 10 terms without a leader"
         if view.config.loss:
             raise GoalMissed("No messages may be lost.")
         if isinstance(event, RoleChanged):
-            terms += max(0, event.term - latest)
-            latest = max(latest, event.term)
-            terms = 0 if event.role is LEADER else terms
+            leaderless_terms += max(0, event.term - latest_term)
+            latest_term = max(latest_term, event.term)
+            if event.role is LEADER:
+                leaderless_terms = 0
     return "Ten terms have begun, and none had a leader"
 
 
@@ -94,11 +95,10 @@ def judge_availability(start: ClusterView) -> Judge:
         if since_ms is None:
             continue
         is_served |= isinstance(event, Completed) and event.ok is True
-        status = (
-            "Let ten seconds pass without an election"
-            if is_served
-            else "No client has had an answer since then. Send a command"
-        )
+        if is_served:
+            status = "Let ten seconds pass without an election"
+        else:
+            status = "No client has had an answer since then. Send a command"
         if is_served and view.at_ms >= since_ms + 10_000 and view.leader:
             return (
                 f"{view.leader} has led for ten seconds and clients get answers, "
@@ -108,9 +108,9 @@ def judge_availability(start: ClusterView) -> Judge:
 
 def start_lossy(seed: int) -> Cluster:
     cluster = cluster_with_leader(seed, config=Config(check_quorum=True))
-    _, one, other, *_ = in_ring_order(cluster.view)
-    cluster.crash(one)
-    cluster.crash(other)
+    _, first_follower, second_follower, *_ = in_ring_order(cluster.view)
+    cluster.crash(first_follower)
+    cluster.crash(second_follower)
     cluster.set_config(loss=0.3)
     return cluster
 
@@ -129,11 +129,11 @@ def solve_availability(cluster: Cluster) -> None:
 def judge_slow_clock(start: ClusterView) -> Judge:
     since_ms = None
     while True:
-        _, view = (
-            yield "No more than one leader"
-            if since_ms is None
-            else "Two servers are leading. Keep it that way a little longer"
-        )
+        if since_ms is None:
+            status = "No more than one leader"
+        else:
+            status = "Two servers are leading. Keep it that way a little longer"
+        _, view = yield status
         if len(view.leaders) < 2:
             since_ms = None
         elif since_ms is None:

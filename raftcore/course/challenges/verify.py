@@ -1,6 +1,6 @@
-"""Checks whether a run solves a challenge, by repeating it from its scenario.
+"""Checks whether a run solves a challenge, by replaying its scenario.
 
-The events in a file are therefore ignored.
+The events in a saved run are ignored, so editing them earns nothing.
 """
 
 from raftcore.cluster.cluster import Cluster, simulation_of
@@ -11,6 +11,7 @@ from raftcore.trace.run import Run, require_run
 from raftcore.user_code.application import EVERY_SERVER
 from raftcore.vocabulary.errors import RaftLabError
 from raftcore.vocabulary.public import public_function
+from raftcore.vocabulary.scenario import Scenario
 
 SLICE_MS = 100.0
 """Simulated time between checks of whether the challenge is solved."""
@@ -43,50 +44,50 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
             ),
             over=True,
         )
-    started = spec.start(scenario.seed)
-    start = Start(spec, started)
+    start_cluster = spec.start(scenario.seed)
+    start = Start(spec, start_cluster)
     if why := why_other_start(start, scenario):
         return Judgement(why, over=True)
-    # An action that is not allowed ends the attempt, and it may not be possible to repeat: custom
-    # rules are not in the file.
-    first = len(start.scenario.actions)
-    place = next(
-        (
-            place
-            for place, action in enumerate(scenario.actions[first:], first)
-            if not isinstance(action, spec.allowed)
-        ),
-        None,
-    )
-    end_ms = min(
-        run.now_ms if place is None else scenario.actions[place].at_ms, start.at_ms + LIMIT_MS
-    )
-    rulebook = simulation_of(started).world.rules  # a scenario has only the names of the functions
+    # The replay stops before a forbidden action. That action ends the attempt anyway, and it may
+    # need custom rules that are not in the file.
+    forbidden_position = _first_forbidden_position(spec, scenario, len(start.scenario.actions))
+    end_ms = run.now_ms
+    if forbidden_position is not None:
+        end_ms = scenario.actions[forbidden_position].at_ms
+    end_ms = min(end_ms, start.at_ms + LIMIT_MS)
+    # A scenario has only the names of functions, so take them from the challenge's own cluster.
+    rulebook = simulation_of(start_cluster).world.rules
     commands = {server or EVERY_SERVER: verbs for server, verbs in rulebook.commands.items()}
     try:
-        replayed = Cluster.from_scenario(
-            scenario.until(end_ms, place),
+        replay = Cluster.from_scenario(
+            scenario.until(end_ms, forbidden_position),
             checks=False,
             commands=commands,
             invariants=rulebook.invariants,
             workload=rulebook.programs or None,
         )
-        attempt = Attempt(start, replayed)
-        judged = _judge(attempt, replayed, end_ms)
+        attempt = Attempt(start, replay)
+        judgement = _judge(attempt, replay, end_ms)
     except RaftLabError as error:
         return Judgement(f"This run can't be repeated: {error}", over=True)
     if attempt.error is not None:  # a teacher's mistake must not cost a student's points
         raise attempt.error
-    return (
-        judged
-        if judged.solved or judged.over or place is None
-        else refuse(scenario.actions[place], judged)
-    )
+    if judgement.solved or judgement.over or forbidden_position is None:
+        return judgement
+    return refuse(scenario.actions[forbidden_position], judgement)
+
+
+def _first_forbidden_position(spec: ChallengeSpec, scenario: Scenario, start: int) -> int | None:
+    """The position of the first action from `start` on that the challenge does not allow."""
+    for position in range(start, len(scenario.actions)):
+        if not isinstance(scenario.actions[position], spec.allowed):
+            return position
+    return None
 
 
 def _judge(attempt: Attempt, cluster: Cluster, end_ms: float) -> Judgement:
     while True:
         cluster.run_to(min(cluster.now_ms + SLICE_MS, end_ms))
-        judged = attempt.judgement_at(len(cluster.trace))
-        if judged.solved or judged.over or cluster.now_ms >= end_ms:
-            return judged
+        judgement = attempt.judgement_at(len(cluster.trace))
+        if judgement.solved or judgement.over or cluster.now_ms >= end_ms:
+            return judgement

@@ -9,9 +9,11 @@ from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 
 def vote_for_any_log(me: NodeState, request: RequestVote) -> RequestVoteReply:
     """Vote without comparing the logs."""
-    same = replace(request, last_log_index=me.log.last_index, last_log_term=me.log.last_term)
+    request_with_own_log = replace(
+        request, last_log_index=me.log.last_index, last_log_term=me.log.last_term
+    )
     # wrong: the candidate may lack committed entries (§5.4.1)
-    return election.answer_request_vote(me, same)
+    return election.answer_request_vote(me, request_with_own_log)
 
 
 def vote_for_all(me: NodeState, request: RequestVote) -> RequestVoteReply:

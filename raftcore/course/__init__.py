@@ -64,7 +64,7 @@ public_module(
     __name__,
     lazy={
         "Tutorial": "raftcore.course.tutorial_raft",  # the handout for a project lacks this file
-        "led_cluster": "raftcore.staging",  # its replacement would change the answers to questions
+        "led_cluster": "raftcore.staging",  # deprecated, but the built-in questions still use it
     },
     deprecated={"led_cluster": "cluster_with_leader"},
 )

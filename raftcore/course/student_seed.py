@@ -1,4 +1,4 @@
-"""Gives each student a variant of a task."""
+"""Derives a seed from a student's name, so that each student gets a different situation."""
 
 from hashlib import sha256
 from unicodedata import normalize
@@ -24,5 +24,5 @@ def student_seed(student: str | int, assignment: str | int) -> int:
             f"{short_repr(student)} is not a student's name; write yours as text, such as 'ada'"
         )
     name = "\n".join(str(part).strip().casefold() for part in (assignment, student))
-    data = normalize("NFC", name).encode(errors="surrogatepass")
-    return int.from_bytes(sha256(data).digest()[:4], "big")
+    encoded_name = normalize("NFC", name).encode(errors="surrogatepass")
+    return int.from_bytes(sha256(encoded_name).digest()[:4], "big")

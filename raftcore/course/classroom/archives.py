@@ -9,17 +9,17 @@ from tempfile import mkdtemp
 from zipfile import ZIP_DEFLATED, ZIP_STORED, ZipFile
 
 ARCHIVES = (".zip", ".tar", ".gz", ".tgz", ".7z", ".rar", ".bz2", ".xz")
-"""The last four are only recognised, so that they are reported."""
+"""The suffixes of archives. The last four can't be unpacked; they are listed so we can say so."""
 
 MAX_DEPTH = 30
 
 
 class UnreadableArchive(Exception):
-    """Why an archive was not unpacked."""
+    """An archive can't be unpacked. The message says why."""
 
 
 class Unpacker:
-    """Unpacks into new folders in `scratch`. The limits are for all its archives together."""
+    """Unpacks archives into new folders in `scratch`. They all share the same size limits."""
 
     def __init__(self, scratch: Path, megabytes: int = 200, files: int = 20_000) -> None:
         self._scratch = scratch
@@ -28,7 +28,10 @@ class Unpacker:
         self._too_large = f"it holds more than {megabytes} MB or {files} files"
 
     def unpack(self, archive: Path) -> Path:
-        """The folder with the content, which has no links or devices. Raises UnreadableArchive."""
+        """Unpack an archive, without links or devices, and return the new folder.
+
+        Raises UnreadableArchive.
+        """
         folder = Path(mkdtemp(dir=self._scratch))
         try:
             if archive.suffix.lower() == ".zip":
@@ -40,36 +43,38 @@ class Unpacker:
         return folder
 
     def _unzip(self, archive: Path, folder: Path) -> None:
-        with ZipFile(archive) as packed:
-            members = packed.infolist()
-            # with other methods, zipfile expands more than the declared size in memory
+        with ZipFile(archive) as zip_file:
+            members = zip_file.infolist()
+            # With other methods, zipfile may expand more than the declared size in memory.
             if any(member.compress_type not in (ZIP_STORED, ZIP_DEFLATED) for member in members):
                 raise UnreadableArchive("it has an unusual kind of compression")
             for member in members:
                 if member.create_system == 0:  # Windows, whose PowerShell writes backslashes
                     member.filename = member.filename.replace("\\", "/")
-            self._admit((member.filename, member.file_size) for member in members)
-            packed.extractall(folder, members)  # noqa: S202  zipfile makes no links
+            self._check_members((member.filename, member.file_size) for member in members)
+            zip_file.extractall(folder, members)  # noqa: S202  zipfile makes no links
 
     def _untar(self, archive: Path, folder: Path) -> None:
         if archive.suffix.lower() not in (".tar", ".gz", ".tgz"):
             raise UnreadableArchive("only .zip, .tar and .tar.gz are unpacked")
         # tarfile would read a header of any size into memory
-        with (open if archive.suffix.lower() == ".tar" else gzip.open)(archive, "rb") as file:
+        open_archive = open if archive.suffix.lower() == ".tar" else gzip.open
+        with open_archive(archive, "rb") as file:
             content = file.read(max(self._bytes_left, 0) + 1)
         if len(content) > self._bytes_left:
             raise UnreadableArchive(self._too_large)
-        with tarfile.open(fileobj=BytesIO(content), mode="r:") as packed:
-            # counted while they are read, since a forged header can lead back to itself
-            self._admit((member.name, abs(member.size)) for member in packed)
+        with tarfile.open(fileobj=BytesIO(content), mode="r:") as tar_file:
+            # Members are counted as they are read, since a forged header can cause an endless loop.
+            self._check_members((member.name, abs(member.size)) for member in tar_file)
             # before Python 3.11.4, extractall would also set the archive's owners and modes
-            for member in packed:
+            for member in tar_file:
                 is_plain = member.isfile() and not member.issparse()
-                if is_plain and (source := packed.extractfile(member)):
+                if is_plain and (source := tar_file.extractfile(member)):
                     (folder / member.name).parent.mkdir(parents=True, exist_ok=True)
                     (folder / member.name).write_bytes(source.read())
 
-    def _admit(self, members: Iterable[tuple[str, int]]) -> None:
+    def _check_members(self, members: Iterable[tuple[str, int]]) -> None:
+        """Count these names and sizes against the limits. Raises UnreadableArchive."""
         for name, size in members:
             path = Path(name)
             if path.anchor or ".." in path.parts or len(path.parts) > MAX_DEPTH:

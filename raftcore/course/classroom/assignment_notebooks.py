@@ -1,7 +1,6 @@
-"""Turns the notebook of an exercise, or of a part of the project, into the teacher's source
-notebook for nbgrader or Otter-Grader.
+"""Converts an exercise or project notebook to a source notebook for nbgrader or Otter-Grader.
 
-Both give points for each criterion. For the project they grade the file raft.py beside the
+Both tools give points for each criterion. For the project they grade the file raft.py beside the
 notebook. Notebooks are dictionaries, as in their JSON files.
 """
 
@@ -26,29 +25,34 @@ PROJECT_FILE = "raft.py"
 
 def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
     """The source notebook for `nbgrader generate_assignment`. Raises ConfigError."""
-    made = deepcopy(notebook)
-    if found := _find_part(made):
-        part, own = found
-        most = project.MAX_POINTS
+    source_notebook = deepcopy(notebook)
+    if part_and_position := _find_part(source_notebook):
+        part, grading_position = part_and_position
+        max_points = project.MAX_POINTS
         imports = "grade_project, load_raft"
-        grading = f'report = grade_project(load_raft("{PROJECT_FILE}"), "{part}")\n'
+        grading_line = f'report = grade_project(load_raft("{PROJECT_FILE}"), "{part}")\n'
     else:
-        exercise, position = _find_answer(made)
-        answer = made["cells"][position]
-        answer["source"] = _with_solution_region("".join(answer["source"]), exercise.rule)
-        answer["metadata"]["nbgrader"] = _nbgrader_cell("answer", solution=True)
-        most = no_points(exercise, "").max_points
+        exercise, position = _find_answer(source_notebook)
+        answer_cell = source_notebook["cells"][position]
+        answer_cell["source"] = _with_solution_region("".join(answer_cell["source"]), exercise.rule)
+        answer_cell["metadata"]["nbgrader"] = _nbgrader_cell("answer", solution=True)
+        max_points = no_points(exercise, "").max_points
         imports = "grade"
-        grading = f"report = grade({exercise.rule}={exercise.rule})\n"
-        sources = ["".join(cell["source"]) for cell in made["cells"]]
-        own = next((place for place, text in enumerate(sources) if grading in text), len(sources))
-    points = new_cell(
-        "code", f"from raftcore.course import {imports}\n\n{grading}print(report)\nreport.points"
+        grading_line = f"report = grade({exercise.rule}={exercise.rule})\n"
+        sources = ["".join(cell["source"]) for cell in source_notebook["cells"]]
+        grading_position = next(
+            (position for position, text in enumerate(sources) if grading_line in text),
+            len(sources),
+        )
+    points_cell = new_cell(
+        "code",
+        f"from raftcore.course import {imports}\n\n{grading_line}print(report)\nreport.points",
     )
-    points["metadata"]["nbgrader"] = _nbgrader_cell("points", solution=False) | {"points": most}
-    # in place of the notebook's own, so that each submission is graded once
-    made["cells"][own : own + 1] = [points]
-    return _with_cell_ids(made)
+    metadata = _nbgrader_cell("points", solution=False)
+    points_cell["metadata"]["nbgrader"] = metadata | {"points": max_points}
+    # This replaces the notebook's own grading cell, so that each submission is graded once.
+    source_notebook["cells"][grading_position : grading_position + 1] = [points_cell]
+    return _with_cell_ids(source_notebook)
 
 
 def _nbgrader_cell(name: str, *, solution: bool) -> dict[str, Any]:
@@ -66,18 +70,21 @@ def _with_solution_region(text: str, rule: str) -> str:
     """The cell with nbgrader's marks around the function's body, which students receive blank."""
     function = next(node for node in ast.parse(text).body if _defines(node, rule))
     assert isinstance(function, ast.FunctionDef)
-    has_docstring = ast.get_docstring(function) is not None
-    first = (function.body[0].end_lineno or 0) + 1 if has_docstring else function.body[0].lineno
-    last = function.end_lineno or first
+    first_statement = function.body[0]
+    if ast.get_docstring(function) is None:
+        first_line = first_statement.lineno
+    else:
+        first_line = (first_statement.end_lineno or 0) + 1
+    last_line = function.end_lineno or first_line
     lines = text.splitlines()
-    body = lines[first - 1 : last]
+    body = lines[first_line - 1 : last_line]
     return "\n".join(
         [
-            *lines[: first - 1],
+            *lines[: first_line - 1],
             "    ### BEGIN SOLUTION",
             *body,
             "    ### END SOLUTION",
-            *lines[last:],
+            *lines[last_line:],
         ]
     )
 
@@ -87,17 +94,19 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
 
     Raises ConfigError.
     """
-    made = deepcopy(notebook)
-    if found := _find_part(made):
-        part, position = found
+    master_notebook = deepcopy(notebook)
+    if part_and_position := _find_part(master_notebook):
+        part, position = part_and_position
         name = f"project_{part}"
         criteria = project.no_points(part, "").criteria
         parameter = ""
         check = "check_part"
         arguments = f'"{part}"'
-        made["cells"][position] = new_cell("code", f"# The next cell grades {PROJECT_FILE}.")
+        master_notebook["cells"][position] = new_cell(
+            "code", f"# The next cell grades {PROJECT_FILE}."
+        )
     else:
-        exercise, position = _find_answer(made)
+        exercise, position = _find_answer(master_notebook)
         name = f"exercise_{exercise.number}"
         criteria = no_points(exercise, "").criteria
         parameter = exercise.rule
@@ -108,7 +117,7 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
         "generate: true\ntests:\n    ok_format: false"
     )
     points = sum(criterion.max_points for criterion in criteria)
-    begin = f"# BEGIN QUESTION\nname: {name}\npoints: {points}"
+    question_header = f"# BEGIN QUESTION\nname: {name}\npoints: {points}"
     tests = (
         f'""" # BEGIN TEST CONFIG\npoints: {criterion.max_points}\n""" # END TEST CONFIG\n'
         f"def test_criterion_{number}({parameter}):\n"
@@ -116,16 +125,16 @@ def otter_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
         f"    {check}({number}, {arguments})"
         for number, criterion in enumerate(criteria)
     )
-    made["cells"][position : position + 1] = [
-        new_cell("raw", begin),
-        made["cells"][position],
+    master_notebook["cells"][position : position + 1] = [
+        new_cell("raw", question_header),
+        master_notebook["cells"][position],
         new_cell("raw", "# BEGIN TESTS"),
         *(new_cell("code", test) for test in tests),
         new_cell("raw", "# END TESTS"),
         new_cell("raw", "# END QUESTION"),
     ]
-    made["cells"].insert(0, new_cell("raw", config))
-    return _with_cell_ids(made)
+    master_notebook["cells"].insert(0, new_cell("raw", config))
+    return _with_cell_ids(master_notebook)
 
 
 @public_function
@@ -141,19 +150,22 @@ def check_criterion(number: int, **solution: Callable[..., Any]) -> None:
             exceed its cap with them.
     """
     ((rule, function),) = solution.items()
-    total = _graded_once(rule, function)
-    criterion = total.criteria[number]
+    overall_grade = _cached_grade(rule, function)
+    criterion = overall_grade.criteria[number]
     _require_points(criterion)
-    if criterion in _criteria_above_cap(total):
+    if criterion in _criteria_above_cap(overall_grade):
         raise AssertionError(
-            f"{criterion.name}: this is right, but not counted. {total.why_unsafe}"
+            f"{criterion.name}: this is right, but not counted. {overall_grade.why_unsafe}"
         )
 
 
-def _criteria_above_cap(total: Grade) -> Iterator[Result]:
-    """The met criteria whose tests must fail, since Otter only adds up the tests that pass."""
-    points_left = total.points
-    for criterion in sorted(total.criteria, key=lambda result: -result.points):
+def _criteria_above_cap(overall_grade: Grade) -> Iterator[Result]:
+    """The criteria that are met, but whose points exceed the cap for an unsafe function.
+
+    Their tests must fail, since Otter simply adds up the tests that pass.
+    """
+    points_left = overall_grade.points
+    for criterion in sorted(overall_grade.criteria, key=lambda result: -result.points):
         if criterion.points > points_left:
             yield criterion
         else:
@@ -171,7 +183,7 @@ def check_part(number: int, part: str) -> None:
     Raises:
         AssertionError: The file gets no points for this criterion.
     """
-    _require_points(_part_graded_once(part, Path(PROJECT_FILE).read_bytes()).criteria[number])
+    _require_points(_cached_part_grade(part, Path(PROJECT_FILE).read_bytes()).criteria[number])
 
 
 def _require_points(criterion: Result) -> None:
@@ -180,20 +192,21 @@ def _require_points(criterion: Result) -> None:
 
 
 @cache
-def _part_graded_once(part: str, _source: bytes) -> Grade:
+def _cached_part_grade(part: str, _source: bytes) -> Grade:
     """Grade a part, cached. `_source` is in the cache key, so an edited file is graded again."""
-    # worker processes would run Otter's own script again
+    # Use one core, since worker processes would run Otter's own script again.
     return project.grade_part(project.load_raft(PROJECT_FILE), part, cores=1).grade
 
 
 @cache
-def _graded_once(rule: str, function: Callable[..., Any]) -> Grade:
+def _cached_grade(rule: str, function: Callable[..., Any]) -> Grade:
     return grade(**{rule: function}).grade
 
 
 def _find_part(notebook: dict[str, Any]) -> tuple[str, int] | None:
-    """The part of the project that a notebook is about, and the position of the cell that grades
-    it. That is the last such cell, since others may check the parts before it.
+    """The notebook's part of the project and the position of its grading cell, or None.
+
+    The last grading cell counts, since earlier ones may check the previous parts.
     """
     calls = [
         (call[1], position)
@@ -205,13 +218,11 @@ def _find_part(notebook: dict[str, Any]) -> tuple[str, int] | None:
 
 
 def _find_answer(notebook: dict[str, Any]) -> tuple[Exercise, int]:
-    """The exercise of a notebook, and the position of the cell in which students write the
-    function. Raises ConfigError.
-    """
+    """The notebook's exercise and the position of its answer cell. Raises ConfigError."""
     for position, cell in enumerate(notebook["cells"]):
-        statements = (
-            list(_statements("".join(cell["source"]))) if cell["cell_type"] == "code" else []
-        )
+        if cell["cell_type"] != "code":
+            continue
+        statements = list(_statements("".join(cell["source"])))
         for exercise in EXERCISES.values():
             if any(_defines(node, exercise.rule) for node in statements):
                 return exercise, position
@@ -225,7 +236,7 @@ def _find_answer(notebook: dict[str, Any]) -> tuple[Exercise, int]:
 def _statements(text: str) -> Iterator[ast.stmt]:
     try:
         yield from ast.parse(text).body
-    except SyntaxError:  # a cell with a line for IPython
+    except SyntaxError:  # the cell may use IPython's syntax, such as %time
         return
 
 
@@ -239,7 +250,7 @@ def new_cell(kind: str, text: str) -> dict[str, Any]:
 
 
 def _with_cell_ids(notebook: dict[str, Any]) -> dict[str, Any]:
-    """The notebook with an id for each new cell, which its format requires since 4.5."""
+    """Give each new cell an id, which notebook format 4.5 requires, and return the notebook."""
     if (notebook["nbformat"], notebook["nbformat_minor"]) >= (4, 5):
         for position, cell in enumerate(notebook["cells"]):
             cell.setdefault("id", f"assignment-{position}")
@@ -250,4 +261,4 @@ NOTEBOOKS: dict[str, Callable[[dict[str, Any]], dict[str, Any]]] = {
     "nbgrader": nbgrader_notebook,
     "otter": otter_notebook,
 }
-"""By the name that the command line uses."""
+"""Maps each tool's name on the command line to its converter."""

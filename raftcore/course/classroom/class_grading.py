@@ -25,11 +25,11 @@ from raftcore.vocabulary.errors import UNREADABLE
 from raftcore.workers import LocalProcesses
 
 LAB = Path(__file__).parents[3]
-"""The folder that has `raftcore`, and beside it `widgets` and, except in a wheel, `labs`."""
+"""The folder that contains `raftcore` and `widgets`. In a source tree, it also contains `labs`."""
 
 
 class NotGraded(Struct, frozen=True):
-    """No points have been given yet, which is not the same as zero. why: for the teacher only."""
+    """A task that has no points yet, which is not the same as zero. Only the teacher sees `why`."""
 
     why: str
 
@@ -38,7 +38,7 @@ Mark: TypeAlias = Outcome | NotGraded
 
 
 class GradingJob(Struct, frozen=True, eq=False):
-    """One task of one student. student: the id, or the name of a group."""
+    """One task to grade for one author. `student` is a student's id or a group's name."""
 
     assignment: str
     student: str
@@ -47,14 +47,14 @@ class GradingJob(Struct, frozen=True, eq=False):
 
 
 class Grader:
-    """Grades jobs with the same settings. reused: how many outcomes came from the cache."""
+    """Grades jobs with the same settings. `reused` counts the outcomes that came from the cache."""
 
     def __init__(self, settings: Settings, cache_folder: Path, cores: int | None) -> None:
         self.reused = 0
         self._settings = settings
-        self._cache = cache_folder
+        self._cache_folder = cache_folder
         self._cores = cores
-        self._common = (
+        self._common_inputs = (
             settings.seed,
             settings.replays,
             bool(settings.sandbox.bwrap),
@@ -64,29 +64,32 @@ class Grader:
 
     def grade(self, jobs: Iterable[GradingJob]) -> Generator[tuple[GradingJob, Mark], None, None]:
         """Yield the mark for each job as soon as it is ready."""
-        with TemporaryDirectory(prefix="raft-grading-") as copies:
+        with TemporaryDirectory(prefix="raft-grading-") as scratch:
             workers = LocalProcesses(self._cores)
-            running: dict[Future[Outcome], GradingJob] = {}
+            jobs_by_future: dict[Future[Outcome], GradingJob] = {}
             try:
                 for job in jobs:
                     try:
-                        kept = self._cache / f"{self._key(job)}.json"
+                        cache_file = self._cache_folder / f"{self._key(job)}.json"
                     except OSError as error:
                         yield job, NotGraded(str(error))
                         continue
-                    if outcome := _load(kept):
+                    if outcome := _load_outcome(cache_file):
                         self.reused += 1
                         yield job, outcome
                     else:
-                        running[workers.submit(_work, job, self._settings, kept, copies)] = job
-                for future in as_completed(running):
-                    yield running[future], _mark_of(future)
+                        future = workers.submit(
+                            _grade_and_cache, job, self._settings, cache_file, scratch
+                        )
+                        jobs_by_future[future] = job
+                for future in as_completed(jobs_by_future):
+                    yield jobs_by_future[future], _mark_of(future)
             finally:
                 workers.shutdown(cancel_futures=True)
 
     def _key(self, job: GradingJob) -> str:
         """A key that changes whenever anything that the outcome depends on changes."""
-        inputs = (self._common, job.student, job.task, _digests(job.files))
+        inputs = (self._common_inputs, job.student, job.task, _digests(job.files))
         return sha256(repr(inputs).encode()).hexdigest()
 
 
@@ -97,9 +100,9 @@ def _mark_of(future: Future[Outcome]) -> Mark:
     return future.result()
 
 
-def _load(kept: Path) -> Outcome | None:
+def _load_outcome(cache_file: Path) -> Outcome | None:
     try:
-        return msgspec.json.decode(kept.read_bytes(), type=Outcome)
+        return msgspec.json.decode(cache_file.read_bytes(), type=Outcome)
     except (FileNotFoundError, *UNREADABLE):
         return None
 
@@ -115,33 +118,35 @@ def _digest(path: Path) -> str:
 
 @cache
 def lab_digest() -> str:
-    """Identifies the lab's own code, so that a corrected grader grades again."""
-    code = {
+    """A hash of the lab's own code, so that cached outcomes expire when the grader changes."""
+    source_files = {
         file.relative_to(LAB).as_posix(): file
         for package in ("raftcore", "widgets", "labs/project")
         for file in (LAB / package).rglob("*")
         if file.suffix in (".py", ".go", ".js", ".css", ".json")
     }
-    return sha256(repr(_digests(code)).encode()).hexdigest()
+    return sha256(repr(_digests(source_files)).encode()).hexdigest()
 
 
 # ---- in a worker process
 
 
-def _work(job: GradingJob, settings: Settings, kept: Path, copies: str) -> Outcome:
+def _grade_and_cache(
+    job: GradingJob, settings: Settings, cache_file: Path, scratch: str
+) -> Outcome:
     """Grade, and save the outcome at once, so that an interrupt loses no finished work."""
     load_modules(settings.modules)
-    with TemporaryDirectory(dir=copies) as folder:
-        outcome = job.task.grade(job.student, _copy(job.files, Path(folder)), settings)
+    with TemporaryDirectory(dir=scratch) as folder:
+        outcome = job.task.grade(job.student, _copy_files(job.files, Path(folder)), settings)
     check_criteria(job.task, outcome)
     outcome = outcome.with_short_messages()
     encoded = msgspec.json.encode(outcome)
-    save_atomically(kept, lambda path: path.write_bytes(encoded))
+    save_atomically(cache_file, lambda path: path.write_bytes(encoded))
     return outcome
 
 
-def _copy(files: Files, folder: Path) -> tuple[Path, ...]:
-    """Restore the files' original names, which they use to import each other."""
+def _copy_files(files: Files, folder: Path) -> tuple[Path, ...]:
+    """Copy the files into a folder under their original names, by which they import each other."""
     for name, file in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(file, folder / name)
@@ -150,10 +155,11 @@ def _copy(files: Files, folder: Path) -> tuple[Path, ...]:
 
 def check_criteria(task: Task, outcome: Outcome) -> None:
     """Raise GraderError unless the points fit the task's columns in the table."""
-    given = outcome.grade.criteria
-    wanted = task.no_points("").criteria
-    is_same = [(criterion.name, criterion.max_points) for criterion in given] == [
-        (criterion.name, criterion.max_points) for criterion in wanted
+    criteria = outcome.grade.criteria
+    columns = [(criterion.name, criterion.max_points) for criterion in criteria]
+    expected_columns = [
+        (criterion.name, criterion.max_points) for criterion in task.no_points("").criteria
     ]
-    if not (is_same and all(0 <= criterion.points <= criterion.max_points for criterion in given)):
+    are_in_range = all(0 <= criterion.points <= criterion.max_points for criterion in criteria)
+    if columns != expected_columns or not are_in_range:
         raise GraderError(f"the points do not fit the criteria of {task.title}")

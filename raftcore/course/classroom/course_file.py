@@ -20,7 +20,13 @@ from msgspec import Meta, Struct
 from msgspec.structs import replace
 
 from raftcore.course.challenges import CHALLENGES
-from raftcore.course.classroom.roster_file import GROUPS, NAMES, cells, other_ids, read_roster
+from raftcore.course.classroom.roster_file import (
+    GROUP_COLUMNS,
+    NAME_COLUMNS,
+    cell_text,
+    other_ids,
+    read_roster,
+)
 from raftcore.course.classroom.tasks import (
     ChallengeTask,
     ExerciseTask,
@@ -37,6 +43,9 @@ from raftcore.vocabulary.errors import ConfigError
 
 FOLDER_NAME = re.compile(r"\w([\w .@+'-]{0,98}\w)?")
 """Ids and the names of assignments become names of folders."""
+
+MAX_LISTED_CHOICES = 12
+"""An error message lists up to this many valid names. Beyond that, it lists only similar ones."""
 
 
 class Student(Struct, frozen=True, forbid_unknown_fields=True):
@@ -55,8 +64,10 @@ class Student(Struct, frozen=True, forbid_unknown_fields=True):
 class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
     """Tasks that are handed in together.
 
-    weight: the share of the final grade; None uses the raw points. groups: whether each group hands
-    in once. points: for each part of the project, custom points for scenarios or safety.
+    Attributes:
+        weight: The assignment's share of the final grade. None uses the raw points.
+        groups: Whether each group hands in one submission.
+        points: For each part of the project, the teacher's points for scenarios or safety.
     """
 
     name: str
@@ -68,14 +79,14 @@ class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
     groups: bool = False
     points: dict[str, dict[str, Any]] = {}
 
-    def named(self, author: str, students: Iterable[Student]) -> str:
-        """The id or group, with the names that the roster has for it."""
-        members = (one for one in students if self.author(one) == author)
-        names = "; ".join(one.name for one in members if one.name not in ("", author))
+    def display_name(self, author: str, students: Iterable[Student]) -> str:
+        """The author's id or group name, followed by the students' names from the roster."""
+        members = (student for student in students if self.author(student) == author)
+        names = "; ".join(student.name for student in members if student.name not in ("", author))
         return f"{author} ({names})" if names else author
 
     def author(self, student: Student) -> str:
-        """Whose work counts for this student: the group's name, or the student's id."""
+        """The author whose work counts for this student: the group's name, or the student's id."""
         return student.group if self.groups and student.group else student.id
 
     @property
@@ -121,7 +132,7 @@ class Course(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
         return sum(assignment.weighted(assignment.max_points) for assignment in self.assignments)
 
     def only(self, name: str | None) -> "Course":
-        """The course with only this assignment, or all for None. Raises ConfigError."""
+        """The course with only this assignment, or with all if it is None. Raises ConfigError."""
         if name is None:
             return self
         _check_known("assignment", [name], [assignment.name for assignment in self.assignments])
@@ -141,12 +152,19 @@ def load_course(path: Path) -> Course:
         load_modules(modules)
         if course.roster:
             roster = path.parent / course.roster
-            listed = [
-                Student(student, cells(row, NAMES), cells(row, GROUPS), other_ids(student, row))
-                for student, row in read_roster(roster)
+            roster_students = [
+                Student(
+                    student_id,
+                    cell_text(row, NAME_COLUMNS),
+                    cell_text(row, GROUP_COLUMNS),
+                    other_ids(student_id, row),
+                )
+                for student_id, row in read_roster(roster)
             ]
-            course = replace(course, roster=str(roster), students=(*listed, *course.students))
-        _check(course)
+            course = replace(
+                course, roster=str(roster), students=(*roster_students, *course.students)
+            )
+        _check_course(course)
         _check_overrides(course)
     except (ConfigError, tomllib.TOMLDecodeError, UnicodeError) as error:
         raise ConfigError(f"{path}: {error}") from None
@@ -157,17 +175,18 @@ def _decode(content: dict[str, Any]) -> Course:
     try:
         return msgspec.convert(content, Course)
     except msgspec.ValidationError as error:
-        raise ConfigError(f"{error}. {_example_for(str(error).partition('`$')[2])}") from None
+        key_path = str(error).partition("`$")[2]  # msgspec ends with: at `$.students[0].id`
+        raise ConfigError(f"{error}. {_example_for(key_path)}") from None
 
 
-def _example_for(place: str) -> str:
-    if place.startswith(".students"):
+def _example_for(key_path: str) -> str:
+    if key_path.startswith(".students"):
         return 'A student is written as { id = "1234", name = "Ada Lovelace" }, or without a name.'
-    if place.startswith(".overrides"):
+    if key_path.startswith(".overrides"):
         return "Each [[overrides]] has a student in quotes, an assignment, points and a reason."
-    if ".points" in place:
+    if ".points" in key_path:
         return "Points are given by part, such as points.elections = { safety = 5 }."
-    if place.startswith(".assignments"):
+    if key_path.startswith(".assignments"):
         return (
             "Below its [[assignments]] line, an assignment has a name, a weight of 0 or more, "
             "and the lists exercises, project, questions and challenges, such as exercises = "
@@ -179,7 +198,7 @@ def _example_for(place: str) -> str:
     )
 
 
-def _check(course: Course) -> None:
+def _check_course(course: Course) -> None:
     if not course.assignments:
         raise ConfigError("nothing is assigned; add an [[assignments]] table")
     groups = {student.group for student in course.students} - {""}
@@ -189,7 +208,7 @@ def _check(course: Course) -> None:
     names = [
         *(sorted(groups) if has_groups else ()),
         *(student.id for student in course.students),
-        *(work.name for work in course.assignments),
+        *(assignment.name for assignment in course.assignments),
     ]
     for name in names:
         if not FOLDER_NAME.fullmatch(name):
@@ -197,9 +216,9 @@ def _check(course: Course) -> None:
                 f"{name!r} can't be the name of a folder; use up to 100 letters and digits, "
                 "with spaces or . @ + ' - _ between them"
             )
-    if twice := _repeated(name.casefold() for name in names):
+    if duplicate := _first_duplicate(name.casefold() for name in names):
         raise ConfigError(
-            f"{twice!r} occurs twice; each student needs a unique id, and each group and "
+            f"{duplicate!r} occurs twice; each student needs a unique id, and each group and "
             "assignment a unique name"
         )
     for assignment in course.assignments:
@@ -209,15 +228,19 @@ def _check(course: Course) -> None:
 def _check_overrides(course: Course) -> None:
     for override in course.overrides:
         [assignment] = course.only(override.assignment).assignments
-        known = {name for one in course.students for name in (one.id, assignment.author(one))}
-        _check_known("student or group", [override.student], sorted(known))
-        if override.points > (most := assignment.weighted(assignment.max_points)):
+        known_names = {
+            name for student in course.students for name in (student.id, assignment.author(student))
+        }
+        _check_known("student or group", [override.student], sorted(known_names))
+        available_points = assignment.weighted(assignment.max_points)
+        if override.points > available_points:
             raise ConfigError(
                 f"{override.student} is given {override.points:g} points in {assignment.name}, "
-                f"which has only {most:g}"
+                f"which has only {available_points:g}"
             )
-    if twice := _repeated(f"{one.student} in {one.assignment}" for one in course.overrides):
-        raise ConfigError(f"there are two overrides for {twice}; remove one")
+    targets = (f"{override.student} in {override.assignment}" for override in course.overrides)
+    if duplicate := _first_duplicate(targets):
+        raise ConfigError(f"there are two overrides for {duplicate}; remove one")
 
 
 def check_assignment(assignment: Assignment) -> None:
@@ -238,22 +261,24 @@ def check_assignment(assignment: Assignment) -> None:
             )
     _check_known("question", assignment.questions, QUESTIONS)
     _check_known("challenge", assignment.challenges, CHALLENGES)
-    if twice := _repeated(task.title for task in assignment.tasks):
-        raise ConfigError(f"the assignment {assignment.name!r} has {twice!r} twice; remove one")
+    if duplicate := _first_duplicate(task.title for task in assignment.tasks):
+        raise ConfigError(f"the assignment {assignment.name!r} has {duplicate!r} twice; remove one")
 
 
-def _check_known(kind: str, names: Iterable[str], known: Collection[str]) -> None:
+def _check_known(kind: str, names: Iterable[str], known_names: Collection[str]) -> None:
     for name in names:
-        if name not in known:
-            few = len(known) <= 12
-            choices = known if few else get_close_matches(name, known, cutoff=0)
-            advice = "choose from" if few else "the most similar are"
+        if name not in known_names:
+            can_list_all = len(known_names) <= MAX_LISTED_CHOICES
+            choices = (
+                known_names if can_list_all else get_close_matches(name, known_names, cutoff=0)
+            )
+            advice = "choose from" if can_list_all else "the most similar are"
             raise ConfigError(
                 f"there is no {kind} {name!r}; {advice} {', '.join(map(repr, choices))}"
             )
 
 
-def _repeated(names: Iterable[str]) -> str:
+def _first_duplicate(names: Iterable[str]) -> str:
     return next((name for name, count in Counter(names).items() if count > 1), "")
 
 
@@ -261,7 +286,7 @@ def _repeated(names: Iterable[str]) -> str:
 def load_modules(paths: tuple[Path, ...]) -> None:
     """Run the teacher's modules, once in each process. Raises ConfigError.
 
-    They add to EXERCISES, QUESTIONS and CHALLENGES. One may import those before it.
+    They add to EXERCISES, QUESTIONS and CHALLENGES. A module may import the ones before it.
     """
     for path in paths:
         spec = spec_from_file_location(path.stem, path)
@@ -271,7 +296,8 @@ def load_modules(paths: tuple[Path, ...]) -> None:
                 f"{path} is not a usable module; name a Python file next to the course file, such "
                 'as "our_tasks.py", whose name is not that of a Python module'
             )
-        sys.modules[path.stem] = module = module_from_spec(spec)
+        module = module_from_spec(spec)
+        sys.modules[path.stem] = module
         try:
             spec.loader.exec_module(module)
         except Exception as error:  # noqa: BLE001  the teacher's code may raise anything

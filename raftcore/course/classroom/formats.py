@@ -1,4 +1,4 @@
-"""The points of one student as other systems read them."""
+"""Writes one student's points in the formats of Gradescope and Classroom 50."""
 
 import json
 import os
@@ -11,7 +11,7 @@ from raftcore.course.grading.report import Grade
 
 
 def joined(grades: Sequence[Grade]) -> Grade:
-    """One grade with the criteria of all, each named after its task if there are several."""
+    """Combine grades into one. If there are several, each criterion is prefixed with its task."""
     if len(grades) == 1:
         return grades[0]
     criteria = tuple(
@@ -42,8 +42,8 @@ def gradescope(grade: Grade) -> str:
 def github(grade: Grade, environment: Mapping[str, str] = os.environ) -> str:
     """The contents of result.json for Classroom 50, a successor of GitHub Classroom.
 
-    environment: COMMITTED_AT is the time of the commit, as 2026-06-01T14:33:11Z; the rest is set by
-    Classroom 50.
+    Classroom 50 sets all variables in `environment` except COMMITTED_AT, which is the time of the
+    commit, such as 2026-06-01T14:33:11Z.
     """
     commit = environment.get("COMMIT_URL", "")
     tests = [
@@ -77,9 +77,9 @@ def github(grade: Grade, environment: Mapping[str, str] = os.environ) -> str:
     })  # fmt: skip
 
 
-def _json(result: dict[str, Any]) -> str:
-    return json.dumps(result, indent=2, ensure_ascii=False) + "\n"
+def _json(document: dict[str, Any]) -> str:
+    return json.dumps(document, indent=2, ensure_ascii=False) + "\n"
 
 
 FORMATS: dict[str, Callable[[Grade], str]] = {"gradescope": gradescope, "github": github}
-"""By the name that the command line uses."""
+"""Maps each format's name on the command line to the function that writes it."""

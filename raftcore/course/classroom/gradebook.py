@@ -1,6 +1,6 @@
 """The marks of a class, and what is derived from them: totals, tables and frequent mistakes.
 
-Rows and columns come from the course alone.
+The course file alone determines the rows and columns of the tables, whatever was submitted.
 """
 
 import re
@@ -13,7 +13,7 @@ from msgspec import Struct
 from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded
 from raftcore.course.classroom.course_file import Assignment, Course, Override, Student
 from raftcore.course.classroom.roster import Collected
-from raftcore.course.classroom.roster_file import FOR_UPLOAD, read_roster
+from raftcore.course.classroom.roster_file import UPLOAD_COLUMNS, read_roster
 from raftcore.course.classroom.tasks import PartTask, Task
 from raftcore.course.grading.grade import CONSEQUENCES
 from raftcore.course.grading.report import Grade
@@ -22,8 +22,8 @@ from raftcore.course.submissions.outcome import Outcome
 NOT_GRADED = "not graded"
 NO_POINTS = "No points at all"
 
-PLACES = re.compile(r"(?<!\S)\S+\.(py|ipynb|go|json|parquet)\b|\d+")
-"""The names of files and the numbers in a message, which differ for the same mistake."""
+FILES_AND_NUMBERS = re.compile(r"(?<!\S)\S+\.(py|ipynb|go|json|parquet)\b|\d+")
+"""Matches file names and numbers, which differ between messages about the same mistake."""
 
 
 class CommonMistake(Struct, frozen=True):
@@ -44,25 +44,28 @@ class Gradebook(Struct, frozen=True):
     notes: list[str] = []
 
     def enter(self, job: GradingJob, mark: Mark) -> Mark:
-        """Record the mark and return it. Work that may be in an unread file is not graded."""
+        """Record the mark and return it.
+
+        If no work was found but some files could not be read, the task counts as not graded.
+        """
         if isinstance(mark, Outcome) and not mark.grade.points:
-            unread = self.collected[job.assignment].submissions[job.student].unread
-            if unread and not mark.counted:
-                mark = NotGraded(" ".join(unread))
+            unread_file_notes = self.collected[job.assignment].submissions[job.student].unread
+            if unread_file_notes and not mark.counted:
+                mark = NotGraded(" ".join(unread_file_notes))
             elif mark.is_refused or not mark.counted:
                 self.notes.append(
-                    f"{job.assignment}: {self._named(job)}: 0 points in {job.task.title!r}, where "
-                    f"nothing could be graded. {mark.grade.first_difference}"
+                    f"{job.assignment}: {self._author_name(job)}: 0 points in {job.task.title!r}, "
+                    f"where nothing could be graded. {mark.grade.first_difference}"
                 )
         if isinstance(mark, Outcome):
-            about = f"{job.assignment}: {self._named(job)}, {job.task.title}"
-            self.notes.extend(f"{about}: {remark}" for remark in mark.remarks)
+            prefix = f"{job.assignment}: {self._author_name(job)}, {job.task.title}"
+            self.notes.extend(f"{prefix}: {remark}" for remark in mark.remarks)
         self.marks[job.assignment, job.student, job.task] = mark
         return mark
 
-    def _named(self, job: GradingJob) -> str:
-        [work] = self.course.only(job.assignment).assignments
-        return work.named(job.student, self.course.students)
+    def _author_name(self, job: GradingJob) -> str:
+        [assignment] = self.course.only(job.assignment).assignments
+        return assignment.display_name(job.student, self.course.students)
 
     @property
     def tasks(self) -> list[tuple[Assignment, Task]]:
@@ -74,8 +77,8 @@ class Gradebook(Struct, frozen=True):
 
     def title(self, assignment: Assignment, task: Task) -> str:
         """What a task is called, with its assignment if there are several."""
-        is_alone = len(self.course.assignments) == 1
-        return task.title if is_alone else f"{assignment.name}: {task.title}"
+        is_only_assignment = len(self.course.assignments) == 1
+        return task.title if is_only_assignment else f"{assignment.name}: {task.title}"
 
     def marks_of(self, student: Student) -> list[tuple[Assignment, Task, Mark]]:
         return [
@@ -85,10 +88,12 @@ class Gradebook(Struct, frozen=True):
 
     def override(self, assignment: Assignment, student: Student) -> Override | None:
         """The points set by hand for this student, or else for the group."""
-        given = {
-            one.student: one for one in self.course.overrides if one.assignment == assignment.name
+        overrides = {
+            override.student: override
+            for override in self.course.overrides
+            if override.assignment == assignment.name
         }
-        return given.get(student.id) or given.get(assignment.author(student))
+        return overrides.get(student.id) or overrides.get(assignment.author(student))
 
     def weighted(self, assignment: Assignment, student: Student) -> float | None:
         """The student's weighted points; None if a task is not graded."""
@@ -101,11 +106,13 @@ class Gradebook(Struct, frozen=True):
 
     def total(self, student: Student) -> float | None:
         """The sum over all assignments; None if a task is not graded."""
-        parts = [self.weighted(assignment, student) for assignment in self.course.assignments]
-        return None if None in parts else sum(filter(None, parts))
+        assignment_points = [
+            self.weighted(assignment, student) for assignment in self.course.assignments
+        ]
+        return None if None in assignment_points else sum(filter(None, assignment_points))
 
     def totals_table(self) -> Iterator[list[str]]:
-        """Weighted points, and an empty cell where they are unknown."""
+        """The rows of totals.csv: weighted points, or an empty cell if a task is not graded."""
         names = (assignment.name for assignment in self.course.assignments)
         yield ["student", "name", *names, "total", "status"]
         for student in self.course.students:
@@ -113,40 +120,42 @@ class Gradebook(Struct, frozen=True):
             yield [student.id, student.name, *self._points(student), total, self.status(student)]
 
     def upload_table(self) -> Iterator[list[str]]:
-        """The roster's columns that identify a student, and the weighted points."""
+        """The rows of upload.csv: the roster's identifying columns, and the weighted points."""
         rows = dict(read_roster(Path(self.course.roster)))
         header = next(iter(rows.values()), {})
-        columns = [name for name in header if name.strip().casefold() in FOR_UPLOAD]
+        columns = [name for name in header if name.strip().casefold() in UPLOAD_COLUMNS]
         yield [*columns, *(assignment.name for assignment in self.course.assignments)]
         for student in self.course.students:
             if row := rows.get(student.id):
                 yield [*(row[name] for name in columns), *self._points(student)]
 
     def _points(self, student: Student) -> list[str]:
-        return [number(self.weighted(work, student)) for work in self.course.assignments]
+        return [
+            number(self.weighted(assignment, student)) for assignment in self.course.assignments
+        ]
 
     def status(self, student: Student) -> str:
         """Which assignments are missing, late, not graded or set by hand; "" if none."""
-        said = []
+        remarks = []
         for assignment in self.course.assignments:
-            work = self.collected[assignment.name].submissions.get(assignment.author(student))
-            if work and work.is_late:
-                said.append(f"{assignment.name}: late")
+            submission = self.collected[assignment.name].submissions.get(assignment.author(student))
+            if submission and submission.is_late:
+                remarks.append(f"{assignment.name}: late")
             if override := self.override(assignment, student):
-                said.append(f"{assignment.name}: set by hand ({override.reason})")
+                remarks.append(f"{assignment.name}: set by hand ({override.reason})")
             elif self.weighted(assignment, student) is None:
-                said.append(f"{assignment.name}: {NOT_GRADED}")
-            elif not work:
-                said.append(f"{assignment.name}: missing")
-        return "; ".join(said)
+                remarks.append(f"{assignment.name}: {NOT_GRADED}")
+            elif not submission:
+                remarks.append(f"{assignment.name}: missing")
+        return "; ".join(remarks)
 
     def criteria_table(self) -> Iterator[list[str | int]]:
-        """The total, the first mistake, and the points for each criterion before weighting."""
-        is_alone = len(self.tasks) == 1
+        """The rows of grades.csv: the total, the first mistake, and each criterion's raw points."""
+        is_only_task = len(self.tasks) == 1
         names = [
-            result.name if is_alone else f"{self.title(assignment, task)}: {result.name}"
+            criterion.name if is_only_task else f"{self.title(assignment, task)}: {criterion.name}"
             for assignment, task in self.tasks
-            for result in task.no_points("").criteria
+            for criterion in task.no_points("").criteria
         ]
         yield ["student", "points", "max_points", "first_difference", *names]
         for student in self.course.students:
@@ -165,41 +174,46 @@ class Gradebook(Struct, frozen=True):
 
     def mistakes(self) -> list[CommonMistake]:
         """The reasons why submissions lost points, the most frequent first."""
-        told = defaultdict[tuple[str, str, str], dict[str, str]](dict)
+        # For each task, cause and message pattern, this maps students' ids to their messages.
+        messages_by_mistake = defaultdict[tuple[str, str, str], dict[str, str]](dict)
         for student in self.course.students:
             for assignment, task, mark in self.marks_of(student):
-                handed_in = self.collected[assignment.name].submissions
-                if isinstance(mark, Outcome) and assignment.author(student) in handed_in:
-                    for cause, text in _losses(task, mark.grade):
-                        kind = PLACES.sub("", text) if cause == NO_POINTS else ""
-                        told[self.title(assignment, task), cause, kind][student.id] = text
-        found = [
-            CommonMistake(task, cause, len(texts), next(iter(texts.values())))
-            for (task, cause, _), texts in told.items()
+                submissions = self.collected[assignment.name].submissions
+                if isinstance(mark, Outcome) and assignment.author(student) in submissions:
+                    for cause, message in _losses(task, mark.grade):
+                        pattern = FILES_AND_NUMBERS.sub("", message) if cause == NO_POINTS else ""
+                        key = self.title(assignment, task), cause, pattern
+                        messages_by_mistake[key][student.id] = message
+        mistakes = [
+            CommonMistake(task, cause, len(messages), next(iter(messages.values())))
+            for (task, cause, _), messages in messages_by_mistake.items()
         ]
-        return sorted(found, key=lambda mistake: -mistake.students)
+        return sorted(mistakes, key=lambda mistake: -mistake.students)
 
 
 def _losses(task: Task, grade: Grade) -> list[tuple[str, str]]:
-    """Causes and messages. Code that does not even run has one mistake, not one per criterion."""
-    lost = [result for result in grade.criteria if result.points < result.max_points]
-    if not grade.points and not lost[0].cause:
+    """The cause and message of each mistake. Code that does not even run has just one mistake."""
+    failed_criteria = [
+        criterion for criterion in grade.criteria if criterion.points < criterion.max_points
+    ]
+    if not grade.points and not failed_criteria[0].cause:
         return [(NO_POINTS, grade.first_difference)]
     if isinstance(task, PartTask):
         # a mistake counts once, however many scenarios it costs
-        lost = list({result.cause: result for result in lost if result.cause}.values())
-    mistakes = [result for result in lost if result.text not in CONSEQUENCES]
-    return [(result.cause or result.name, result.text) for result in mistakes]
+        by_cause = {criterion.cause: criterion for criterion in failed_criteria if criterion.cause}
+        failed_criteria = list(by_cause.values())
+    mistakes = [criterion for criterion in failed_criteria if criterion.text not in CONSEQUENCES]
+    return [(criterion.cause or criterion.name, criterion.text) for criterion in mistakes]
 
 
 def _cells(task: Task, mark: Mark) -> list[str | int]:
     if isinstance(mark, NotGraded):
         return [""] * len(task.no_points("").criteria)
-    return [result.points for result in mark.grade.criteria]
+    return [criterion.points for criterion in mark.grade.criteria]
 
 
 def number(points: float | None) -> str:
-    """Points as text.
+    """Format points without trailing zeros. None becomes an empty string.
 
     >>> number(20), number(0.1 + 0.2), number(0), number(None)
     ('20', '0.3', '0', '')

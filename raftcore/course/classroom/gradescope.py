@@ -34,10 +34,12 @@ def read_submitters(export: Path) -> dict[str, list[Submitter]]:
         # some exports have document markers between the submissions
         text = re.sub(r"(?m)^(---|\.\.\.) *$", "", (export / METADATA).read_text(encoding="utf-8"))
         content = yaml.load(text, yaml.BaseLoader)  # noqa: S506  only strings, so 007 stays 007
-        listed = msgspec.convert(content, dict[str, _Submission])
+        submissions = msgspec.convert(content, dict[str, _Submission])
     except (UnicodeError, RecursionError, yaml.YAMLError, msgspec.ValidationError) as error:
         raise ConfigError(f"{METADATA} can't be read ({error}); {advice}") from None
     folders = {path.name for path in export.iterdir() if SUBMISSION.fullmatch(path.name)}
-    if odd := folders ^ listed.keys():
-        raise ConfigError(f"{min(odd)!r} needs both a folder and an entry in {METADATA}; {advice}")
-    return {folder: submission.submitters for folder, submission in listed.items()}
+    if unmatched_folders := folders ^ submissions.keys():
+        raise ConfigError(
+            f"{min(unmatched_folders)!r} needs both a folder and an entry in {METADATA}; {advice}"
+        )
+    return {folder: submission.submitters for folder, submission in submissions.items()}

@@ -1,4 +1,4 @@
-"""What students get: a folder for each assignment. It has no roster, no seed and no tests."""
+"""Writes the students' handout: a folder for each assignment, without roster, seed or tests."""
 
 import json
 from collections.abc import Container, Iterator, Sequence
@@ -76,7 +76,7 @@ def write_handout(course: Course, folder: Path, only: str | None = None) -> None
         raise ConfigError(
             f"{folder} already exists; remove it, or name another folder with --output"
         )
-    files = [(f"{folder.name}/{name}", data) for name, data in _handout_files(course, only)]
+    files = [(f"{folder.name}/{name}", contents) for name, contents in _handout_files(course, only)]
     save_together(folder.parent, files)
 
 
@@ -96,27 +96,28 @@ def _handout_files(course: Course, only: str | None) -> Iterator[tuple[str, byte
 
 def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, bytes]:
     imports = [f"import {module.stem}" for module in modules]
-    labs = lab_files()
-    copies = [f"project/{PARTS[part].notebook}" for part in assignment.project]
-    copies += [f"project/{starter}" for starter in STARTERS if assignment.project]
-    made = {}
+    lab_contents = lab_files()
+    copied_names = [f"project/{PARTS[part].notebook}" for part in assignment.project]
+    copied_names += [f"project/{starter}" for starter in STARTERS if assignment.project]
+    generated_notebooks = {}
     for exercise in (EXERCISES[number] for number in assignment.exercises):
-        if (original := f"exercises/{_notebook_name(exercise)}") in labs:
-            copies.append(original)
+        original = f"exercises/{_notebook_name(exercise)}"
+        if original in lab_contents:
+            copied_names.append(original)
         else:
             recorded_calls(exercise)  # reports a faulty criterion before the class meets it
-            made[_notebook_name(exercise)] = _exercise_cells(exercise, imports)
+            generated_notebooks[_notebook_name(exercise)] = _exercise_cells(exercise, imports)
     if assignment.questions or assignment.challenges:
-        made[HOMEWORK] = homework_cells(assignment, imports)
-    files = {name: notebook_bytes(_notebook(cells)) for name, cells in made.items()}
-    files |= {Path(name).name: labs[name] for name in copies}
-    if made:
+        generated_notebooks[HOMEWORK] = homework_cells(assignment, imports)
+    files = {name: notebook_bytes(_notebook(cells)) for name, cells in generated_notebooks.items()}
+    files |= {Path(name).name: lab_contents[name] for name in copied_names}
+    if generated_notebooks:
         files |= {module.name: module.read_bytes() for module in modules}
     for part, points in assignment.points.items():
         name = PARTS[part].notebook
         files[name] = _with_points(files[name], part, points)
     for name, contents in files.items():
-        if name.endswith(".ipynb") and name not in made:
+        if name.endswith(".ipynb") and name not in generated_notebooks:
             files[name] = _without_dead_links(contents, files)
     return files
 
@@ -124,8 +125,11 @@ def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, 
 def _with_points(notebook: bytes, part: str, points: dict[str, int]) -> bytes:
     """Pass the teacher's points to each call that grades this part."""
     call = f'grade_project(load_raft(FILE), "{part}"'
-    old, new = (_quoted(code)[1:-1] for code in (call, f"{call}, points={json.dumps(points)}"))
-    return notebook.decode().replace(old, new).encode()
+    call_with_points = f"{call}, points={json.dumps(points)}"
+    # In the notebook's JSON, the calls are escaped like strings, but have no quotes around them.
+    escaped_call = _quoted(call)[1:-1]
+    escaped_call_with_points = _quoted(call_with_points)[1:-1]
+    return notebook.decode().replace(escaped_call, escaped_call_with_points).encode()
 
 
 def _without_dead_links(notebook: bytes, names: Container[str]) -> bytes:
@@ -166,7 +170,7 @@ def _run_file(challenge: str) -> str:
 
 
 def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[dict[str, Any]]:
-    """The cells for the questions and challenges. imports: lines for the teacher's modules."""
+    """The cells for the questions and challenges. `imports` load the teacher's modules."""
     yield new_cell("markdown", HOMEWORK_START)
     yield new_cell("code", "\n".join([*imports, 'student = "your-id"']))
     if assignment.questions:
@@ -174,14 +178,14 @@ def homework_cells(assignment: Assignment, imports: Sequence[str]) -> Iterator[d
     for question in assignment.questions:
         call = f"predict(\n    {_quoted(question)},\n    student=student,\n)"
         yield new_cell("code", f"from widgets.course import predict\n\n{call}")
-    for place, name in enumerate(assignment.challenges, start=1):
-        # with one name for all, a cell could save the run of another challenge
-        lab = "lab" if place == 1 else f"lab_{place}"
-        call = f"{lab} = Challenge({_quoted(name)}, student=student).dock()"
+    for number, name in enumerate(assignment.challenges, start=1):
+        # Each challenge has its own variable, or a cell could save another challenge's run.
+        variable = "lab" if number == 1 else f"lab_{number}"
+        call = f"{variable} = Challenge({_quoted(name)}, student=student).dock()"
         yield new_cell("markdown", CHALLENGE.format(name=name))
         yield new_cell("code", f"from widgets.course import Challenge\n\n{call}")
         yield new_cell("markdown", "When the lab says that you have solved it, save the run:")
-        yield new_cell("code", f"{lab}.cluster.recording.save({_quoted(_run_file(name))})")
+        yield new_cell("code", f"{variable}.cluster.recording.save({_quoted(_run_file(name))})")
     files = _homework_files(assignment)
     yield new_cell("markdown", f"## Hand in\n\nFrom the folder of this notebook, hand in {files}.")
 
@@ -202,8 +206,8 @@ def _exercise_cells(exercise: Exercise, imports: Sequence[str]) -> Iterator[dict
     )
     yield new_cell("code", exercise.given.strip())
     yield new_cell("markdown", TRY_IT)
-    trial = TRY_IT_CODE.format(number=_quoted(exercise.number), rule=exercise.rule)
-    yield new_cell("code", "\n".join([*imports, trial]))
+    try_it_code = TRY_IT_CODE.format(number=_quoted(exercise.number), rule=exercise.rule)
+    yield new_cell("code", "\n".join([*imports, try_it_code]))
     yield new_cell("markdown", "## Grade it")
     lines = [*imports, "from raftcore.course import grade", ""]
     call = f"report = grade({exercise.rule}={exercise.rule})\nreport"
@@ -213,7 +217,7 @@ def _exercise_cells(exercise: Exercise, imports: Sequence[str]) -> Iterator[dict
 def _notebook(cells: Iterator[dict[str, Any]]) -> dict[str, Any]:
     kernel = {"display_name": "Python 3 (ipykernel)", "language": "python", "name": "python3"}
     return {
-        "cells": [cell | {"id": str(place)} for place, cell in enumerate(cells)],
+        "cells": [cell | {"id": str(position)} for position, cell in enumerate(cells)],
         "metadata": {"kernelspec": kernel, "language_info": {"name": "python"}},
         "nbformat": 4,
         "nbformat_minor": 5,

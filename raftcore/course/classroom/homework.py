@@ -30,65 +30,71 @@ def _grade(title: str, result: Result) -> Grade:
 
 
 def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outcome:
-    """The point for this student's answer. If there are several, any wrong one counts."""
-    saved = list[tuple[Path, SavedAnswer]]()
-    unread = list[str]()
+    """Grade this student's answer. If the files have several answers, all must be right."""
+    saved_answers = list[tuple[Path, SavedAnswer]]()
+    unreadable_files = list[str]()
     for file in (file for file in files if file.suffix == ".json"):
         try:
-            saved += [
+            saved_answers += [
                 (file, answer) for answer in load_answers(file) if answer.question == question
             ]
         except FileError:
-            unread.append(file.name)
-    asked = Prediction(question, student=student)
-    own = [
-        (_judge_answer(asked, answer), file)
-        for file, answer in saved
-        if (answer.scenario, answer.at_ms) == (asked.scenario, asked.at_ms)
+            unreadable_files.append(file.name)
+    prediction = Prediction(question, student=student)
+    grades_and_files = [
+        (_judge_answer(prediction, answer), file)
+        for file, answer in saved_answers
+        if (answer.scenario, answer.at_ms) == (prediction.scenario, prediction.at_ms)
     ]
-    if own:
-        grade, file = min(own, key=lambda judged: judged[0].points)
+    if grades_and_files:
+        grade, file = min(grades_and_files, key=lambda grade_and_file: grade_and_file[0].points)
         return Outcome(grade, counted=file.name)
-    why = (
-        f"The answer is for a different situation than the one for the id {student!r}."
-        if saved
-        else f"No {FILE_NAME} has an answer to this question."
+    if saved_answers:
+        why = f"The answer is for a different situation than the one for the id {student!r}."
+    else:
+        why = f"No {FILE_NAME} has an answer to this question."
+    typed_ids = sorted(
+        {short_repr(answer.student) for _, answer in saved_answers if answer.student}
     )
-    typed = sorted({short_repr(answer.student) for _, answer in saved if answer.student})
-    remarks = tuple(f"The answer is for a different situation, and names {name}." for name in typed)
-    return Outcome(answer_grade(question, 0, why + _unread(unread)), remarks=remarks)
+    remarks = tuple(
+        f"The answer is for a different situation, and names {name}." for name in typed_ids
+    )
+    return Outcome(
+        answer_grade(question, 0, why + _unreadable_note(unreadable_files)), remarks=remarks
+    )
 
 
-def _judge_answer(asked: Prediction, saved: SavedAnswer) -> Grade:
+def _judge_answer(prediction: Prediction, saved_answer: SavedAnswer) -> Grade:
     try:
-        asked.given = asked.answer.parse(saved.given)
+        prediction.given = prediction.answer.parse(saved_answer.given)
     except ConfigError as error:
-        return answer_grade(saved.question, 0, f"{error}.")
-    return answer_grade(saved.question, int(asked.is_right), asked.verdict)
+        return answer_grade(saved_answer.question, 0, f"{error}.")
+    return answer_grade(saved_answer.question, int(prediction.is_right), prediction.verdict)
 
 
 def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Outcome:
     """The points for this student's run. If there are several, the best one counts."""
-    # imports pandas, which the other kinds of work do not need
+    # This imports pandas, which the other kinds of task don't need.
     from raftcore.recording import Recording  # noqa: PLC0415
 
     seed = student_seed(student, challenge)
     attempts = list[Outcome]()
-    unread = list[str]()
+    unreadable_files = list[str]()
     for file in (file for file in files if file.suffix == ".parquet"):
         try:
             run = Recording.load(file)
         except FileError:
-            unread.append(file.name)
+            unreadable_files.append(file.name)
             continue
         if run.scenario.seed == seed:
-            judged = verify(run, challenge, seed)
-            text = f"{judged.text.rstrip('.')}. Actions used: {judged.actions}."
-            attempts.append(Outcome(challenge_grade(challenge, judged.points, text), file.name))
-    why = f"No saved run matches this challenge and the id {student!r}.{_unread(unread)}"
-    nothing = Outcome(challenge_grade(challenge, 0, why))
-    return max(attempts, key=lambda attempt: attempt.grade.points, default=nothing)
+            judgement = verify(run, challenge, seed)
+            text = f"{judgement.text.rstrip('.')}. Actions used: {judgement.actions}."
+            attempts.append(Outcome(challenge_grade(challenge, judgement.points, text), file.name))
+    why = f"No saved run matches this challenge and the id {student!r}."
+    why += _unreadable_note(unreadable_files)
+    no_attempt = Outcome(challenge_grade(challenge, 0, why))
+    return max(attempts, key=lambda attempt: attempt.grade.points, default=no_attempt)
 
 
-def _unread(names: list[str]) -> str:
+def _unreadable_note(names: list[str]) -> str:
     return f" Damaged, or of another kind: {', '.join(names)}." if names else ""

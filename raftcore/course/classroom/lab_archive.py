@@ -1,4 +1,4 @@
-"""The lab as students get it: without the teacher's documents and what would solve their work."""
+"""Packs the lab for students, without the teacher's documents or files that solve their work."""
 
 import posixpath
 from base64 import urlsafe_b64encode
@@ -10,26 +10,29 @@ from raftcore._support.lab_files import PARENTS, is_for_students, original, orig
 from raftcore.course.classroom.archives import zip_bytes
 
 ROOT = PARENTS["raftcore"]
-SOLVE_THE_PROJECT = ("raftcore/course/tutorial_raft.py", "labs/14_other_rafts.ipynb")
+PROJECT_SOLUTIONS = ("raftcore/course/tutorial_raft.py", "labs/14_other_rafts.ipynb")
 
-CONTENTS = {
+SUFFIXES_BY_FOLDER = {
     "raftcore": (".py", ".typed", ".go", ".json", ".jinja"),
     "widgets": (".py", ".typed", ".js", ".css", ".json"),
     "docs": (".md", ".json", ".png"),
 }
-"""Besides the labs. Other folders may have model solutions, or the teacher's own files."""
+"""The files that students get besides the labs.
 
-FOR_SETUP = ("pyproject.toml", "constraints.txt", "environment.yml", "Makefile", "LICENSE")
-FOR_PIP = ("METADATA", "WHEEL", "entry_points.txt", "licenses/LICENSE")
+Other folders may hold model solutions, or the teacher's own files.
+"""
 
-FROM_SOURCE = r"""On Linux and macOS, run `make lab` in the lab's folder.
+SETUP_FILES = ("pyproject.toml", "constraints.txt", "environment.yml", "Makefile", "LICENSE")
+WHEEL_METADATA = ("METADATA", "WHEEL", "entry_points.txt", "licenses/LICENSE")
+
+SOURCE_INSTRUCTIONS = r"""On Linux and macOS, run `make lab` in the lab's folder.
 On Windows, run these commands there, and next time only the last one:
 
     py -m venv .venv
     .venv\Scripts\python -m pip install --constraint constraints.txt .
     .venv\Scripts\raft-lab
 """
-FROM_WHEEL = r"""Run these commands in this folder, and next time only the last one.
+WHEEL_INSTRUCTIONS = r"""Run these commands in this folder, and next time only the last one.
 On Linux and macOS:
 
     python3 -m venv .venv
@@ -44,39 +47,39 @@ On Windows:
 """
 README = f"""# The Raft lab
 
-{FROM_SOURCE}
+{SOURCE_INSTRUCTIONS}
 If that fails, see [troubleshooting](docs/use/troubleshooting.md).
 """.encode()
 
 
 def lab_archive(*, for_project: bool) -> tuple[str, bytes]:
     """The name and contents of a ZIP file of the source, or a wheel if the lab came from one."""
-    files = _student_files(SOLVE_THE_PROJECT if for_project else ())
-    installed = next(ROOT.glob("raft_lab-*.dist-info"), None)
-    name, members = _as_wheel(files, installed) if installed else _as_source(files)
+    files = _student_files(PROJECT_SOLUTIONS if for_project else ())
+    dist_info = next(ROOT.glob("raft_lab-*.dist-info"), None)
+    name, members = _as_wheel(files, dist_info) if dist_info else _as_source(files)
     return name, zip_bytes(members.items())
 
 
 def how_to_start(archive: str) -> str:
     """Instructions, in Markdown, for a student who has the archive with this name."""
     if archive.endswith(".whl"):
-        return FROM_WHEEL.format(wheel=archive)
-    return f"Unpack `{archive}`. {FROM_SOURCE}"
+        return WHEEL_INSTRUCTIONS.format(wheel=archive)
+    return f"Unpack `{archive}`. {SOURCE_INSTRUCTIONS}"
 
 
-def _student_files(left_out: tuple[str, ...]) -> dict[str, bytes]:
+def _student_files(excluded_names: tuple[str, ...]) -> dict[str, bytes]:
     """The contents of the files that students get, by path relative to ROOT."""
-    found = originals() + [
-        path.relative_to(PARENTS[top]).as_posix()
-        for top, suffixes in CONTENTS.items()
-        for path in original(top).rglob("*")
-        if path.suffix in suffixes
-        if top == "docs" or not path.is_relative_to(original("docs"))  # it is, in a wheel
-    ]
+    candidates = list(originals())
+    for folder, suffixes in SUFFIXES_BY_FOLDER.items():
+        for path in original(folder).rglob("*"):
+            # A wheel nests the documents under raftcore, so skip these duplicates.
+            is_duplicate = folder != "docs" and path.is_relative_to(original("docs"))
+            if path.suffix in suffixes and not is_duplicate:
+                candidates.append(path.relative_to(PARENTS[folder]).as_posix())
     names = {
         name
-        for name in found
-        if is_for_students(name) and name not in left_out and not is_hidden(Path(name))
+        for name in candidates
+        if is_for_students(name) and name not in excluded_names and not is_hidden(Path(name))
     }
     return {
         original(name).relative_to(ROOT).as_posix(): _without_dead_links(name, names)
@@ -85,24 +88,27 @@ def _student_files(left_out: tuple[str, ...]) -> dict[str, bytes]:
 
 
 def _without_dead_links(name: str, names: set[str]) -> bytes:
-    def kept(link: str) -> str | None:
+    def link_if_included(link: str) -> str | None:
         return link if posixpath.normpath(f"{name}/../{link}") in names else None
 
     contents = original(name).read_bytes()
     has_links = name.endswith((".ipynb", ".md"))
-    return rewrite_links(contents.decode(), kept).encode() if has_links else contents
+    return rewrite_links(contents.decode(), link_if_included).encode() if has_links else contents
 
 
 def _as_source(files: dict[str, bytes]) -> tuple[str, dict[str, bytes]]:
-    setup = {name: (ROOT / name).read_bytes() for name in FOR_SETUP} | {"README.md": README}
-    return "raft-lab.zip", {f"raft-lab/{name}": data for name, data in (files | setup).items()}
+    setup = {name: (ROOT / name).read_bytes() for name in SETUP_FILES} | {"README.md": README}
+    members = {f"raft-lab/{name}": contents for name, contents in (files | setup).items()}
+    return "raft-lab.zip", members
 
 
-def _as_wheel(files: dict[str, bytes], info: Path) -> tuple[str, dict[str, bytes]]:
-    files = files | {f"{info.name}/{name}": (info / name).read_bytes() for name in FOR_PIP}
-    record = f"{info.name}/RECORD"
+def _as_wheel(files: dict[str, bytes], dist_info: Path) -> tuple[str, dict[str, bytes]]:
+    files = files | {
+        f"{dist_info.name}/{name}": (dist_info / name).read_bytes() for name in WHEEL_METADATA
+    }
+    record = f"{dist_info.name}/RECORD"
     rows = [f"{record},,\n"]
-    for name, data in files.items():
-        digest = urlsafe_b64encode(sha256(data).digest()).decode().rstrip("=")
-        rows.append(f"{name},sha256={digest},{len(data)}\n")
-    return f"{info.stem}-py3-none-any.whl", files | {record: "".join(rows).encode()}
+    for name, contents in files.items():
+        digest = urlsafe_b64encode(sha256(contents).digest()).decode().rstrip("=")
+        rows.append(f"{name},sha256={digest},{len(contents)}\n")
+    return f"{dist_info.stem}-py3-none-any.whl", files | {record: "".join(rows).encode()}

@@ -1,4 +1,4 @@
-"""The folder with the results. Each command rewrites everything except the cache."""
+"""Writes the folder of results. Each grading rewrites everything in it except the cache."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -21,7 +21,7 @@ UPLOAD = "upload.csv"
 TEACHER_PAGE = "grades.html"
 
 MAX_STEM = 60
-"""A file's name may have 255 bytes, and a character takes up to four."""
+"""The maximum length of a source's name: a file name has 255 bytes, and a character up to four."""
 
 
 def make_cache(folder: Path) -> Path:
@@ -54,29 +54,31 @@ def _result_files(book: Gradebook) -> Iterator[tuple[str, bytes]]:
 
 
 def _feedback_pages(book: Gradebook, assignment: Assignment) -> Iterator[tuple[str, bytes]]:
-    """A page for each submission, named so that the platform finds its sender."""
-    only = replace(book, course=book.course.only(assignment.name))
+    """A page for each submission, with a name by which the platform recognises its sender."""
+    assignment_book = replace(book, course=book.course.only(assignment.name))
     students = {student.id: student for student in book.course.students}
     for name, author in book.collected[assignment.name].feedback.items():
-        page = student_page(only, students.get(author, Student(author)), is_one_file=True)
+        page = student_page(
+            assignment_book, students.get(author, Student(author)), is_one_file=True
+        )
         yield name, page.encode()
 
 
 def _student_files(book: Gradebook, student: Student) -> Iterator[tuple[str, bytes]]:
-    own = f"{FEEDBACK}/{student.id}"
-    yield f"{own}/index.html", student_page(book, student).encode()
+    student_folder = f"{FEEDBACK}/{student.id}"
+    yield f"{student_folder}/index.html", student_page(book, student).encode()
     for assignment, task, mark in book.marks_of(student):
         if not isinstance(mark, Outcome):
             continue
         if mark.replay:
-            yield f"{own}/{replay_name(assignment, task)}", mark.replay
+            yield f"{student_folder}/{replay_name(assignment, task)}", mark.replay
         stems = set[str]()
         for number, (name, text) in enumerate(mark.sources.items()):
             # JPlag and MOSS compare one language at a time, and choose files by their extension
-            language, ending = ("go", ".go") if name.endswith(".go") else ("python", ".py")
-            place = f"{SOURCES}/{assignment.name}/{slug(task.title)}/{language}"
-            stem = printable(name).replace("/", ".").removesuffix(ending)[-MAX_STEM:]
+            language, suffix = ("go", ".go") if name.endswith(".go") else ("python", ".py")
+            source_folder = f"{SOURCES}/{assignment.name}/{slug(task.title)}/{language}"
+            stem = printable(name).replace("/", ".").removesuffix(suffix)[-MAX_STEM:]
             while stem in stems:
                 stem += f"-{number}"
             stems.add(stem)
-            yield f"{place}/{assignment.author(student)}/{stem}{ending}", text.encode()
+            yield f"{source_folder}/{assignment.author(student)}/{stem}{suffix}", text.encode()

@@ -29,32 +29,37 @@ Files: TypeAlias = dict[str, Path]
 """The files of a student, by the paths that they had on the student's computer."""
 
 CACHE = ".graded"
-"""A folder that contains this one holds results, and may be among the submissions."""
+"""The cache's folder. It marks a folder of results, which is skipped among the submissions."""
 
 NOT_BY_STUDENTS = {"site-packages", "raftcore", "widgets", "tests", "__pycache__"}
 """Folders of installed packages and of this project. Some students submit everything."""
 
 WORK_SUFFIXES = (".ipynb", ".py", ".go", ".json", ".parquet")
-"""Other files beside the submissions, such as a platform's index.html, belong to no student."""
+"""The file types of students' work. Others, such as a platform's index.html, are not graded."""
 
-ENDING = re.compile(rf"({'|'.join(map(re.escape, WORK_SUFFIXES))})(\.txt|\.json)?\Z", re.IGNORECASE)
-"""Also matches "RAFT.PY", and "raft.py.txt" or "01.ipynb.json" from an editor or a browser."""
+WORK_ENDING = re.compile(
+    rf"({'|'.join(map(re.escape, WORK_SUFFIXES))})(\.txt|\.json)?\Z", re.IGNORECASE
+)
+"""Matches the suffix of work, even if it is misspelt: "RAFT.PY", "raft.py.txt", "01.ipynb.json"."""
 
 MOODLE = re.compile(r"(?P<label>(?P<name>.+?)_\d+)_assignsubmission_[a-z]+_?(?P<file>.*)")
-"""As "Ada Lovelace_4711_assignsubmission_file_". The number differs between assignments."""
+"""Moodle's names, such as "Ada Lovelace_4711_assignsubmission_file_".
+
+The number differs between assignments.
+"""
 
 CANVAS = re.compile(
     r"(?P<name>.+?)(?P<late>_LATE|_late)?_(?P<user>\d+)_(?P<upload>\d+)_(?P<file>.+)"
 )
-"""As "lovelaceada_4711_815_raft-1.py", with the user's id first."""
+"""Canvas's names, such as "lovelaceada_4711_815_raft-1.py". The first number is the user's id."""
 
-REPEATED = re.compile(r"-([1-9]\d?|[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12})(?=(\.\w+)*\Z)")
+REUPLOAD_SUFFIX = re.compile(r"-([1-9]\d?|[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12})(?=(\.\w+)*\Z)")
 """What Canvas adds to the name of a file that is uploaded again: a number, and later a UUID."""
 
 NOT_AN_ID = re.compile(rf"{SUBMISSION.pattern}|.*\d{{4}}-\d\d-\d\d.*")
-"""Gradescope's folder without its metadata, or a name with a date, as other platforms write."""
+"""Names that can't be ids: a Gradescope folder without its metadata, or a name with a date."""
 
-LAYOUTS = (
+LAYOUT_ADVICE = (
     "use an unchanged download from Canvas, Moodle or Gradescope, or a folder that directly "
     "contains one folder or file per student, named after the id"
 )
@@ -124,41 +129,47 @@ def collect(
 
     Raises ConfigError if the layout is not understood, and OSError.
     """
-    senders, others = _find_senders(folders)
+    senders, other_files = _find_senders(folders)
     collector = _Collector(senders, students, assignment)
-    found = collector.found
-    found.notes += [f"{name} is not a readable submission." for name in others]
+    collection = collector.collection
+    collection.notes += [f"{name} is not a readable submission." for name in other_files]
     labels_by_author = collector.match_senders()
     for author, labels in labels_by_author.items():
         collector.add_submission(author, labels, scratch)
-    found.notes += _joint_work(labels_by_author, senders)
-    found.undecided -= found.submissions.keys()
+    collection.notes += _joint_work(labels_by_author, senders)
+    collection.undecided -= collection.submissions.keys()
 
     authors = dict.fromkeys(map(assignment.author, students))
-    if not found.submissions and not found.undecided:
-        unknown = [*senders, *others]
-        if unknown:
+    if not collection.submissions and not collection.undecided:
+        unknown_names = [*senders, *other_files]
+        if unknown_names:
             raise ConfigError(
-                f"nothing for {assignment.name}, such as {unknown[0]!r}, belongs to a student in "
-                f"the roster; {LAYOUTS}"
+                f"nothing for {assignment.name}, such as {unknown_names[0]!r}, belongs to a "
+                f"student in the roster; {LAYOUT_ADVICE}"
             )
-        found.undecided.update(authors)
-        found.notes.append(f"No student's work was found. Is {assignment.name}.zip the download?")
+        collection.undecided.update(authors)
+        collection.notes.append(
+            f"No student's work was found. Is {assignment.name}.zip the download?"
+        )
 
-    present = found.submissions.keys() | found.undecided
-    missing = [assignment.named(author, students) for author in authors if author not in present]
-    if missing:
-        found.notes.append(f"Nothing was handed in by {', '.join(missing)}.")
-    return found
+    authors_with_work = collection.submissions.keys() | collection.undecided
+    missing_authors = [
+        assignment.display_name(author, students)
+        for author in authors
+        if author not in authors_with_work
+    ]
+    if missing_authors:
+        collection.notes.append(f"Nothing was handed in by {', '.join(missing_authors)}.")
+    return collection
 
 
 class _Collector:
-    """The steps of `collect`, which add their results and notes to `found`."""
+    """The steps of `collect`, which add their results and notes to `collection`."""
 
     def __init__(
         self, senders: Senders, students: Sequence[Student], assignment: Assignment
     ) -> None:
-        self.found = Collected()
+        self.collection = Collected()
         self._senders = senders
         self._students = students
         self._student_ids = {student.id for student in students}
@@ -172,15 +183,15 @@ class _Collector:
             sender = uploads[0]
             authors = _possible_authors(sender, self._students, self._assignment)
             if not authors:
-                self.found.notes.append(f"{label} is not in the roster, and was not graded.")
+                self.collection.notes.append(f"{label} is not in the roster, and was not graded.")
                 continue
             is_student = authors[0] in self._student_ids
             may_be_namesake = is_student and has_platform_ids and self._has_unknown_id(sender)
             if len(authors) == 1 and not may_be_namesake:
                 labels_by_author[authors[0]].append(label)
             else:
-                self.found.undecided.update(authors)
-                self.found.notes.append(
+                self.collection.undecided.update(authors)
+                self.collection.notes.append(
                     f"{label} could be {' or '.join(authors)}. Copy these files into a "
                     "folder named after the right id."
                 )
@@ -199,34 +210,34 @@ class _Collector:
 
     def add_submission(self, author: str, labels: list[str], scratch: Path) -> None:
         """Give the author the files of these senders, unless they have sent different ones."""
-        found = self.found
+        collection = self.collection
         senders = self._senders
         latest_uploads = [senders[label][-1] for label in labels]
         feedback_names = [upload.feedback for upload in latest_uploads if upload.feedback]
         if len(feedback_names) > 1 and author in self._student_ids:
             feedback_names = []  # the student's code and points must not reach somebody else
-            found.notes.append(f"Several senders match {author}. Send {author}.html yourself.")
+            collection.notes.append(f"Several senders match {author}. Send {author}.html yourself.")
 
-        # what the teacher has put under the exact id replaces what the platform has
-        chosen = [author] if author in labels else labels
+        # Files that the teacher has put under the exact id override the platform's download.
+        counted_labels = [author] if author in labels else labels
         # Moodle repeats a group's submission for each member
-        submission, *copies = [read_uploads(senders[label], scratch) for label in chosen]
+        submission, *copies = [read_uploads(senders[label], scratch) for label in counted_labels]
         if not all(_is_same(submission, copy) for copy in copies):
-            found.undecided.add(author)
-            found.notes.append(
+            collection.undecided.add(author)
+            collection.notes.append(
                 f"{' and '.join(labels)} match {author}, and differ. Copy the right files into a "
                 f"folder named {author}."
             )
             return
 
         submission.is_late = any(upload.is_late for label in labels for upload in senders[label])
-        found.submissions[author] = submission
-        found.feedback |= dict.fromkeys(feedback_names or [f"{author}.html"], author)
+        collection.submissions[author] = submission
+        collection.feedback |= dict.fromkeys(feedback_names or [f"{author}.html"], author)
         notes = submission.unread + submission.replaced
         if submission.is_late:
             notes.append("It was handed in late.")
-        named = self._assignment.named(author, self._students)
-        found.notes += [f"{named}: {note}" for note in notes]
+        author_name = self._assignment.display_name(author, self._students)
+        collection.notes += [f"{author_name}: {note}" for note in notes]
 
 
 def _joint_work(labels_by_author: dict[str, list[str]], senders: Senders) -> list[str]:
@@ -240,65 +251,70 @@ def _joint_work(labels_by_author: dict[str, list[str]], senders: Senders) -> lis
     ]
 
 
-def check_layout(found: Collected, assignment: Assignment) -> None:
+def check_layout(collection: Collected, assignment: Assignment) -> None:
     """Without a roster, raise ConfigError if no submission looks like a single student's."""
-    works = found.submissions
-    if works and all(
-        NOT_AN_ID.fullmatch(name) or _is_whole_class(work.files, assignment)
-        for name, work in works.items()
+    submissions = collection.submissions
+    if submissions and all(
+        NOT_AN_ID.fullmatch(name) or _is_whole_class(submission.files, assignment)
+        for name, submission in submissions.items()
     ):
         raise ConfigError(
-            f"{min(works)!r} does not look like one student; {LAYOUTS}. If it is one, grade with "
-            "--course and a roster"
+            f"{min(submissions)!r} does not look like one student; {LAYOUT_ADVICE}. If it is one, "
+            "grade with --course and a roster"
         )
 
 
 def _is_whole_class(files: Files, assignment: Assignment) -> bool:
     """Whether the files look like a whole class's submissions rather than one student's."""
     parts = {part for name in files for part in name.split("/")}
-    if any(form.fullmatch(part) for form in (MOODLE, CANVAS, SUBMISSION) for part in parts):
+    if any(pattern.fullmatch(part) for pattern in (MOODLE, CANVAS, SUBMISSION) for part in parts):
         return True
     # one student has at most one archive, and one file of each type with a solution
-    rules = "|".join(f"def {EXERCISES[number].rule}" for number in assignment.exercises).encode()
-    defines = dict.fromkeys((".py", ".ipynb"), re.compile(rules)) if rules else DEFINES_RAFT
-    answers = Counter(
+    definitions = [f"def {EXERCISES[number].rule}" for number in assignment.exercises]
+    if definitions:
+        defines_rule = re.compile("|".join(definitions).encode())
+        solution_patterns = {".py": defines_rule, ".ipynb": defines_rule}
+    else:
+        solution_patterns = DEFINES_RAFT
+    solution_counts = Counter(
         file.suffix
         for file in files.values()
-        if file.suffix in defines and defines[file.suffix].search(file.read_bytes())
+        if file.suffix in solution_patterns
+        and solution_patterns[file.suffix].search(file.read_bytes())
     )
-    archives = sum(part.endswith(ARCHIVES) for part in parts)
-    return archives > 1 or any(count > 1 for count in answers.values())
+    archive_count = sum(part.endswith(ARCHIVES) for part in parts)
+    return archive_count > 1 or any(count > 1 for count in solution_counts.values())
 
 
-def _is_same(one: Submission, other: Submission) -> bool:
-    if one.files.keys() != other.files.keys() or one.unread != other.unread:
+def _is_same(first: Submission, second: Submission) -> bool:
+    if first.files.keys() != second.files.keys() or first.unread != second.unread:
         return False
     return all(
-        filecmp.cmp(file, other.files[name], shallow=False) for name, file in one.files.items()
+        filecmp.cmp(file, second.files[name], shallow=False) for name, file in first.files.items()
     )
 
 
 def _possible_authors(
     sender: Upload, students: Sequence[Student], assignment: Assignment
 ) -> list[str]:
-    """The students or groups that a sender may be."""
-    by_id = set[str]()
-    by_name = set[str]()
+    """The students or groups that match this sender by id or by name."""
+    id_matches = set[str]()
+    name_matches = set[str]()
     for student in students:
         author = assignment.author(student)
         if sender.label in (student.id, author):
             return [author]
-        is_named = _folded(sender.label) in map(_folded, (student.id, author))
-        if is_named or _has_id(sender, student):
-            by_id.add(author)
+        is_labelled_with_id = _folded(sender.label) in map(_folded, (student.id, author))
+        if is_labelled_with_id or _has_id(sender, student):
+            id_matches.add(author)
         names = _spellings(student.name)
         if author != student.id:  # a platform writes the group's name, or "Group-Student"
             names |= {_letters(author) + name for name in (*names, "")}
         if _letters(sender.name) in names:
-            by_name.add(author)
-    # a number at Canvas may be another student's id by chance
-    by_both = by_id & by_name
-    return sorted(by_both or (by_id | by_name))
+            name_matches.add(author)
+    # A Canvas number may be another student's id by chance, so prefer a match of both.
+    double_matches = id_matches & name_matches
+    return sorted(double_matches or (id_matches | name_matches))
 
 
 def _has_id(sender: Upload, student: Student) -> bool:
@@ -308,7 +324,7 @@ def _has_id(sender: Upload, student: Student) -> bool:
 
 
 def _spellings(name: str) -> set[str]:
-    """The name's letters, beginning with any of its words: Canvas has the last name first.
+    """The name's letters in each rotation of its words, since Canvas puts the last name first.
 
     >>> sorted(_spellings("Zoë O'Neil"))
     ['oneilzoe', 'zoeoneil']
@@ -330,7 +346,7 @@ def _folded(text: str) -> str:
 def _find_senders(folders: Sequence[Path]) -> tuple[Senders, list[str]]:
     """The uploads in these folders by sender, and the names of all other files."""
     senders = defaultdict[str, list[Upload]](list)
-    others = list[str]()
+    other_files = list[str]()
     uploads = (upload for folder in folders for upload in _uploads_in(folder))
     for upload in sorted(uploads, key=lambda upload: upload.canvas_number):
         path = upload.path
@@ -340,8 +356,8 @@ def _find_senders(folders: Sequence[Path]) -> tuple[Senders, list[str]]:
         if is_work and not path.is_symlink():
             senders[upload.label].append(upload)
         else:
-            others.append(_as_utf8(path.name))
-    return senders, others
+            other_files.append(_as_utf8(path.name))
+    return senders, other_files
 
 
 def _uploads_in(folder: Path) -> Iterator[Upload]:
@@ -351,12 +367,13 @@ def _uploads_in(folder: Path) -> Iterator[Upload]:
         if EXPORT.fullmatch(path.name):
             yield from _uploads_in(path)
         elif submitters.get(path.name):
-            for one in submitters[path.name]:
+            for submitter in submitters[path.name]:
                 # without a roster, the label becomes the name of a folder
-                sender = re.sub(r"[^\w@.+-]", "_", one.email or one.sid or one.name)[:50]
+                identity = submitter.email or submitter.sid or submitter.name
+                sender = re.sub(r"[^\w@.+-]", "_", identity)[:50]
                 label = sender + path.name.removeprefix("submission")
-                ids = tuple(_folded(key) for key in (one.sid, one.email) if key)
-                yield Upload(path, label, path.name, name=one.name, ids=ids)
+                ids = tuple(_folded(key) for key in (submitter.sid, submitter.email) if key)
+                yield Upload(path, label, path.name, name=submitter.name, ids=ids)
         elif path.name != METADATA:
             yield upload_at(path)
 
@@ -381,7 +398,7 @@ def upload_at(path: Path) -> Upload:
         return Upload(
             path,
             label,
-            file=REPEATED.sub("", parts["file"]).lstrip(".") or name,
+            file=REUPLOAD_SUFFIX.sub("", parts["file"]).lstrip(".") or name,
             feedback=f"{label}_{parts['upload']}_feedback.html",
             name=parts["name"],
             ids=(parts["user"],),
@@ -393,54 +410,62 @@ def upload_at(path: Path) -> Upload:
 
 def read_uploads(uploads: Sequence[Upload], scratch: Path) -> Submission:
     """The files of one sender, with the archives among them unpacked into scratch."""
-    work = Submission()
-    latest = {upload.file: upload for upload in uploads}
+    submission = Submission()
+    latest_uploads = {upload.file: upload for upload in uploads}
     for upload in uploads:
         name = _as_utf8(upload.path.name)
-        if upload.canvas_number < latest[upload.file].canvas_number:
-            work.replaced.append(f"{name} does not count, since it was uploaded again.")
+        if upload.canvas_number < latest_uploads[upload.file].canvas_number:
+            submission.replaced.append(f"{name} does not count, since it was uploaded again.")
             continue
         files = files_in(upload.path) if upload.path.is_dir() else {upload.file: upload.path}
-        for place, file in files.items():
-            work.files[f"{name}/{place}" if place in work.files else place] = file
-    _unpack_archives(work, Unpacker(scratch))
-    _note_ignored_files(work)
-    return work
+        for relative_name, file in files.items():
+            is_name_taken = relative_name in submission.files
+            unique_name = f"{name}/{relative_name}" if is_name_taken else relative_name
+            submission.files[unique_name] = file
+    _unpack_archives(submission, Unpacker(scratch))
+    _note_ignored_files(submission)
+    return submission
 
 
-def _unpack_archives(work: Submission, unpacker: Unpacker) -> None:
+def _unpack_archives(submission: Submission, unpacker: Unpacker) -> None:
     """Replace each archive among the files by its contents."""
-    archives = [name for name in work.files if name.lower().endswith(ARCHIVES)]
+    archives = [name for name in submission.files if name.lower().endswith(ARCHIVES)]
     for name in archives:
+        archive = submission.files.pop(name)
         try:
-            inside = files_in(unpacker.unpack(work.files.pop(name)))
+            unpacked_files = files_in(unpacker.unpack(archive))
         except UnreadableArchive as error:
-            work.unread.append(f"{name} can't be unpacked: {error}.")
+            submission.unread.append(f"{name} can't be unpacked: {error}.")
         else:
-            work.files |= {f"{name}/{place}": file for place, file in inside.items()}
+            submission.files |= {
+                f"{name}/{relative_name}": file for relative_name, file in unpacked_files.items()
+            }
 
 
-def _note_ignored_files(work: Submission) -> None:
-    for name in work.files:
-        ending = ENDING.search(name)
+def _note_ignored_files(submission: Submission) -> None:
+    for name in submission.files:
+        ending = WORK_ENDING.search(name)
         if name.lower().endswith(ARCHIVES):
-            work.unread.append(f"{name} is an archive in an archive, and was not unpacked.")
+            submission.unread.append(f"{name} is an archive in an archive, and was not unpacked.")
         elif ending and ending[0] not in WORK_SUFFIXES:
-            work.unread.append(f"{name} counts only if its name ends with {ending[1].lower()}.")
+            submission.unread.append(
+                f"{name} counts only if its name ends with {ending[1].lower()}."
+            )
 
 
-def files_in(work: Path) -> Files:
+def files_in(folder: Path) -> Files:
     """The files in one student's folder, however deep.
 
-    Leaves out hidden files, installed packages, this project's, and links, which could lead to a
-    file of somebody else.
+    Leaves out hidden files, installed packages, and copies of this project. Also leaves out links,
+    which could lead to somebody else's file.
     """
     files: Files = {}
-    for file in sorted(work.rglob("*")):
-        relative = file.relative_to(work)
-        is_by_student = not is_hidden(relative) and NOT_BY_STUDENTS.isdisjoint(relative.parts)
+    for file in sorted(folder.rglob("*")):
+        relative_path = file.relative_to(folder)
+        is_in_foreign_folder = not NOT_BY_STUDENTS.isdisjoint(relative_path.parts)
+        is_by_student = not is_hidden(relative_path) and not is_in_foreign_folder
         if is_by_student and file.is_file() and not file.is_symlink():
-            files[_as_utf8(relative.as_posix())] = file
+            files[_as_utf8(relative_path.as_posix())] = file
     return files
 
 

@@ -9,12 +9,12 @@ from raftcore.vocabulary.errors import ConfigError
 
 Row: TypeAlias = dict[str, str]
 
-IDS = ("id", "email address", "email", "id number", "username", "sid")
+ID_COLUMNS = ("id", "email address", "email", "id number", "username", "sid")
 """The first of these columns that the file has is the id."""
 
-ALL_IDS = (*IDS, "sis user id", "sis login id")
+ALL_ID_COLUMNS = (*ID_COLUMNS, "sis user id", "sis login id")
 
-NAMES = (
+NAME_COLUMNS = (
     "student",
     "full name",
     "name",
@@ -24,9 +24,9 @@ NAMES = (
     "lastname",
     "surname",
 )
-GROUPS = ("group", "groups")
+GROUP_COLUMNS = ("group", "groups")
 
-FOR_UPLOAD = (*ALL_IDS, *NAMES, "integration id", "section")
+UPLOAD_COLUMNS = (*ALL_ID_COLUMNS, *NAME_COLUMNS, "integration id", "section")
 """The columns by which a platform recognises its students."""
 
 NOT_STUDENTS = ("Points Possible", "Student, Test", "Test Student")
@@ -37,13 +37,14 @@ def read_roster(path: Path) -> list[tuple[str, Row]]:
     """Each student's id and row. Raises ConfigError and OSError."""
     try:
         text = path.read_text(encoding="utf-8-sig")
-        delimiter = max(",;\t", key=text.partition("\n")[0].count)
+        header = text.partition("\n")[0]
+        delimiter = max(",;\t", key=header.count)
         table = csv.DictReader(StringIO(text), delimiter=delimiter, restval="")
         columns = {name.strip().casefold(): name for name in table.fieldnames or ()}
         rows = [{name: row[name].strip() for name in columns.values()} for row in table]
     except (UnicodeError, csv.Error) as error:
         raise ConfigError(f"{path.name} can't be read ({error}); save it as CSV in UTF-8") from None
-    id_column = next((columns[name] for name in IDS if name in columns), None)
+    id_column = next((columns[name] for name in ID_COLUMNS if name in columns), None)
     if id_column is None:
         raise ConfigError(
             f"{path.name} has no column with ids; name one 'ID' or 'Email address', and the one "
@@ -51,23 +52,24 @@ def read_roster(path: Path) -> list[tuple[str, Row]]:
         )
     students = []
     for row in rows:
-        name = cells(row, NAMES)
-        student = row[id_column]
-        is_blank = not name and not student
+        name = cell_text(row, NAME_COLUMNS)
+        student_id = row[id_column]
+        is_blank = not name and not student_id
         if is_blank or name in NOT_STUDENTS:
             continue
-        if not student:
+        if not student_id:
             raise ConfigError(f"{name} has no {id_column!r} in {path.name}; fill it in")
-        students.append((student, row))
+        students.append((student_id, row))
     return students
 
 
-def other_ids(student: str, row: Row) -> tuple[str, ...]:
+def other_ids(student_id: str, row: Row) -> tuple[str, ...]:
     """The ids and email addresses in the row, except the one that is the student's id."""
-    return tuple(key for name in ALL_IDS if (key := cells(row, (name,))) not in ("", student))
+    ids = (cell_text(row, (column,)) for column in ALL_ID_COLUMNS)
+    return tuple(other_id for other_id in ids if other_id not in ("", student_id))
 
 
-def cells(row: Row, columns: tuple[str, ...]) -> str:
-    """What the row has in these columns, joined by spaces."""
-    folded = {name.strip().casefold(): cell for name, cell in row.items()}
-    return " ".join(folded[name] for name in columns if folded.get(name))
+def cell_text(row: Row, columns: tuple[str, ...]) -> str:
+    """The row's cells in these columns, joined by spaces. Column names are given in lower case."""
+    cells_by_column = {name.strip().casefold(): cell for name, cell in row.items()}
+    return " ".join(cells_by_column[name] for name in columns if cells_by_column.get(name))

@@ -17,7 +17,7 @@ from raftcore.course.submissions.sandbox import Sandbox
 
 
 class Settings(Struct, frozen=True):
-    """The settings shared by the whole class. modules: the teacher's own."""
+    """The settings for grading a whole class. `modules` are the teacher's own Python files."""
 
     seed: int
     modules: tuple[Path, ...]
@@ -35,13 +35,13 @@ class ExerciseTask(Struct, frozen=True):
     def no_points(self, why: str) -> Grade:
         return no_points(EXERCISES[self.name], why)
 
-    def grade(self, _student: str, files: tuple[Path, ...], how: Settings) -> Outcome:
+    def grade(self, _student: str, files: tuple[Path, ...], settings: Settings) -> Outcome:
         exercise = EXERCISES[self.name]
-        return grade_exercise(files, exercise, how.sandbox, replay=how.replays)
+        return grade_exercise(files, exercise, settings.sandbox, replay=settings.replays)
 
 
 class PartTask(Struct, frozen=True):
-    """A part of the project. points: those that the teacher has changed, by criterion."""
+    """A part of the project. `points` lists the criteria whose points the teacher has changed."""
 
     name: str
     points: tuple[tuple[str, int], ...] = ()
@@ -53,9 +53,14 @@ class PartTask(Struct, frozen=True):
     def no_points(self, why: str) -> Grade:
         return project.no_points(self.name, why, dict(self.points))
 
-    def grade(self, _student: str, files: tuple[Path, ...], how: Settings) -> Outcome:
+    def grade(self, _student: str, files: tuple[Path, ...], settings: Settings) -> Outcome:
         return grade_project_part(
-            files, self.name, how.seed, how.sandbox, replay=how.replays, points=dict(self.points)
+            files,
+            self.name,
+            settings.seed,
+            settings.sandbox,
+            replay=settings.replays,
+            points=dict(self.points),
         )
 
 
@@ -69,7 +74,7 @@ class QuestionTask(Struct, frozen=True):
     def no_points(self, why: str) -> Grade:
         return homework.answer_grade(self.name, 0, why)
 
-    def grade(self, student: str, files: tuple[Path, ...], _how: Settings) -> Outcome:
+    def grade(self, student: str, files: tuple[Path, ...], _settings: Settings) -> Outcome:
         return homework.grade_question(files, self.name, student)
 
 
@@ -83,7 +88,7 @@ class ChallengeTask(Struct, frozen=True):
     def no_points(self, why: str) -> Grade:
         return homework.challenge_grade(self.name, 0, why)
 
-    def grade(self, student: str, files: tuple[Path, ...], _how: Settings) -> Outcome:
+    def grade(self, student: str, files: tuple[Path, ...], _settings: Settings) -> Outcome:
         return homework.grade_challenge(files, self.name, student)
 
 

@@ -9,7 +9,7 @@ from helpers.sandboxes import real_sandbox
 
 from raftcore._support.spreadsheet import rows_as_csv
 from raftcore.cli.main import main
-from raftcore.course.classroom.class_grading import GradingJob, _work
+from raftcore.course.classroom.class_grading import GradingJob, _grade_and_cache
 from raftcore.course.classroom.tasks import ExerciseTask, Settings
 from raftcore.course.submissions.resemblance import remarks
 from raftcore.course.submissions.sandbox import Sandbox
@@ -50,7 +50,7 @@ def test_no_long_message_leaves_a_worker(text, tmp_path):
     (tmp_path / "a.py").write_text(text)
     job = GradingJob("rules", "ada", ExerciseTask("01"), {"a.py": tmp_path / "a.py"})
     settings = Settings(0, (), Sandbox(None), replays=False)
-    grade = _work(job, settings, tmp_path / "cache.json", str(tmp_path)).grade
+    grade = _grade_and_cache(job, settings, tmp_path / "cache.json", str(tmp_path)).grade
     assert max(map(len, [grade.first_difference, *(row.text for row in grade.criteria)])) < 5_000
 
 

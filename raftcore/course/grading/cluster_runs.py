@@ -34,15 +34,17 @@ EXPECTED_SITUATIONS: tuple[str, ...] = (
     "entry of an earlier term committed",
     "truncation",
 )
-"""Situations that this many clusters with Raft's own rules always reach."""
+"""Situations that the runs always reach with Raft's own rules."""
 
 
 class ClusterRuns(Struct, frozen=True):
     """The result of all runs.
 
-    failed: the seed and the failure of the first run that failed. mistake: what went wrong, in a
-    sentence; "" if nothing did.
-    not_reached: expected situations that no run reached. count: of the runs, if none failed.
+    Attributes:
+        failed: The seed and the failure of the first run that failed.
+        mistake: What went wrong, in a sentence; "" if nothing did.
+        not_reached: The expected situations that no run reached.
+        count: The number of runs, if none failed.
     """
 
     failed: tuple[int, Failure] | None = None
@@ -58,15 +60,15 @@ class ClusterRuns(Struct, frozen=True):
 
 def run_clusters(exercise: Exercise, solution: Solution) -> ClusterRuns:
     """Run clusters with fixed seeds, up to the first failure."""
-    least, most = RANDOM_RUNS
+    min_runs, max_runs = RANDOM_RUNS
     count = 0
-    missing = EXPECTED_SITUATIONS
+    missing_situations = EXPECTED_SITUATIONS
     if exercise.config.pre_vote:  # it makes split votes rare
-        missing = tuple(name for name in missing if name != "split vote")
-    while count < (most if missing else least):
+        missing_situations = tuple(name for name in missing_situations if name != "split vote")
+    while count < (max_runs if missing_situations else min_runs):
         seed = FIRST_SEED + count
         try:
-            result = run_seed(
+            run_result = run_seed(
                 seed,
                 solution.rules,
                 exercise.faults,
@@ -77,17 +79,21 @@ def run_clusters(exercise: Exercise, solution: Solution) -> ClusterRuns:
             )
         except RuleError as error:
             return ClusterRuns(mistake=solution.own_words(error).partition(": ")[2])
-        if result.failure:
-            return ClusterRuns((seed, result.failure), solution.own_words(result.failure.violation))
-        missing = tuple(name for name in missing if name not in result.situations)
+        if run_result.failure:
+            return ClusterRuns(
+                (seed, run_result.failure), solution.own_words(run_result.failure.violation)
+            )
+        missing_situations = tuple(
+            name for name in missing_situations if name not in run_result.situations
+        )
         count += 1
-    return ClusterRuns(not_reached=missing, count=count)
+    return ClusterRuns(not_reached=missing_situations, count=count)
 
 
 def fails_plain_run(exercise: Exercise, solution: Solution) -> bool:
     """Whether a run with an election, a few writes and a read raises, or ends without a leader.
 
-    A mistake that prevents the election also keeps the run from reaching an error behind it.
+    A run without a leader counts as failed, since it can't reach an error that would come later.
     If the exercise has snapshots, one follower misses the writes, so that it needs a snapshot.
     """
     cluster = Cluster(3, 0, exercise.config, solution.rules, checks=False)
@@ -106,10 +112,10 @@ def fails_plain_run(exercise: Exercise, solution: Solution) -> bool:
 
 
 def run_that_stops(exercise: Exercise, solution: Solution) -> Counterexample | None:
-    """A run that ends at the first call that does not return, raises an exception or returns a
-    wrong type; None if there is none.
+    """A run that ends at the function's first error, or None if the run has no error.
 
-    One follower is cut off long enough to need a snapshot, if the exercise has snapshots.
+    An error is a call that does not return, raises an exception, or returns the wrong type. One
+    follower is cut off long enough to need a snapshot, if the exercise has snapshots.
     """
     cluster = Cluster(3, 0, exercise.config, solution.rules, checks=False)
     try:

@@ -142,15 +142,15 @@ class Exercise(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         if f"def {self.rule}(" not in self.given:
             raise ConfigError(f"given must be starter code that has a line def {self.rule}(…):")
         criteria = as_list(self.criteria)
-        if criteria is None or not all(isinstance(one, Criterion) for one in criteria):
+        if criteria is None or not all(isinstance(criterion, Criterion) for criterion in criteria):
             raise ConfigError(
                 f"criteria={short_repr(self.criteria)} must be a list, such as [Criterion(…)]"
             )
         force_setattr(self, "criteria", tuple(criteria))
         force_setattr(self, "variations", tuple(self.variations))
         needs = SUITABLE[self.rule]
-        force_setattr(self, "config", _turned_on(check_config(self.config), needs.settings))
-        force_setattr(self, "faults", _turned_on(self.faults, dict.fromkeys(needs.faults, 1)))
+        force_setattr(self, "config", _with_enabled(check_config(self.config), needs.settings))
+        force_setattr(self, "faults", _with_enabled(self.faults, dict.fromkeys(needs.faults, 1)))
 
     def __repr__(self) -> str:
         return summary(self, "number", "title", "rule")
@@ -175,7 +175,7 @@ def _check_rule(rule: str) -> None:
     raise ConfigError(f"{problem}. Choose from {', '.join(SUITABLE)}")
 
 
-def _turned_on(settings: Settings, values: Mapping[str, Any]) -> Settings:
-    """A copy with these values for the fields that are 0 or False."""
-    missing = {name: value for name, value in values.items() if not getattr(settings, name)}
-    return replace(settings, **missing)
+def _with_enabled(settings: Settings, values: Mapping[str, Any]) -> Settings:
+    """A copy of the settings with these values, for those fields that are 0 or False."""
+    changes = {name: value for name, value in values.items() if not getattr(settings, name)}
+    return replace(settings, **changes)

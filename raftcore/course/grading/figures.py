@@ -45,8 +45,9 @@ def repair_logs(cluster: Cluster) -> None:
 
 
 def overwrite_old_entry(cluster: Cluster) -> None:
-    """S1 copies its entry of term 2 to S3, which then loses the connection before an entry of term
-    4 arrives. S5 replaces the old one.
+    """Play Figure 8, in which S5 replaces an entry of term 2 that a majority has.
+
+    S1 copies that entry to S3, which loses the connection before an entry of term 4 arrives.
     """
     cluster.partition({"S1", "S2", "S3"}, {"S4", "S5"})
     time_out(cluster, "S1")
@@ -80,21 +81,23 @@ def first_wrong_play(exercise: Exercise, solution: Solution) -> str:
     """Describe the first figure that ends differently than with correct Raft, or return ""."""
     for play in PLAYS:
         try:
-            wrong = _end(play, exercise.config, solution.rules)
+            actual_states = _final_states(play, exercise.config, solution.rules)
         except RuleError as error:
             return f"{play.name} ({play.section}): {solution.own_words(error)}."
-        right = _end(play, exercise.config, CORRECT)
-        for server, state in right.items():
-            if wrong[server] != state:
+        expected_states = _final_states(play, exercise.config, CORRECT)
+        for server, expected_state in expected_states.items():
+            if actual_states[server] != expected_state:
                 return (
-                    f"{play.name} ({play.section}) ends with {server} as {wrong[server]}. With "
-                    f"correct rules it ends as {state}."
+                    f"{play.name} ({play.section}) ends with {server} as {actual_states[server]}. "
+                    f"With correct rules it ends as {expected_state}."
                 )
     return ""
 
 
-def _end(play: Play, config: Config, rules: Rulebook) -> dict[ServerId, str]:
-    manual = replace(
+def _final_states(play: Play, config: Config, rules: Rulebook) -> dict[ServerId, str]:
+    """Play a figure, and describe how each server ends up."""
+    # The timeouts are so long that only the play starts elections.
+    manual_config = replace(
         config,
         election_timeout_ms=(10_000.0, 20_000.0),
         delay_ms=(10.0, 10.0),
@@ -103,21 +106,18 @@ def _end(play: Play, config: Config, rules: Rulebook) -> dict[ServerId, str]:
     )
     cluster = Cluster(
         max(5, len(play.logs)),
-        config=manual,
+        config=manual_config,
         rules=rules,
         checks=False,
         logs=play.logs,
         term=play.term,
     )
     play.act(cluster)
-    return {name: _state(server) for name, server in cluster.view.servers.items()}
+    return {name: _describe_server(server) for name, server in cluster.view.servers.items()}
 
 
-def _state(server: ServerView) -> str:
+def _describe_server(server: ServerView) -> str:
     role = server.role or "crashed server"
-    log = (
-        f"the log {' '.join(str(entry.term) for entry in server.log)}"
-        if len(server.log)
-        else "an empty log"
-    )
+    terms = " ".join(str(entry.term) for entry in server.log)
+    log = f"the log {terms}" if terms else "an empty log"
     return f"{role} of term {server.current_term} with {log} and commitIndex {server.commit_index}"

@@ -1,4 +1,7 @@
-"""Finds a moment when a student's function differs from Raft's rule, fast enough for every try."""
+"""Finds a run in which a student's function differs from Raft's rule.
+
+The search is fast enough to repeat whenever the student tries the function.
+"""
 
 from collections.abc import Callable
 from contextlib import suppress
@@ -19,13 +22,13 @@ from raftcore.vocabulary.scenario import Scenario
 
 RUNS = 20
 ROUNDS = 30
-"""Random actions in a run. Many more would make the situation hard to understand."""
+"""The number of random actions in a run. Many more would make the situation hard to understand."""
 
 LEAD_MS = 40.0
-"""Simulated time before the difference: enough to see the message that leads to it."""
+"""How long before the difference the cluster stops: enough to see the message that causes it."""
 
 NEEDED_WEIGHT = 5
-"""The weight in a small run of the faults without which a rule has nothing to decide."""
+"""The weight that a small run gives to the faults that the rule needs, such as reads."""
 
 PLAIN_WRITES = tuple(Set("x", value) for value in "123")
 
@@ -34,10 +37,10 @@ MakeRun: TypeAlias = Callable[[Exercise, Rulebook, int], RandomRun]
 
 def run_before_difference(exercise: Exercise, rules: Rules) -> Cluster | None:
     """A cluster just before these rules first differ from Raft's; None if no run shows that."""
-    found = _earliest(exercise, rules, _small_run) or _earliest(exercise, rules, _large_run)
-    if found is None:
+    difference = _earliest(exercise, rules, _small_run) or _earliest(exercise, rules, _large_run)
+    if difference is None:
         return None
-    at_ms, scenario = found
+    at_ms, scenario = difference
     cluster = Cluster.from_scenario(
         scenario.until(at_ms), Rulebook(everywhere=rules, reference=Rules())
     )
@@ -48,7 +51,7 @@ def run_before_difference(exercise: Exercise, rules: Rules) -> Cluster | None:
 def _small_run(exercise: Exercise, rules: Rulebook, seed: int) -> RandomRun:
     """Three servers with empty logs and plain writes, and only faults that are easy to see."""
     faults = replace(exercise.faults, links=0, pauses=0, messages=0, timers=0, leader_faults=0)
-    # in so short a run, what the rule is about would otherwise rarely happen
+    # Otherwise such a short run would rarely reach the situation that the rule handles.
     faults = replace(faults, **dict.fromkeys(SUITABLE[exercise.rule].faults, NEEDED_WEIGHT))
     return RandomRun(seed, rules, faults, 3, exercise.config, checks=False, requests=PLAIN_WRITES)
 
@@ -59,8 +62,8 @@ def _large_run(exercise: Exercise, rules: Rulebook, seed: int) -> RandomRun:
 
 def _earliest(exercise: Exercise, rules: Rules, make_run: MakeRun) -> tuple[float, Scenario] | None:
     """The earliest difference in runs of one kind, since it has the fewest faults before it."""
-    found = (_difference(exercise, rules, make_run, seed) for seed in range(RUNS))
-    return min(filter(None, found), key=lambda one: one[0], default=None)
+    differences = (_difference(exercise, rules, make_run, seed) for seed in range(RUNS))
+    return min(filter(None, differences), key=lambda difference: difference[0], default=None)
 
 
 def _difference(
@@ -68,26 +71,23 @@ def _difference(
 ) -> tuple[float, Scenario] | None:
     """When the rules first differ in a random run, and its scenario.
 
-    None if never, at once, or in a call that is not in the exercise.
+    Returns None if they never differ, differ too early to show what led to it, or differ in a call
+    that the exercise does not cover.
     """
     is_covered = False
 
     def reference(me: Any, *request: Any) -> Any:
         nonlocal is_covered
-        is_covered = (
-            case_of(exercise, RecordedCall(me, next(iter(request), None), {}, seed, frozenset()))
-            is not None
-        )
+        call = RecordedCall(me, next(iter(request), None), {}, seed, frozenset())
+        is_covered = case_of(exercise, call) is not None
         return getattr(RAFT, exercise.rule)(me, *request)
 
     references: dict[str, Any] = {exercise.rule: reference}
-    compared = Rulebook(everywhere=rules, reference=Rules(**references))
-    run = make_run(exercise, compared, seed)
-    with suppress(RuleError):  # it is a difference, too
+    rulebook = Rulebook(everywhere=rules, reference=Rules(**references))
+    run = make_run(exercise, rulebook, seed)
+    with suppress(RuleError):  # an error counts as a difference too
         run.run_faults(lambda: run.cluster.rule_difference, ROUNDS)
     difference = run.cluster.rule_difference
-    return (
-        (difference.at_ms, run.cluster.scenario)
-        if difference and is_covered and difference.at_ms > LEAD_MS
-        else None
-    )
+    if difference and is_covered and difference.at_ms > LEAD_MS:
+        return difference.at_ms, run.cluster.scenario
+    return None

@@ -5,8 +5,9 @@ rule, and their effects are compared: what was returned, sent and changed. Each 
 exercise covers some of those calls or effects. Then a cluster with the function plays the paper's
 Figures 7 and 8. Last, clusters have to stay safe and make progress in runs with faults.
 
-A function that oversteps in a call, or breaks a safety property in a run, gets no points for the
-last two stages, and at most UNSAFE_PERCENT of all points.
+A function is unsafe if it oversteps in a call, such as by granting a vote that Raft refuses, or if
+it breaks a safety property in a run. It then gets no points for the last two stages, and at most
+UNSAFE_PERCENT of all points.
 """
 
 from collections.abc import Callable, Iterator
@@ -61,7 +62,7 @@ ALWAYS_WRONG = {
     DECREASED: "this index never decreases, even if a message arrives late: use max",
     NEXT_ABOVE_MATCH: "the follower has those entries, even if a reply arrives late: use max",
 }
-"""Why these effects are wrong in any call. The reason of a criterion would not name the mistake."""
+"""Explanations for effects that are wrong in any call. They replace the criterion's own reason."""
 
 IDLE = "This counts as soon as your function also does something useful."
 CONSTANT = "This counts as soon as your function does not always give the same answer."
@@ -73,6 +74,7 @@ CONSEQUENCES = (UNSAFE, UNTESTED, HALVED)
 """The texts of criteria that lose points only because of a mistake elsewhere."""
 
 ROLE = "left me.role ="
+"""The name of the effect that holds the server's role after a call."""
 
 NAME_FIELDS = ("voter_id", "follower_id", "client_id", "server_id")
 """The fields of a reply that say who answers whom."""
@@ -85,22 +87,22 @@ def grade(**solution: Callable[..., Any]) -> Report:
 
 
 @unattended()
-def grade_solution(exercise: Exercise, tested: Solution) -> Report:
+def grade_solution(exercise: Exercise, solution: Solution) -> Report:
     """Grade a function of this process, or one that answers from a sandbox."""
     try:
-        comparison = Comparison(exercise, tested)
+        comparison = Comparison(exercise, solution)
         if comparison.why_no_points:
             wrong_play = comparison.why_no_points
             runs = ClusterRuns(mistake=comparison.why_no_points)
         else:
-            wrong_play = first_wrong_play(exercise, tested)
-            runs = run_clusters(exercise, tested)
-        total = _add_up(exercise, comparison, wrong_play, runs)
+            wrong_play = first_wrong_play(exercise, solution)
+            runs = run_clusters(exercise, solution)
+        total_grade = _add_up(exercise, comparison, wrong_play, runs)
     except Endless as error:
-        return Report(no_points(exercise, f"{error}."), partial(run_that_stops, exercise, tested))
+        return Report(no_points(exercise, f"{error}."), partial(run_that_stops, exercise, solution))
     except Ungradable as error:
         return Report(no_points(exercise, f"{error}."), lambda: None)
-    return Report(total, partial(_counterexample, exercise, tested, comparison, runs))
+    return Report(total_grade, partial(_counterexample, exercise, solution, comparison, runs))
 
 
 def _add_up(
@@ -108,24 +110,27 @@ def _add_up(
 ) -> Grade:
     """The grade for all three stages, capped if the function is unsafe. Raises Ungradable."""
     first_mistake = comparison.first_difference or wrong_play or runs.mistake
-    danger = ""
+    unsafe_clause = ""
     if unsafe_call := comparison.unsafe_call:
         first_mistake = comparison.describe(unsafe_call.judged_call, unsafe_call.criterion)
-        danger = unsafe_call.clause
+        unsafe_clause = unsafe_call.clause
     elif runs.is_unsafe:
-        danger = f"breaks {runs.mistake}"
-    objection = UNSAFE if danger else ""
+        unsafe_clause = f"breaks {runs.mistake}"
+    unsafe_text = UNSAFE if unsafe_clause else ""
     results = (
         *comparison.results(),
-        _stage_result(FIGURES, FIGURE_POINTS, wrong_play or objection, f"{len(PLAYS)} plays"),
-        _stage_result(CLUSTERS, CLUSTER_POINTS, runs.mistake or objection, f"{runs.count} runs"),
+        _stage_result(FIGURES, FIGURE_POINTS, wrong_play or unsafe_text, f"{len(PLAYS)} plays"),
+        _stage_result(CLUSTERS, CLUSTER_POINTS, runs.mistake or unsafe_text, f"{runs.count} runs"),
     )
-    total = Grade(exercise.rule, results, first_mistake, runs.not_reached)
-    if not danger:
-        return total
-    cap = total.max_points * UNSAFE_PERCENT // 100
-    why = f"An unsafe function gets at most {cap} points, and none for clusters. Yours {danger}."
-    return replace(total, why_unsafe=why, deduction=max(0, total.points - cap))
+    total_grade = Grade(exercise.rule, results, first_mistake, runs.not_reached)
+    if not unsafe_clause:
+        return total_grade
+    cap = total_grade.max_points * UNSAFE_PERCENT // 100
+    why = (
+        f"An unsafe function gets at most {cap} points, and none for clusters. "
+        f"Yours {unsafe_clause}."
+    )
+    return replace(total_grade, why_unsafe=why, deduction=max(0, total_grade.points - cap))
 
 
 def no_points(exercise: Exercise, why: str) -> Grade:
@@ -143,19 +148,23 @@ def no_points(exercise: Exercise, why: str) -> Grade:
 
 def find_exercise(solution: dict[str, Callable[..., Any]]) -> Exercise:
     """The exercise that the keyword argument names. Raises ConfigError."""
-    names = {exercise.rule: exercise for exercise in EXERCISES.values()}
-    if len(solution) != 1 or not solution.keys() <= names.keys():
-        given = ", ".join(map(short_repr, solution)) or "nothing"
+    exercises_by_rule = {exercise.rule: exercise for exercise in EXERCISES.values()}
+    if len(solution) != 1 or not solution.keys() <= exercises_by_rule.keys():
+        keywords = ", ".join(map(short_repr, solution)) or "nothing"
         raise ConfigError(
-            f"grade was given {given}; write grade({next(iter(names))}=mine), using one of "
-            f"{', '.join(names)}"
+            f"grade was given {keywords}; write grade({next(iter(exercises_by_rule))}=mine), using "
+            f"one of {', '.join(exercises_by_rule)}"
         )
     [rule] = solution
-    added = [one for one in EXERCISES.values() if one.rule == rule and one not in BUILT_IN]
-    if len(added) > 1:
-        numbers = " and ".join(exercise.number for exercise in added)
+    added_exercises = [
+        exercise
+        for exercise in EXERCISES.values()
+        if exercise.rule == rule and exercise not in BUILT_IN
+    ]
+    if len(added_exercises) > 1:
+        numbers = " and ".join(exercise.number for exercise in added_exercises)
         raise ConfigError(f"exercises {numbers} are about {rule}; keep only one in EXERCISES")
-    return names[rule]
+    return exercises_by_rule[rule]
 
 
 class JudgedCall(NamedTuple):
@@ -180,9 +189,11 @@ class Comparison:
     def __init__(self, exercise: Exercise, solution: Solution) -> None:
         self._exercise = exercise
         self._solution = solution
-        self._judged: dict[Criterion, list[JudgedCall]] = {one: [] for one in exercise.criteria}
+        self._judged_calls: dict[Criterion, list[JudgedCall]] = {
+            criterion: [] for criterion in exercise.criteria
+        }
         """For each criterion, the calls that count for it."""
-        self.wrong: dict[Criterion, JudgedCall] = {}
+        self.first_wrong_calls: dict[Criterion, JudgedCall] = {}
         """For each criterion that was not met, the first call that showed it."""
         self._has_wrong_name = False
         """Whether a reply was already wrong only in NAME_FIELDS. That mistake counts once."""
@@ -200,8 +211,8 @@ class Comparison:
         for call, actual in outcomes:
             self._count(call, actual)
         self._find_wrong_criteria()
-        self._place = {call: place for place, call in enumerate(calls)}
-        """The simpler a call, the lower its place."""
+        self._rank = {call: rank for rank, call in enumerate(calls)}
+        """Each call's position when they are sorted from simple to complex."""
         has_raised = any("raised" in actual for _, actual in outcomes)
         self._is_halved = has_raised and fails_plain_run(exercise, solution)
         self.why_no_points = _why_no_points(outcomes)
@@ -214,42 +225,56 @@ class Comparison:
         A criterion that names effects is judged by those. All other effects count for the call's
         case, which is the criterion for this kind of call.
         """
-        different = set(self._differences[call])
+        wrong_effects = set(self._differences[call])
         case = case_of(self._exercise, call)
         assert case
         if _has_right_aspect(case, call, actual):
-            self._note(case, call, actual, "")
-            later = self._exercise.criteria[self._exercise.criteria.index(case) + 1 :]
-            case = first_case(later, call) or case
-        if "returned" in different and "raised" not in actual:
+            self._record(case, call, actual, "")
+            later_criteria = self._exercise.criteria[self._exercise.criteria.index(case) + 1 :]
+            case = first_case(later_criteria, call) or case
+        if "returned" in wrong_effects and "raised" not in actual:
             if not _differ_only_in_names(call.expected["returned"], actual["returned"]):
-                self._note(case, call, actual, "returned")  # everything else may follow from that
+                self._record(case, call, actual, "returned")  # it may explain the other effects
                 return
             if self._has_wrong_name:
-                different.remove("returned")
+                wrong_effects.remove("returned")
             self._has_wrong_name = True
-        if ROLE in different and ROLE in actual:
-            different.intersection_update(actual)  # the others exist only in the right role
+        if ROLE in wrong_effects and ROLE in actual:
+            wrong_effects.intersection_update(actual)  # some effects exist only in the right role
         for criterion in self._exercise.criteria:
             if criterion.effects and criterion.applies(call):
-                wrong = _wrong_effect(criterion, call, actual, different)
-                different.difference_update(criterion.effects)
-                self._note(criterion, call, actual, wrong)
-        wrong = next((effect for effect in call.expected if effect in different), "")
-        self._note(case, call, actual, wrong)
+                wrong_effect = _wrong_effect(criterion, call, actual, wrong_effects)
+                wrong_effects.difference_update(criterion.effects)
+                self._record(criterion, call, actual, wrong_effect)
+        wrong_effect = next((effect for effect in call.expected if effect in wrong_effects), "")
+        self._record(case, call, actual, wrong_effect)
 
-    def _note(self, criterion: Criterion, call: RecordedCall, actual: Effects, wrong: str) -> None:
-        """Count the call for a criterion. `wrong` is the effect that differs, or "" if none."""
-        self._judged[criterion].append(JudgedCall(call, actual, wrong))
+    def _record(
+        self, criterion: Criterion, call: RecordedCall, actual: Effects, wrong_effect: str
+    ) -> None:
+        """Count the call for a criterion. `wrong_effect` is "" if the call was right."""
+        self._judged_calls[criterion].append(JudgedCall(call, actual, wrong_effect))
 
     def _find_wrong_criteria(self) -> None:
-        """Judge the last criterion first: a call may also depend on those after its own."""
+        """Find the criteria that are not met, starting with the last.
+
+        A wrong call is not held against its own case if a later, unmet case may explain it.
+        """
         for criterion in reversed(self._exercise.criteria):
             if not criterion.effects:
-                unmet = [other for other in self.wrong if not other.effects]
-                self._judged[criterion] = _decided_alone(self._judged[criterion], unmet)
-            if wrong := next((one for one in self._judged[criterion] if one.effect), None):
-                self.wrong[criterion] = wrong
+                unmet_cases = [other for other in self.first_wrong_calls if not other.effects]
+                self._judged_calls[criterion] = _without_other_causes(
+                    self._judged_calls[criterion], unmet_cases
+                )
+            if wrong_call := next(
+                (
+                    judged_call
+                    for judged_call in self._judged_calls[criterion]
+                    if judged_call.effect
+                ),
+                None,
+            ):
+                self.first_wrong_calls[criterion] = wrong_call
 
     def _find_unsafe_call(self, outcomes: list[tuple[RecordedCall, Effects]]) -> UnsafeCall | None:
         """The simplest call that oversteps, if possible of a criterion that is not met."""
@@ -265,7 +290,7 @@ class Comparison:
                 criterion = self._criterion_of(judged_call)
                 unsafe_calls.append(UnsafeCall(judged_call, criterion, overstep.clause))
         for unsafe_call in unsafe_calls:
-            if unsafe_call.criterion in self.wrong:
+            if unsafe_call.criterion in self.first_wrong_calls:
                 return unsafe_call
         return next(iter(unsafe_calls), None)
 
@@ -280,28 +305,39 @@ class Comparison:
 
     def results(self) -> Iterator[Result]:
         """The result of each criterion."""
-        for criterion, judged in self._judged.items():
-            if criterion in self.wrong or not judged or self.why_no_points:
-                points, text = 0, self._sentence(criterion)
+        for criterion, judged_calls in self._judged_calls.items():
+            if criterion in self.first_wrong_calls or not judged_calls or self.why_no_points:
+                points = 0
+                text = self._sentence(criterion)
             elif self._is_halved and criterion.points > 1:
-                points, text = ceil(criterion.points / 2), HALVED
+                points = ceil(criterion.points / 2)
+                text = HALVED
             else:
-                points, text = criterion.points, f"{len(judged):,} calls"
+                points = criterion.points
+                text = f"{len(judged_calls):,} calls"
             yield Result(criterion.name, criterion.section, points, criterion.points, text)
 
     @property
     def first_difference(self) -> str:
         """The sentence for the simplest call that went wrong."""
-        unmet = [criterion for criterion in self._exercise.criteria if criterion in self.wrong]
-        if not unmet:
+        unmet_criteria = [
+            criterion
+            for criterion in self._exercise.criteria
+            if criterion in self.first_wrong_calls
+        ]
+        if not unmet_criteria:
             return ""
-        return self._sentence(min(unmet, key=lambda one: self._place[self.wrong[one].call]))
+        criterion = min(
+            unmet_criteria,
+            key=lambda criterion: self._rank[self.first_wrong_calls[criterion].call],
+        )
+        return self._sentence(criterion)
 
     def _sentence(self, criterion: Criterion) -> str:
         """Why this criterion gets no points."""
-        if criterion not in self.wrong:
-            return self.why_no_points if self._judged[criterion] else UNTESTED
-        return self.describe(self.wrong[criterion], criterion)
+        if criterion not in self.first_wrong_calls:
+            return self.why_no_points if self._judged_calls[criterion] else UNTESTED
+        return self.describe(self.first_wrong_calls[criterion], criterion)
 
     def describe(self, judged_call: JudgedCall, criterion: Criterion) -> str:
         """What the function did in a wrong call, what Raft does, why, and in which line."""
@@ -321,15 +357,25 @@ class Comparison:
         return f"{explain(criterion, call, actual, effect)} {line}".strip()
 
 
-def _decided_alone(calls: list[JudgedCall], unmet: list[Criterion]) -> list[JudgedCall]:
-    """The calls of a criterion to which none of the `unmet` criteria applies, as in MC/DC.
+def _without_other_causes(
+    calls: list[JudgedCall], unmet_criteria: list[Criterion]
+) -> list[JudgedCall]:
+    """The calls whose result none of the unmet criteria can explain, as in MC/DC testing.
 
-    Points need evidence, so an unmet criterion that applies to all these calls excuses none of
-    them, and all calls count if none would be left.
+    A criterion needs at least one call as evidence. So an unmet criterion that applies to all these
+    calls excuses none of them, and if no call would be left, all of them count.
     """
-    rivals = [other for other in unmet if not all(other.applies(one.call) for one in calls)]
-    alone = [one for one in calls if not any(rival.applies(one.call) for rival in rivals)]
-    return alone or calls
+    rivals = [
+        criterion
+        for criterion in unmet_criteria
+        if not all(criterion.applies(judged_call.call) for judged_call in calls)
+    ]
+    remaining_calls = [
+        judged_call
+        for judged_call in calls
+        if not any(rival.applies(judged_call.call) for rival in rivals)
+    ]
+    return remaining_calls or calls
 
 
 def _has_right_aspect(criterion: Criterion, call: RecordedCall, actual: Effects) -> bool:
@@ -338,12 +384,12 @@ def _has_right_aspect(criterion: Criterion, call: RecordedCall, actual: Effects)
 
 
 def _wrong_effect(
-    criterion: Criterion, call: RecordedCall, actual: Effects, different: set[str]
+    criterion: Criterion, call: RecordedCall, actual: Effects, wrong_effects: set[str]
 ) -> str:
     """The first of the criterion's effects that is wrong, or "" if none is."""
     if _has_right_aspect(criterion, call, actual):
         return ""
-    return next((effect for effect in criterion.effects if effect in different), "")
+    return next((effect for effect in criterion.effects if effect in wrong_effects), "")
 
 
 def _differ_only_in_names(expected: Any, actual: Any) -> bool:
@@ -361,9 +407,9 @@ def _why_no_points(outcomes: list[tuple[RecordedCall, Effects]]) -> str:
     one branch that does something.
     """
     is_useful = any(_has_useful_effect(call, actual) for call, actual in outcomes)
-    failed = [call for call, actual in outcomes if "raised" in actual]
-    if failed:
-        has_tried = len(failed) < len(outcomes) and any(call.useful for call in failed)
+    failed_calls = [call for call, actual in outcomes if "raised" in actual]
+    if failed_calls:
+        has_tried = len(failed_calls) < len(outcomes) and any(call.useful for call in failed_calls)
         return "" if is_useful or has_tried else IDLE
     if not is_useful:
         return IDLE
@@ -386,11 +432,11 @@ def _decision(effects: Effects) -> tuple[object, ...]:
     return type(answer), *(value for value in values if isinstance(value, bool))
 
 
-def _stage_result(name: str, points: int, mistake: str, tested: str) -> Result:
-    """All points of a stage with what was `tested`, or none with the `mistake`."""
+def _stage_result(name: str, points: int, mistake: str, success_text: str) -> Result:
+    """The result of a stage: no points if there is a mistake, and otherwise all of them."""
     if mistake:
         return Result(name, "", 0, points, mistake)
-    return Result(name, "", points, points, tested)
+    return Result(name, "", points, points, success_text)
 
 
 @unattended()
@@ -404,17 +450,20 @@ def _counterexample(
     """
     if runs.failed:
         return minimize(*runs.failed, solution.rules, usual=exercise.config)
-    if not comparison.wrong:
+    if not comparison.first_wrong_calls:
         return run_that_stops(exercise, solution)
-    compared = replace(solution.rules, reference=Rules())
-    tries = [(seed, exercise.faults) for seed in range(RECORDED_RUNS[0])]
-    tries += [(wrong.call.seed, recorded_faults(exercise)) for wrong in comparison.wrong.values()]
-    for seed, faults in tries:
+    rulebook = replace(solution.rules, reference=Rules())
+    seeds_and_faults = [(seed, exercise.faults) for seed in range(RECORDED_RUNS[0])]
+    seeds_and_faults += [
+        (wrong_call.call.seed, recorded_faults(exercise))
+        for wrong_call in comparison.first_wrong_calls.values()
+    ]
+    for seed, faults in seeds_and_faults:
         with suppress(RuleError):  # the function has produced a value that stops the run
             config = recorded_config(exercise, seed)
-            result = run_seed(
-                seed, compared, faults, wanted=REFERENCE_RULE, config=config, run_type=GuidedRun
+            run_result = run_seed(
+                seed, rulebook, faults, wanted=REFERENCE_RULE, config=config, run_type=GuidedRun
             )
-            if result.failure:
-                return minimize(seed, result.failure, compared, usual=exercise.config)
+            if run_result.failure:
+                return minimize(seed, run_result.failure, rulebook, usual=exercise.config)
     return run_that_stops(exercise, solution)

@@ -49,12 +49,19 @@ def oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     if clause := _unsafe_answer(call, actual["returned"]):
         yield Overstep("returned", clause)
     if isinstance(call.me, NodeState):
-        for check in (_own_vote, _election, _snapshot, _log, _indexes, _reads):
+        for check in (
+            _vote_oversteps,
+            _election_oversteps,
+            _snapshot_oversteps,
+            _log_oversteps,
+            _index_oversteps,
+            _read_oversteps,
+        ):
             yield from check(call, actual)
 
 
 def _unsafe_answer(call: RecordedCall, answer: Any) -> str:
-    """What the answer promises and Raft's does not, or ""."""
+    """A clause about what the answer promises although Raft's does not, or ""."""
     expected = call.expected["returned"]
     if isinstance(call.request, Entry):
         return _unsafe_result(expected, answer)
@@ -76,7 +83,10 @@ def _unsafe_answer(call: RecordedCall, answer: Any) -> str:
 
 
 def _unsafe_result(expected: Result | None, result: Result | None) -> str:
-    """The same for a command that may be repeated. None lets the command be applied."""
+    """How the result for a possibly repeated command oversteps, or "".
+
+    A result of None lets the command be applied.
+    """
     if result is None:
         return "applies a command that Raft does not" if expected else ""
     if expected is None or expected.reason is Reason.SESSION_EXPIRED:
@@ -87,50 +97,52 @@ def _unsafe_result(expected: Result | None, result: Result | None) -> str:
     return "gives a client a wrong result" if is_wrong and is_awaited and not is_refusal else ""
 
 
-def _own_vote(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
-    before = call.me
-    after = actual[STATE_AFTER]
-    if after.current_term < before.current_term:
+def _vote_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    old_state = call.me
+    new_state = actual[STATE_AFTER]
+    if new_state.current_term < old_state.current_term:
         yield Overstep(left("current_term"), "goes back to an earlier term")
     candidates = set()
-    if before.voted_for and after.current_term == before.current_term:
-        candidates.add(before.voted_for)
+    if old_state.voted_for and new_state.current_term == old_state.current_term:
+        candidates.add(old_state.voted_for)
     if isinstance(call.request, RequestVote) and actual["returned"].vote_granted:
         candidates.add(call.request.candidate_id)
-    if after.role is CANDIDATE and after.id in after.votes:
-        candidates.add(after.id)
-    if candidates - {after.voted_for}:
+    if new_state.role is CANDIDATE and new_state.id in new_state.votes:
+        candidates.add(new_state.id)
+    if candidates - {new_state.voted_for}:
         yield Overstep(left("voted_for"), "forgets a vote, so it can vote twice in a term")
 
 
-def _election(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
-    after = actual[STATE_AFTER]
-    votes = set(call.expected.get(left("votes"), ()))
-    if after.role is CANDIDATE and after.votes - (votes or call.me.votes) - {after.id}:
+def _election_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    new_state = actual[STATE_AFTER]
+    expected_votes = set(call.expected.get(left("votes"), ()))
+    if new_state.role is CANDIDATE and new_state.votes - (expected_votes or call.me.votes) - {
+        new_state.id
+    }:
         yield Overstep(left("votes"), "counts a vote that Raft does not")
     may_lead = LEADER in (call.me.role, call.expected[left("role")])
-    if after.role is LEADER and not may_lead and not call.me.is_quorum(votes):
+    if new_state.role is LEADER and not may_lead and not call.me.is_quorum(expected_votes):
         yield Overstep(left("role"), "leads without the votes of a majority")
-    log_end = after.log.last_term, after.log.last_index
+    log_end = new_state.log.last_term, new_state.log.last_index
     requests = [message for _, message in actual["sent"] if isinstance(message, RequestVote)]
     if any((request.last_log_term, request.last_log_index) > log_end for request in requests):
         yield Overstep("sent", "claims a more up-to-date log than it has")
 
 
-def _snapshot(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+def _snapshot_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     if not isinstance(call.request, InstallSnapshot):
         return
-    before = call.me
-    after = actual[STATE_AFTER]
-    is_unexpected = after.snapshot not in (before.snapshot, call.expected[left("snapshot")])
-    has_same_state = call.request.last_included_index == before.commit_index
+    old_state = call.me
+    new_state = actual[STATE_AFTER]
+    is_unexpected = new_state.snapshot not in (old_state.snapshot, call.expected[left("snapshot")])
+    has_same_state = call.request.last_included_index == old_state.commit_index
     if is_unexpected and not has_same_state:
         yield WRONG_SNAPSHOT
-    if after.last_applied < before.last_applied:
+    if new_state.last_applied < old_state.last_applied:
         yield Overstep(left("commit_index"), "replaces its state with an older one")
     expected = call.expected["returned"]
     is_receiving = not expected.installed and not expected.reason
-    stored_bytes = len(after.incoming_snapshot.data) if after.incoming_snapshot else 0
+    stored_bytes = len(new_state.incoming_snapshot.data) if new_state.incoming_snapshot else 0
     if is_receiving and min(stored_bytes, actual["returned"].offset) > expected.offset:
         yield Overstep("returned", "accepts bytes that would garble the snapshot")
 
@@ -143,24 +155,23 @@ def _has_garbled_snapshot(call: RecordedCall, actual: Effects) -> bool:
     return all(snapshot.data != original.data for original in originals)
 
 
-def _log(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
-    after = actual[STATE_AFTER]
+def _log_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+    new_state = actual[STATE_AFTER]
     effect = left("log.last_index")
     expected_end = call.expected[effect]
-    if after.log.last_index < min(expected_end, _last_undisputed_index(call)):
+    if new_state.log.last_index < min(expected_end, _last_undisputed_index(call)):
         yield Overstep(effect, "discards entries that Raft keeps")
-    if after.role is not LEADER and after.log.last_index > max(
-        expected_end, call.me.log.last_index
-    ):
+    max_end = max(expected_end, call.me.log.last_index)
+    if new_state.role is not LEADER and new_state.log.last_index > max_end:
         yield Overstep(effect, "stores entries that Raft does not")
     reply = actual["returned"]
     is_success = isinstance(reply, AppendEntriesReply) and reply.success
-    if is_success and _first_missing_index(after.log, call.request) <= reply.match_index:
+    if is_success and _first_missing_index(new_state.log, call.request) <= reply.match_index:
         yield Overstep(NEW_ENTRIES, "confirms entries that it has not stored")
 
 
 def _last_undisputed_index(call: RecordedCall) -> Index:
-    """Up to where the log may be committed. What contradicts the current leader is not (§5.3)."""
+    """The last index that may be committed: entries that contradict the leader are not (§5.3)."""
     log: Log = call.me.log
     request = call.request
     if not isinstance(request, AppendEntries) or request.term < call.me.current_term:
@@ -179,7 +190,7 @@ def _first_missing_index(log: Log, request: AppendEntries) -> Index:
     return request.prev_log_index + len(terms)
 
 
-def _indexes(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+def _index_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     if actual[left("commit_index")] > call.expected[left("commit_index")]:
         yield Overstep(left("commit_index"), "commits entries that Raft does not")
     effect = left("match_index")
@@ -189,7 +200,7 @@ def _indexes(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
             yield Overstep(effect, "counts entries that a follower has not confirmed")
 
 
-def _reads(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+def _read_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     clause = "answers a read too early, so its value may be stale"
     if len(actual[left("reads")]) > len(call.expected[left("reads")]):
         yield Overstep(left("reads"), clause)

@@ -27,22 +27,25 @@ from raftcore.vocabulary.messages import Entry
 
 RECORDED_RUNS = (30, 200)
 """The minimum and maximum number of runs to record. The minimum is exceeded only while a criterion
-applies to fewer than FEW_CALLS of their calls.
+applies to fewer than MIN_CALLS of their calls.
 """
 
-FEW_CALLS = 5
+MIN_CALLS = 5
 
 LATE_MESSAGES = 3
-"""With each message, a server or a session is also given this many of its earlier ones: the network
-may deliver a message again.
+"""The number of earlier messages that are also tried with each call.
+
+They stand for messages that the network delivers late, or twice.
 """
 
-KEPT = frozenset(round(1.5**power) for power in range(30))
-"""Which calls of a run are kept, counted among those to which the same criteria apply: all of a
-rare kind, and ever fewer of a frequent one.
+SAMPLED_COUNTS = frozenset(round(1.5**power) for power in range(30))
+"""The nth call of a kind is kept if n is in this set: 1, 2, 3, 5, 8, 11, 17, and so on.
+
+So a run contributes most calls of a rare kind, and only a few of a frequent one.
 """
 
 Cases: TypeAlias = dict[tuple[int, ...], list[RecordedCall]]
+"""The recorded calls by kind: the variation, a predicate's answer, and which criteria apply."""
 
 
 @cache
@@ -54,37 +57,42 @@ def recorded_calls(exercise: Exercise) -> tuple[RecordedCall, ...]:
     """
     if not exercise.criteria:
         raise ConfigError(f"exercise {exercise.number} has no criteria; give it at least one")
-    _given_rule(exercise)  # inside a run, an error in the starter code would look like Raft's
+    _starter_rule(exercise)  # inside a run, an error in the starter code would look like Raft's
     cases: Cases = defaultdict(list)
-    least, most = RECORDED_RUNS
-    for seed in range(most):
-        if seed >= least and min(_count_calls(exercise, cases).values()) >= FEW_CALLS:
+    min_runs, max_runs = RECORDED_RUNS
+    for seed in range(max_runs):
+        if seed >= min_runs and min(_count_calls(exercise, cases).values()) >= MIN_CALLS:
             break
         _record_run(exercise, seed, cases)
     for criterion, count in _count_calls(exercise, cases).items():
         if count == 0:
             advice = "check its function, and put it before any criterion that takes the same calls"
-            raise _faulty(exercise, criterion, f"gets none of the calls in {most} runs; {advice}")
+            raise _faulty(
+                exercise, criterion, f"gets none of the calls in {max_runs} runs; {advice}"
+            )
     calls = [call for group in cases.values() for call in group]
     return tuple(sorted(calls, key=partial(_complexity, exercise)))
 
 
 def _complexity(exercise: Exercise, call: RecordedCall) -> tuple[int, int, int]:
+    """A key that sorts calls from those that are easy to understand to those that are not."""
     me = call.me
     case = case_of(exercise, call)
-    length, term = (me.log.last_index, me.current_term) if isinstance(me, NodeState) else (0, 0)
-    # the criteria begin with the special cases
-    return length, term, -exercise.criteria.index(case) if case else 0
+    length = me.log.last_index if isinstance(me, NodeState) else 0
+    term = me.current_term if isinstance(me, NodeState) else 0
+    # Special cases come first among the criteria, so a later criterion is a more usual case.
+    unusualness = -exercise.criteria.index(case) if case else 0
+    return length, term, unusualness
 
 
 def _count_calls(exercise: Exercise, cases: Cases) -> dict[Criterion, int]:
     """The number of calls by which each criterion is judged."""
     counts = dict.fromkeys(exercise.criteria, 0)
-    for alike in filter(None, cases.values()):
-        case = case_of(exercise, alike[0])
+    for similar_calls in filter(None, cases.values()):
+        case = case_of(exercise, similar_calls[0])
         for criterion in exercise.criteria:
-            if criterion == case or (criterion.effects and criterion.applies(alike[0])):
-                counts[criterion] += len(alike)
+            if criterion == case or (criterion.effects and criterion.applies(similar_calls[0])):
+                counts[criterion] += len(similar_calls)
     return counts
 
 
@@ -128,37 +136,38 @@ def _faulty(exercise: Exercise, criterion: Criterion, problem: str) -> ConfigErr
 
 
 def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
-    correct = getattr(RAFT, exercise.rule)
-    received: dict[object, deque[Any]] = defaultdict(lambda: deque(maxlen=LATE_MESSAGES))
+    """Do one random run, and add a sample of the rule's calls and their variations to `cases`."""
+    correct_rule = getattr(RAFT, exercise.rule)
+    recent_requests: dict[object, deque[Any]] = defaultdict(lambda: deque(maxlen=LATE_MESSAGES))
     variations = (*exercise.variations, *SUITABLE[exercise.rule].variations)
     is_predicate = rule_types(exercise.rule)[1] is bool
-    seen = Counter[tuple[int, ...]]()
+    counts_by_kind = Counter[tuple[int, ...]]()
     mistakes: list[ConfigError] = []
 
     def keep(variation: int, me: Any, message: Any) -> None:
         call = RecordedCall(me, message, {}, seed, frozenset())
-        applying = (_applies(exercise, criterion, call) for criterion in exercise.criteria)
-        is_true = is_predicate and correct(*call.arguments)  # one of the answers may be rare
-        kind = variation, is_true, *applying
-        seen[kind] += 1
-        if seen[kind] in KEPT and (case := case_of(exercise, call)):
+        applicability = (_applies(exercise, criterion, call) for criterion in exercise.criteria)
+        is_true = is_predicate and correct_rule(*call.arguments)  # one of the answers may be rare
+        kind = variation, is_true, *applicability
+        counts_by_kind[kind] += 1
+        if counts_by_kind[kind] in SAMPLED_COUNTS and (case := case_of(exercise, call)):
             _check_sentence(exercise, case, call)
             cases[kind].append(_with_effects(exercise, call))
 
     def keep_all(me: Any, *request: Any) -> None:
-        late = received[_receiver(me, request)]
-        for message in (*request, *late) or (None,):
+        earlier_requests = recent_requests[_receiver(me, request)]
+        for message in (*request, *earlier_requests) or (None,):
             keep(0, me, message)
         for variation, vary in enumerate(variations, start=1):
             keep(variation, *vary(me, next(iter(request), None)))
-        late.extend(request)
+        earlier_requests.extend(request)
 
     def record(me: Any, *request: Any) -> Any:
         try:
             keep_all(me, *request)
         except ConfigError as mistake:  # the run would report it as a mistake of the rule
             mistakes.append(mistake)
-        return correct(me, *request)
+        return correct_rule(me, *request)
 
     rules: dict[str, Any] = {exercise.rule: record}
     GuidedRun(
@@ -174,7 +183,7 @@ def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
 
 
 def _receiver(me: Any, request: tuple[Any, ...]) -> object:
-    """Who may be given this request again: a server, a session, or for a quorum anyone."""
+    """The receiver that may get this request again: a server's id, a session's id, or None."""
     if isinstance(me, NodeState):
         return me.id
     return request[0].session_id if isinstance(request[0], Entry) else None
@@ -199,16 +208,18 @@ def recorded_config(exercise: Exercise, seed: int) -> Config:
 
 def _with_effects(exercise: Exercise, call: RecordedCall) -> RecordedCall:
     """A copy of the call, with the effects that the built-in rule has on it."""
-    attempt = RuleCall(call.arguments)
-    expected = attempt.try_on_copy(getattr(RAFT, exercise.rule))
+    rule_call = RuleCall(call.arguments)
+    expected = rule_call.try_on_copy(getattr(RAFT, exercise.rule))
     expected.pop("emitted", None)  # events are only for observers
-    useful = frozenset(differences(expected, attempt.try_on_copy(_given_rule(exercise))))
-    return RecordedCall(_lasting_copy(call.me), call.request, expected, call.seed, useful)
+    useful_effects = frozenset(
+        differences(expected, rule_call.try_on_copy(_starter_rule(exercise)))
+    )
+    return RecordedCall(_lasting_copy(call.me), call.request, expected, call.seed, useful_effects)
 
 
 @cache
-def _given_rule(exercise: Exercise) -> Callable[..., Any]:
-    """The given function, completed as a solution is. Where it fails, it returns None."""
+def _starter_rule(exercise: Exercise) -> Callable[..., Any]:
+    """The exercise's starter function, guarded like a solution. It returns None where it fails."""
     rules: dict[str, Any] = {exercise.rule: exercise.given_names()[exercise.rule]}
     rule = getattr(guarded(Rules(**rules)), exercise.rule)
 
@@ -225,6 +236,6 @@ def _lasting_copy(me: Any) -> Any:
     """A copy that does not share the log's entries, so the run can go on."""
     if not isinstance(me, NodeState):
         return me
-    copied = copy_state(me)
-    copied.log.entries = list(me.log.entries)
-    return copied
+    state_copy = copy_state(me)
+    state_copy.log.entries = list(me.log.entries)
+    return state_copy

@@ -16,9 +16,12 @@ from raftcore.vocabulary.public import public_class
 
 
 class Result(Struct, frozen=True):
-    """The points for one criterion. text: what was tested, or what is wrong, in a sentence.
+    """The points for one criterion.
 
-    cause: in the project, a short name of what is wrong, without servers and times; otherwise "".
+    Attributes:
+        text: What was tested, or what is wrong, in a sentence.
+        cause: In the project, a short name for what is wrong, without servers and times. Otherwise
+            it is "".
     """
 
     name: str
@@ -30,13 +33,15 @@ class Result(Struct, frozen=True):
 
 
 class Grade(Struct, frozen=True):
-    """The points of a solution, as data: msgspec.json.encode(grade).
+    """The points of a solution, as data that `msgspec.json.encode` accepts.
 
-    title: what was graded, such as the name of a rule. first_difference: the first thing that is
-    wrong, in a sentence with the line of the solution; "" if nothing is. not_reached: situations
-    that clusters with this function should have reached, and never did; in the project, scenarios.
-    why_unsafe: why an exercise's points are capped, or "". deduction: what that cap takes from the
-    sum of the criteria.
+    Attributes:
+        title: What was graded, such as the name of a rule.
+        first_difference: A sentence about the first mistake, with its line; "" if there is none.
+        not_reached: The situations that the runs should have reached, but never did. In the
+            project, these are scenarios.
+        why_unsafe: Why an exercise's points are capped, or "".
+        deduction: The points that the cap takes from the sum of the criteria.
     """
 
     title: str
@@ -65,10 +70,8 @@ class Grade(Struct, frozen=True):
             lines += ["", headline]
         lines.append("")
         for result in self.criteria:
-            lines.append(
-                f"{result.points} of {result.max_points}  "
-                f"{result.name}{f' ({result.section})' * bool(result.section)}"
-            )
+            section = f" ({result.section})" if result.section else ""
+            lines.append(f"{result.points} of {result.max_points}  {result.name}{section}")
             has_lost_points = result.points < result.max_points
             if has_lost_points and result.text != self.first_difference:
                 lines.append(f"        {result.text}")
@@ -87,25 +90,26 @@ class Grade(Struct, frozen=True):
         )
 
     def criteria_table(self) -> str:
+        """An HTML table of the criteria, with all text escaped."""
         rows = "".join(
             f"<tr><td style='text-align:right;white-space:nowrap'>{criterion.points} of "
             f"{criterion.max_points}</td>"
-            f"<td style='text-align:left'>{escape(criterion.name)}</td><td "
-            f"style='text-align:left'>{escape(criterion.section)}</td>"
+            f"<td style='text-align:left'>{escape(criterion.name)}</td>"
+            f"<td style='text-align:left'>{escape(criterion.section)}</td>"
             f"<td style='text-align:left;overflow-wrap:anywhere'>{escape(criterion.text)}</td></tr>"
             for criterion in self.criteria
         )
-        unreached = (
-            f"<p>Never reached with your code: {escape(', '.join(self.not_reached))}.</p>"
-            if self.not_reached
-            else ""
-        )
+        not_reached_note = ""
+        if self.not_reached:
+            situations = escape(", ".join(self.not_reached))
+            not_reached_note = f"<p>Never reached with your code: {situations}.</p>"
         section = "Section" if any(criterion.section for criterion in self.criteria) else ""
         return (
-            "<table><thead><tr><th>Points</th><th style='text-align:left'>Criterion</th><th "
-            f"style='text-align:left'>{section}</th>"
-            "<th "
-            f"style='text-align:left'>Result</th></tr></thead><tbody>{rows}</tbody></table>{unreached}"
+            "<table><thead><tr><th>Points</th>"
+            "<th style='text-align:left'>Criterion</th>"
+            f"<th style='text-align:left'>{section}</th>"
+            "<th style='text-align:left'>Result</th></tr></thead>"
+            f"<tbody>{rows}</tbody></table>{not_reached_note}"
         )
 
 

@@ -14,9 +14,11 @@ from raftcore.vocabulary.wording import join_with_and
 def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: str) -> str:
     """Describe a wrong call: the server, what the function did, what Raft does, and why."""
     because = reason_of(criterion, call)
-    who = f"On {call.me.id}, your function" if isinstance(call.me, NodeState) else "Your function"
+    subject = "Your function"
+    if isinstance(call.me, NodeState):
+        subject = f"On {call.me.id}, your function"
     return (
-        f"{who} {difference_text(call.request, call.expected, actual, effect)}, "
+        f"{subject} {difference_text(call.request, call.expected, actual, effect)}, "
         f"because {because} ({criterion.section})."
     )
 

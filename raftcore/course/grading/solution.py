@@ -1,6 +1,4 @@
-"""Calls a student's function in recorded situations, and finds out whether it can be
-graded at all.
-"""
+"""Calls a student's function in recorded situations, and detects if it can't be graded at all."""
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial, wraps
@@ -29,13 +27,14 @@ TIMEOUT_S = 4.0
 It is long, since other processes may compete for the processor.
 """
 
-BUDGET_S, BUDGET_PER_CALL_S = 5.0, 0.002
-"""Processor time for a pass over the recorded calls, and what each call adds to it: about ten times
-what a typical call takes.
-"""
+BUDGET_S = 5.0
+"""The processor time for a pass over the recorded calls, before the allowance for each call."""
+
+BUDGET_PER_CALL_S = 0.002
+"""The processor time that each call adds to the budget, about ten times what it typically takes."""
 
 STATE_AFTER = "state after the call"
-"""The key, beside a call's effects, of the first argument as the function has left it."""
+"""An extra key among a call's effects. Its value is the first argument after the call."""
 
 
 class Ungradable(Exception):
@@ -49,13 +48,12 @@ class Endless(Ungradable):
     """
 
 
-def _endless(error: RuleError) -> str:
+def _limit_reached(error: RuleError) -> str:
     """Describe the limit that the function has reached, or return "" if there is none."""
     if error.timed_out:
         return "does not return"
-    return {"RecursionError": "recurses endlessly", "MemoryError": "runs out of memory"}.get(
-        error.raised, ""
-    )
+    limits = {"RecursionError": "recurses endlessly", "MemoryError": "runs out of memory"}
+    return limits.get(error.raised, "")
 
 
 def _with_losses(function: Callable[..., Any], is_lost: Callable[..., bool]) -> Callable[..., Any]:
@@ -69,10 +67,11 @@ def _with_losses(function: Callable[..., Any], is_lost: Callable[..., bool]) -> 
 
 
 class Solution:
-    """A student's function for one exercise.
+    """A student's function for one exercise. Raises ConfigError if it is not callable.
 
-    rule: the same, with validation and a timeout. timeout_s: of one call, if not TIMEOUT_S.
-    Raises ConfigError if it is not callable.
+    Attributes:
+        rule: The function with validation and a timeout, for recorded calls.
+        rules: The rulebook for clusters in which every server uses the function.
     """
 
     def __init__(
@@ -82,7 +81,7 @@ class Solution:
         self._own_rule = getattr(RAFT, exercise.rule)
         timeout_s = timeout_s or TIMEOUT_S
         self.rules = Rulebook(everywhere=Rules(**{exercise.rule: function}), timeout_s=timeout_s)
-        # a criterion judges the timer
+        # Unlike in a cluster, a forgotten timer is not an error here: a criterion judges it.
         self.rule = getattr(with_timeout(guarded(self.rules.everywhere), timeout_s), exercise.rule)
         self.title = rule_title(exercise.rule, function)
         if is_lost := SUITABLE[exercise.rule].is_lost:
@@ -92,7 +91,7 @@ class Solution:
     def call(self, call: RecordedCall) -> Effects:
         """The outcome of the recorded call with this function. Raises Ungradable.
 
-        After an error, that is "raised", and what the function had done until then.
+        After an error, the effects are those up to the error, plus the error under "raised".
         """
         raised: dict[str, RuleError] = {}
         state: dict[str, Any] = {}
@@ -113,8 +112,9 @@ class Solution:
                 raise
         if error := raised.get("raised"):
             effects.pop("returned", None)
-            if what := _endless(error):
-                raise Endless(f"Your function {what}{f' ({error.place})' * bool(error.place)}")
+            if limit := _limit_reached(error):
+                place = f" ({error.place})" if error.place else ""
+                raise Endless(f"Your function {limit}{place}")
         return effects | raised | state
 
     def call_all(self, calls: Iterable[RecordedCall]) -> Iterator[Effects]:
@@ -124,13 +124,13 @@ class Solution:
             effects = self.call(call)
             end_s += BUDGET_PER_CALL_S
             if self.used_s() > end_s:
-                slow = (
+                message = (
                     f"Your function is too slow: it takes more than {BUDGET_PER_CALL_S * 1_000:g} "
                     "ms per call"
                 )
-                raise Ungradable(
-                    f"{slow}. {self.own_words(effects['raised'])}" if "raised" in effects else slow
-                )
+                if "raised" in effects:
+                    message += f". {self.own_words(effects['raised'])}"
+                raise Ungradable(message)
             yield effects
 
     def own_words(self, error: object) -> str:

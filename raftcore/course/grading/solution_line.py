@@ -23,51 +23,54 @@ _READERS: dict[str, Callable[[Any], Any]] = {
 
 def runs_code(call: Callable[[], object], code: CodeType | None) -> bool:
     """Whether the call executes this code, under any name."""
-    found = False
+    has_run = False
 
     def trace(frame: FrameType, _event: str, _argument: object) -> None:
-        nonlocal found
-        found |= frame.f_code is code
+        nonlocal has_run
+        has_run |= frame.f_code is code
 
-    _traced(call, trace)
-    return found
+    _call_with_trace(call, trace)
+    return has_run
 
 
 def deciding_line(call: Callable[[], object], code: CodeType | None, effect: str) -> str:
-    """The line of this code that returned, or that last changed the field that the effect names:
-    "Line 7: return …"; "" if there is none.
+    """The line of this code that caused an effect, such as "Line 7: return …", or "".
+
+    That is the line that returned, or that last changed the field that the effect names.
     """
     if code is None:
         return ""
     read = _reader(effect)
     last_line = 0
-    deciding = 0
-    value = NOTHING
+    changing_line = 0
+    previous_value = NOTHING
 
     def trace(frame: FrameType, _event: str, _argument: object) -> Any:
-        nonlocal last_line, deciding, value
+        nonlocal last_line, changing_line, previous_value
         if frame.f_code is not code:
             return None
-        now = read(frame)
-        if value is not NOTHING and now != value:
-            deciding = last_line
-        value = now
+        current_value = read(frame)
+        if previous_value is not NOTHING and current_value != previous_value:
+            changing_line = last_line
+        previous_value = current_value
         last_line = frame.f_lineno
         return trace
 
-    _traced(call, trace)
-    number = last_line if effect == "returned" else deciding
-    text = getline(code.co_filename, number).strip() if number else ""
-    return f"Line {number}: {text}" if text else ""
+    _call_with_trace(call, trace)
+    line_number = last_line if effect == "returned" else changing_line
+    text = getline(code.co_filename, line_number).strip() if line_number else ""
+    return f"Line {line_number}: {text}" if text else ""
 
 
-def _traced(call: Callable[[], object], trace: Callable[[FrameType, str, Any], Any]) -> None:
-    before = sys.gettrace()
+def _call_with_trace(
+    call: Callable[[], object], trace: Callable[[FrameType, str, Any], Any]
+) -> None:
+    previous_trace = sys.gettrace()
     sys.settrace(trace)
     try:
         call()
     finally:
-        sys.settrace(before)
+        sys.settrace(previous_trace)
 
 
 def _reader(effect: str) -> Callable[[FrameType], Any]:

@@ -24,17 +24,18 @@ from raftcore.vocabulary.messages import AppendEntriesReply, ClientRequest
 
 
 class Needs(Struct, frozen=True, kw_only=True):
-    """What it takes for runs to call a rule, and to compare it fairly.
+    """What the runs need in order to call a rule, and to compare it fairly with Raft's own.
 
     Attributes:
-        settings: The values for fields of Config that are off in an exercise.
+        settings: Values for the fields of Config that the rule needs, if an exercise has them off.
         faults: The kinds of faults that must occur.
         variations: Functions that derive calls which random runs rarely produce.
-        skips: Tells from a call's arguments that the paper leaves it open, so it is not compared.
-        is_beyond_figure_2: Tells that Figure 2's steps would overstep in a call. A mistake there
-            costs its criterion, but does not make a function unsafe.
-        ignored_properties: What a safe function may break. Only the calls test these.
-        is_lost: Tells that Figure 2's steps can't handle a message, so clusters lose it.
+        skips: Returns True for a call whose result the paper leaves open. It is not compared.
+        is_beyond_figure_2: Returns True for a call in which Figure 2's steps alone would be unsafe.
+            A mistake there costs its criterion, but does not make a function count as unsafe.
+        ignored_properties: The properties that clusters don't check, since a safe function may
+            break them. Only the recorded calls test these.
+        is_lost: Returns True for a message that Figure 2's steps can't handle. Clusters drop it.
     """
 
     settings: Mapping[str, Any] = {}

@@ -1,6 +1,7 @@
 """Derives calls that random runs rarely produce from those that they do.
 
-Each function is given a recorded state and request, and returns others.
+Each function takes the two arguments of a recorded call, and returns those of a new call. Its
+docstring describes the new situation.
 """
 
 from msgspec.structs import asdict, replace
@@ -18,17 +19,19 @@ from raftcore.vocabulary.persistent_state import Session
 def in_joint_configuration(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """This server and one other are the old voters, and all others are the new ones."""
     voters = tuple(sorted((me.id, *me.peers[:1])))
-    return _configured(me, Configuration(voters, me.peers)), None
+    return _with_configuration(me, Configuration(voters, me.peers)), None
 
 
 def with_learner(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """The last of the other servers is only a learner."""
     voters = tuple(sorted((me.id, *me.peers[:-1])))
-    return _configured(me, Configuration(voters, learners=me.peers[-1:])), None
+    return _with_configuration(me, Configuration(voters, learners=me.peers[-1:])), None
 
 
-def _configured(me: NodeState, configuration: Configuration) -> NodeState:
+def _with_configuration(me: NodeState, configuration: Configuration) -> NodeState:
     me = copy_state(me)
-    me.configuration = me.log.configuration = configuration
+    me.configuration = configuration
+    me.log.configuration = configuration
     me.log.configurations[-1] = me.log.configuration_index, configuration
     return me
 
@@ -60,7 +63,7 @@ def with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
 
 def alone_with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """The leader is the only server, so its own disk alone decides what is committed."""
-    me, _ = with_slow_disk(_configured(me, Configuration((me.id,))), None)
+    me, _ = with_slow_disk(_with_configuration(me, Configuration((me.id,))), None)
     me.progress.clear()
     return me, None
 

@@ -13,35 +13,31 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.quorum import quorum_index
 
 
-def stored(call: RecordedCall) -> dict[ServerId, Index]:
+def stored_indexes(call: RecordedCall) -> dict[ServerId, Index]:
     """The last entry that each server is known to have on its disk."""
     me = call.me
-    return {follower: progress.match_index for follower, progress in me.progress.items()} | {
-        me.id: me.synced_index
-    }
+    indexes = {follower: progress.match_index for follower, progress in me.progress.items()}
+    return indexes | {me.id: me.synced_index}
 
 
-def majority_has(call: RecordedCall) -> Index:
+def majority_index(call: RecordedCall) -> Index:
     """The highest index that a majority has stored."""
-    return quorum_index(call.me.configuration, stored(call))
+    return quorum_index(call.me.configuration, stored_indexes(call))
 
 
 def can_commit(call: RecordedCall) -> bool:
-    return bool(majority_has(call) > call.me.commit_index)
+    return bool(majority_index(call) > call.me.commit_index)
 
 
-def committed(call: RecordedCall, index: Index) -> Index:
+def commit_index_for(call: RecordedCall, index: Index) -> Index:
     """The commit index if a majority has stored the entries up to this index."""
     me = call.me
-    return (
-        index
-        if index > me.commit_index and me.log.term_at(index) == me.current_term
-        else me.commit_index
-    )
+    can_advance = index > me.commit_index and me.log.term_at(index) == me.current_term
+    return index if can_advance else me.commit_index
 
 
 def commits(call: RecordedCall) -> bool:
-    return bool(committed(call, majority_has(call)) > call.me.commit_index)
+    return bool(commit_index_for(call, majority_index(call)) > call.me.commit_index)
 
 
 def is_of_earlier_term(call: RecordedCall) -> bool:
@@ -50,15 +46,15 @@ def is_of_earlier_term(call: RecordedCall) -> bool:
 
 def needs_own_disk(call: RecordedCall) -> bool:
     """Whether counting the leader's unsynced entries would change the commit index."""
-    unsaved = stored(call) | {call.me.id: call.me.log.last_index}
-    index = quorum_index(call.me.configuration, unsaved)
-    return committed(call, index) != committed(call, majority_has(call))
+    unsynced_indexes = stored_indexes(call) | {call.me.id: call.me.log.last_index}
+    index = quorum_index(call.me.configuration, unsynced_indexes)
+    return commit_index_for(call, index) != commit_index_for(call, majority_index(call))
 
 
 def needs_configuration(call: RecordedCall) -> bool:
     """Whether a majority of all servers is not the same as a quorum."""
     configuration = call.me.configuration
-    return bool(configuration.is_joint or set(configuration.voters) != set(stored(call)))
+    return bool(configuration.is_joint or set(configuration.voters) != set(stored_indexes(call)))
 
 
 def waits(call: RecordedCall) -> bool:

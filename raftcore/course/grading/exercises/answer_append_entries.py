@@ -25,8 +25,10 @@ def has_conflict(call: RecordedCall) -> bool:
     """Whether a new entry's term differs from that of the follower's entry at the same index."""
     log = call.me.log
     request = call.request
-    new = enumerate(request.entries, request.prev_log_index + 1)
-    return any(index <= log.last_index and not log.has(index, entry.term) for index, entry in new)
+    new_entries = enumerate(request.entries, request.prev_log_index + 1)
+    return any(
+        index <= log.last_index and not log.has(index, entry.term) for index, entry in new_entries
+    )
 
 
 def is_heartbeat(call: RecordedCall) -> bool:
@@ -41,7 +43,7 @@ GAP = (
     "the log of {me.id} ends at index {me.log.last_index}, and the message continues after index "
     "{request.prev_log_index}"
 )
-OTHER = (
+OTHER_TERM = (
     "the leader's entry {request.prev_log_index} has term {request.prev_log_term}, but {me.id}'s "
     "has a different term"
 )
@@ -65,11 +67,11 @@ NEW = (
     "the message matches the log of {me.id}, which ends at index {me.log.last_index}, "
     "and has entries after that"
 )
-EARLIER = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
+EARLIER_TERM = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
 LEADER = "{request.leader_id} leads term {request.term}, so {me.id} follows it and keeps its vote"
 
-COMMITS = (DECREASED, "left me.commit_index =")
-FOLLOWS = ("left me.role =", "left me.leader_id =", "left me.voted_for =", TIMER)
+COMMIT_EFFECTS = (DECREASED, "left me.commit_index =")
+FOLLOWER_EFFECTS = ("left me.role =", "left me.leader_id =", "left me.voted_for =", TIMER)
 
 GIVEN = """
 from raftcore import AppendEntriesReply
@@ -88,11 +90,11 @@ ANSWER_APPEND_ENTRIES = Exercise(
     section="§5.3",
     variations=(from_the_start, with_first_entry),
     criteria=(
-        Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 1, is_stale),
+        Criterion("Refuse a leader of an earlier term", EARLIER_TERM, "§5.1", 1, is_stale),
         Criterion("Refuse entries after a gap", GAP, "§5.3", 2, has_gap),
         Criterion(
             "Refuse entries after an entry of another term",
-            OTHER,
+            OTHER_TERM,
             "§5.3",
             2,
             has_other_previous_entry,
@@ -109,7 +111,7 @@ ANSWER_APPEND_ENTRIES = Exercise(
             "§5.3",
             2,
             always,
-            COMMITS,
+            COMMIT_EFFECTS,
         ),
         Criterion(
             "Follow the leader, and restart the election timer",
@@ -117,7 +119,7 @@ ANSWER_APPEND_ENTRIES = Exercise(
             "§5.2",
             2,
             is_current,
-            FOLLOWS,
+            FOLLOWER_EFFECTS,
         ),
     ),
 )

@@ -30,16 +30,15 @@ def is_committed(call: RecordedCall) -> bool:
 
 
 def has_other_transfer(call: RecordedCall) -> bool:
-    return call.me.incoming_snapshot is not None and not call.me.incoming_snapshot.matches(
-        call.request
-    )
+    transfer = call.me.incoming_snapshot
+    return transfer is not None and not transfer.matches(call.request)
 
 
 def is_out_of_order(call: RecordedCall) -> bool:
     """Whether the server already has this chunk, or lacks one before it."""
     transfer = call.me.incoming_snapshot
-    received = len(transfer.data) if transfer and transfer.matches(call.request) else 0
-    return bool(call.request.offset != received)
+    received_bytes = len(transfer.data) if transfer and transfer.matches(call.request) else 0
+    return bool(call.request.offset != received_bytes)
 
 
 def is_finished(call: RecordedCall) -> bool:
@@ -50,12 +49,12 @@ def is_unfinished(call: RecordedCall) -> bool:
     return not call.request.done
 
 
-EARLIER = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
+EARLIER_TERM = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
 COMMITTED = (
     "{me.id} has committed up to index {me.commit_index}, so it needs no snapshot that ends at "
     "index {request.last_included_index}"
 )
-OTHER = "the earlier chunks belong to a different snapshot"
+OTHER_SNAPSHOT = "the earlier chunks belong to a different snapshot"
 OUT_OF_ORDER = (
     "the chunk begins at byte {request.offset}, which is not the next one that {me.id} needs of "
     "this snapshot; the reply says how many bytes it has"
@@ -91,12 +90,14 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
     section="§7",
     variations=(after_crash, in_one_chunk, with_new_member, with_old_snapshot),
     criteria=(
-        Criterion("Refuse a leader of an earlier term", EARLIER, "§5.1", 3, is_stale),
+        Criterion("Refuse a leader of an earlier term", EARLIER_TERM, "§5.1", 3, is_stale),
         Criterion("Answer at once if the snapshot is old", COMMITTED, "this lab", 1, is_committed),
         Criterion(
             "Write only the chunk that comes next", OUT_OF_ORDER, "this lab", 1, is_out_of_order
         ),
-        Criterion("Start over for a different snapshot", OTHER, "§7", 2, has_other_transfer),
+        Criterion(
+            "Start over for a different snapshot", OTHER_SNAPSHOT, "§7", 2, has_other_transfer
+        ),
         Criterion("Wait for the last chunk", UNFINISHED, "§7", 3, is_unfinished),
         Criterion("Install the complete snapshot", FINISHED, "§7", 3, is_finished),
         Criterion(

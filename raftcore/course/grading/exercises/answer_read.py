@@ -10,7 +10,7 @@ def is_read_index(call: RecordedCall) -> bool:
     return call.request.command.mode is ReadMode.READ_INDEX
 
 
-def is_no_leader(call: RecordedCall) -> bool:
+def is_not_leader(call: RecordedCall) -> bool:
     return is_read_index(call) and call.me.leader_state is None
 
 
@@ -18,7 +18,7 @@ def is_early(call: RecordedCall) -> bool:
     return is_read_index(call) and not has_committed_in_its_term(call.me)
 
 
-NO_LEADER = (
+NOT_LEADER_REASON = (
     "only a leader answers reads, and {me.id} is a {me.role.value} that follows {me.leader_id}"
 )
 EARLY = (
@@ -51,7 +51,7 @@ ANSWER_READ = Exercise(
     title="Answer a read",
     section="thesis 6.4",
     criteria=(
-        Criterion("Refuse reads when you do not lead", NO_LEADER, "§8", 4, is_no_leader),
+        Criterion("Refuse reads when you do not lead", NOT_LEADER_REASON, "§8", 4, is_not_leader),
         Criterion("First commit an entry of your own term", EARLY, "§8, thesis 6.4", 5, is_early),
         Criterion("Wait for a heartbeat round", ROUND, "§8, thesis 6.4", 6, is_read_index),
     ),

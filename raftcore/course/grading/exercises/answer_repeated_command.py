@@ -1,4 +1,7 @@
-"""Exercise 07: the state machine applies each command of a client once (§8, thesis 6.3)."""
+"""Exercise 07: the state machine applies each command of a client once (§8, thesis 6.3).
+
+In this rule's calls, `call.me` is the client's session or None, and `call.request` is the entry.
+"""
 
 from msgspec.structs import replace
 

@@ -23,7 +23,7 @@ def has_shorter_log(call: RecordedCall) -> bool:
     )
 
 
-def has_voted_for_it(call: RecordedCall) -> bool:
+def has_voted_for_candidate(call: RecordedCall) -> bool:
     return bool(call.me.voted_for == call.request.candidate_id)
 
 
@@ -66,7 +66,7 @@ HAS_NO_VOTE = (
     "up-to-date as {me.id}'s"
 )
 VOTED = "{me.id} has already voted for {me.voted_for} in this term"
-EARLIER = "the request is from term {request.term}, but {me.id} is in term {me.current_term}"
+EARLIER_TERM = "the request is from term {request.term}, but {me.id} is in term {me.current_term}"
 REPEATED = (
     "{me.id} has already voted for {request.candidate_id} in this term, and that answer may have "
     "been lost"
@@ -90,7 +90,7 @@ ANSWER_REQUEST_VOTE = Exercise(
     title="Answer a candidate",
     section="§5.2, §5.4.1",
     criteria=(
-        Criterion("Refuse a candidate of an earlier term", EARLIER, "§5.1", 1, is_stale),
+        Criterion("Refuse a candidate of an earlier term", EARLIER_TERM, "§5.1", 1, is_stale),
         Criterion("Vote for one candidate in a term", VOTED, "§5.2", 3, has_voted_for_another),
         Criterion(
             "Refuse a log whose last term is earlier",
@@ -109,7 +109,9 @@ ANSWER_REQUEST_VOTE = Exercise(
             2,
             has_shorter_log_of_later_term,
         ),
-        Criterion("Repeat the vote for the same candidate", REPEATED, "§5.2", 1, has_voted_for_it),
+        Criterion(
+            "Repeat the vote for the same candidate", REPEATED, "§5.2", 1, has_voted_for_candidate
+        ),
         Criterion("Vote for a log that ends like yours", HAS_NO_VOTE, "§5.4.1", 1, has_equal_log),
         Criterion("Otherwise grant the vote", HAS_NO_VOTE, "§5.2", 1, has_better_log),
         Criterion("Remember the vote", ONE_VOTE, "§5.2", 1, always, ("left me.voted_for =",)),

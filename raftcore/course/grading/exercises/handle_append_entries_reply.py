@@ -8,14 +8,14 @@ def is_stale(call: RecordedCall) -> bool:
     return is_from_follower(call) and call.request.term < call.me.current_term
 
 
-def is_no_leader(call: RecordedCall) -> bool:
+def is_not_leader(call: RecordedCall) -> bool:
     return call.me.leader_state is None
 
 
 def is_from_follower(call: RecordedCall) -> bool:
     """Whether the leader still sends to this server.
 
-    Figure 2, and so the exercise, has no servers that were removed.
+    Replies from removed servers are not part of the exercise, since Figure 2 has none.
     """
     return call.request.follower_id in call.me.progress
 
@@ -47,7 +47,7 @@ def lowered_index(_call: RecordedCall, effects: Effects) -> object:
     return effects[DECREASED]
 
 
-NO_LEADER = "only a leader uses these replies, and {me.id} is a {me.role.value}"
+NOT_LEADER_REASON = "only a leader uses these replies, and {me.id} is a {me.role.value}"
 KNOWN = (
     "{me.id} already knows that {request.follower_id} has the entries up to index "
     "{request.match_index}"
@@ -55,7 +55,7 @@ KNOWN = (
 REFUSED = "{request.follower_id} does not have the leader's entry {request.prev_log_index}"
 LATE = "the reply tells {me.id} nothing new about the log of {request.follower_id}"
 STORED = "{request.follower_id} has all entries up to index {request.match_index}"
-EARLIER = "the reply is from term {request.term}, but {me.id} is in term {me.current_term}"
+EARLIER_TERM = "the reply is from term {request.term}, but {me.id} is in term {me.current_term}"
 
 GIVEN = """
 def handle_append_entries_reply(me, reply):
@@ -69,8 +69,10 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
     title="Learn what a follower has stored",
     section="§5.3",
     criteria=(
-        Criterion("Ignore replies when you do not lead", NO_LEADER, "§5.2", 1, is_no_leader),
-        Criterion("Ignore replies of an earlier term", EARLIER, "§5.1", 5, is_stale),
+        Criterion(
+            "Ignore replies when you do not lead", NOT_LEADER_REASON, "§5.2", 1, is_not_leader
+        ),
+        Criterion("Ignore replies of an earlier term", EARLIER_TERM, "§5.1", 5, is_stale),
         Criterion(
             "After a late reply, keep nextIndex above matchIndex", LATE, "this lab", 1, is_late
         ),

@@ -16,7 +16,7 @@ def is_counted(call: RecordedCall) -> bool:
     return call.request.voter_id in call.me.votes
 
 
-def is_no_candidate(call: RecordedCall) -> bool:
+def is_not_candidate(call: RecordedCall) -> bool:
     return call.me.role is not CANDIDATE
 
 
@@ -31,7 +31,7 @@ def is_new_vote(call: RecordedCall) -> bool:
     )
 
 
-EARLIER = (
+EARLIER_TERM = (
     "{request.voter_id} voted in term {request.term}, but {me.id} is in term {me.current_term}"
 )
 
@@ -60,7 +60,9 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
         Criterion(
             "Ignore a refusal", "{request.voter_id} has refused its vote", "§5.2", 5, is_refused
         ),
-        Criterion("Ignore a vote of an earlier term", EARLIER, "§5.2", 5, is_of_earlier_election),
+        Criterion(
+            "Ignore a vote of an earlier term", EARLIER_TERM, "§5.2", 5, is_of_earlier_election
+        ),
         Criterion(
             "Count each voter once", "the network may deliver a reply twice", "§5.2", 1, is_counted
         ),
@@ -69,7 +71,7 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
             "only a candidate counts votes, and {me.id} is a {me.role.value}",
             "§5.2",
             1,
-            is_no_candidate,
+            is_not_candidate,
         ),
     ),
 )

@@ -22,21 +22,24 @@ def has_only_voters(call: RecordedCall) -> bool:
 
 
 def requests(_call: RecordedCall, effects: Effects) -> list[tuple[ServerId, object]]:
-    """What was sent, with terms relative to the sender's, which another criterion judges."""
+    """The sent messages. Terms are relative to the sender's, which another criterion judges."""
     own_term = effects["left me.current_term ="]
-    return [
-        (to, replace(sent, term=sent.term - own_term) if isinstance(sent, RequestVote) else sent)
-        for to, sent in effects["sent"]
-    ]
+    messages = []
+    for target, message in effects["sent"]:
+        if isinstance(message, RequestVote):
+            messages.append((target, replace(message, term=message.term - own_term)))
+        else:
+            messages.append((target, message))
+    return messages
 
 
 def asked_learners(call: RecordedCall, effects: Effects) -> set[ServerId]:
-    return {to for to, _ in effects["sent"] if to in call.me.configuration.learners}
+    return {target for target, _ in effects["sent"] if target in call.me.configuration.learners}
 
 
 def asked_voters(call: RecordedCall, effects: Effects) -> set[ServerId]:
     others = set(call.me.configuration.all_voters) - {call.me.id}
-    return {to for to, _ in effects["sent"] if to in others}
+    return {target for target, _ in effects["sent"] if target in others}
 
 
 NEXT_TERM = "each election has a term of its own, the one after {me.current_term}"

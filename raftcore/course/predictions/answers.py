@@ -1,7 +1,7 @@
-"""The kinds of answers. Each knows the right one, and what to say about a wrong one.
+"""The kinds of answers to a question. Each knows what is right, and explains what is wrong.
 
-What a student gives is text, a number, or several texts; `parse` checks it. `why` has a sentence
-about an option, which is shown to those who get it wrong.
+A student answers with a text, a number, or several texts, which `parse` checks. `why` maps options
+to explanations, which are shown to students who get them wrong.
 """
 
 from collections.abc import Iterable, Mapping
@@ -55,7 +55,7 @@ class Choice(Struct, frozen=True, kw_only=True):
         Raises:
             ConfigError: It is not an option.
         """
-        return _option(given, self.options)
+        return _parse_option(given, self.options)
 
     def is_right(self, given: GivenAnswer) -> bool:
         """Whether the given answer is the correct one."""
@@ -90,7 +90,7 @@ class Several(Struct, frozen=True, kw_only=True):
     facts: str = ""
 
     def __post_init__(self) -> None:
-        force_setattr(self, "right", _explained(self.right, self.why))
+        force_setattr(self, "right", _checked_right_options(self.right, self.why))
 
     @property
     def options(self) -> tuple[str, ...]:
@@ -106,8 +106,8 @@ class Several(Struct, frozen=True, kw_only=True):
         Raises:
             ConfigError: One of them is unknown or repeated.
         """
-        chosen = _options(given, self.options)
-        return tuple(option for option in self.options if option in chosen)
+        chosen_options = _parse_options(given, self.options)
+        return tuple(option for option in self.options if option in chosen_options)
 
     def is_right(self, given: GivenAnswer) -> bool:
         """Whether the given answer is the correct one."""
@@ -115,17 +115,15 @@ class Several(Struct, frozen=True, kw_only=True):
 
     def remark(self, given: GivenAnswer) -> str:
         """Explains each option that was chosen wrongly, or is missing."""
-        differing = set(_texts(given)) ^ set(self.right)
-        return " ".join(self.why[option] for option in self.options if option in differing)
+        wrong_options = set(_texts(given)) ^ set(self.right)
+        return " ".join(self.why[option] for option in self.options if option in wrong_options)
 
     @property
     def solution(self) -> str:
         """The correct answer as text."""
-        return (
-            join_with_and(option for option in self.options if option in self.right)
-            if self.right
-            else "none"
-        )
+        if not self.right:
+            return "none"
+        return join_with_and(option for option in self.options if option in self.right)
 
 
 class Number(Struct, frozen=True, kw_only=True):
@@ -202,13 +200,13 @@ class Order(Struct, frozen=True, kw_only=True):
     facts: str = ""
 
     def __post_init__(self) -> None:
-        force_setattr(self, "right", _explained(self.right, self.why))
+        force_setattr(self, "right", _checked_right_options(self.right, self.why))
 
     @property
     def options(self) -> tuple[str, ...]:
         """The options, in a wrong order."""
-        ordered = tuple(sorted(self.right))
-        return ordered if ordered != self.right else ordered[::-1]
+        sequence = tuple(sorted(self.right))
+        return sequence if sequence != self.right else sequence[::-1]
 
     def parse(self, given: object) -> tuple[str, ...]:
         """Check a student's answer, and return it.
@@ -219,12 +217,12 @@ class Order(Struct, frozen=True, kw_only=True):
         Raises:
             ConfigError: An option is missing, unknown or repeated.
         """
-        ordered = _options(given, self.options)
-        if len(ordered) != len(self.right):
+        sequence = _parse_options(given, self.options)
+        if len(sequence) != len(self.right):
             raise ConfigError(
                 f"{short_repr(given)} must contain each of {', '.join(self.options)} once"
             )
-        return ordered
+        return sequence
 
     def is_right(self, given: GivenAnswer) -> bool:
         """Whether the given answer is the correct one."""
@@ -232,30 +230,25 @@ class Order(Struct, frozen=True, kw_only=True):
 
     def remark(self, given: GivenAnswer) -> str:
         """Explains the first item that is out of place."""
-        place = next(
-            (
-                place
-                for place, pair in enumerate(zip(_texts(given), self.right, strict=True))
-                if pair[0] != pair[1]
-            ),
-            None,
-        )
-        return "" if place is None else self.why[self.right[place]]
+        for given_option, right_option in zip(_texts(given), self.right, strict=True):
+            if given_option != right_option:
+                return self.why[right_option]
+        return ""
 
     @property
     def solution(self) -> str:
         """The correct answer as text."""
-        return "; ".join(f"{place}. {what}" for place, what in enumerate(self.right, 1))
+        return "; ".join(f"{position}. {option}" for position, option in enumerate(self.right, 1))
 
 
-def yes_or_no(is_so: bool, *, reason: str, not_yes: str, not_no: str, facts: str = "") -> Choice:
+def yes_or_no(is_yes: bool, *, reason: str, not_yes: str, not_no: str, facts: str = "") -> Choice:
     """The answer to a yes/no question.
 
-    not_yes: the explanation for a wrong "yes"; not_no: that for a wrong "no".
+    `not_yes` is shown to a student who wrongly says yes, and `not_no` to one who wrongly says no.
     """
     return Choice(
-        right="yes" if is_so else "no",
-        why={"no": not_no} if is_so else {"yes": not_yes},
+        right="yes" if is_yes else "no",
+        why={"no": not_no} if is_yes else {"yes": not_yes},
         reason=reason,
         facts=facts,
     )
@@ -265,7 +258,7 @@ Answer: TypeAlias = Choice | Several | Number | Order
 
 
 def correction(answer: Answer) -> str:
-    """What a student is told first about a wrong answer. The solution may be a whole clause."""
+    """The first sentences of the feedback on a wrong answer."""
     return f"Not quite. Correct answer: {answer.solution}."
 
 
@@ -275,7 +268,7 @@ def _check_strings(options: Iterable[object]) -> None:
             raise ConfigError(f'the option {short_repr(option)} must be a string, such as "3"')
 
 
-def _explained(right: object, why: Mapping[str, str]) -> tuple[str, ...]:
+def _checked_right_options(right: object, why: Mapping[str, str]) -> tuple[str, ...]:
     """The right options as a tuple. Raises ConfigError unless `why` has all of them."""
     options = as_list(right)
     if options is None:
@@ -287,24 +280,24 @@ def _explained(right: object, why: Mapping[str, str]) -> tuple[str, ...]:
     return tuple(options)
 
 
-def _texts(given: GivenAnswer) -> tuple[str, ...]:
-    return given if isinstance(given, tuple) else ()
+def _texts(answer: GivenAnswer) -> tuple[str, ...]:
+    return answer if isinstance(answer, tuple) else ()
 
 
-def _option(given: object, options: Iterable[str]) -> str:
-    if not isinstance(given, str) or given not in options:
+def _parse_option(answer: object, options: Iterable[str]) -> str:
+    if not isinstance(answer, str) or answer not in options:
         raise ConfigError(
-            f"{short_repr(given)} is not one of the answers; choose from {', '.join(options)}"
+            f"{short_repr(answer)} is not one of the answers; choose from {', '.join(options)}"
         )
-    return given
+    return answer
 
 
-def _options(given: object, options: Iterable[str]) -> tuple[str, ...]:
-    if not isinstance(given, list | tuple | set | frozenset):
+def _parse_options(answer: object, options: Iterable[str]) -> tuple[str, ...]:
+    if not isinstance(answer, list | tuple | set | frozenset):
         raise ConfigError(
-            f"{short_repr(given)} must be a list of answers; choose from {', '.join(options)}"
+            f"{short_repr(answer)} must be a list of answers; choose from {', '.join(options)}"
         )
-    chosen = tuple(_option(one, options) for one in given)
-    if len(set(chosen)) != len(chosen):
-        raise ConfigError(f"{short_repr(given)} contains the same answer twice")
-    return chosen
+    chosen_options = tuple(_parse_option(option, options) for option in answer)
+    if len(set(chosen_options)) != len(chosen_options):
+        raise ConfigError(f"{short_repr(answer)} contains the same answer twice")
+    return chosen_options

@@ -13,9 +13,9 @@ from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.scenario import Scenario
 
 ANSWER_LIMIT_S = 20.0
-"""Processor time in which a question must find its answer.
+"""The limit on processor time for computing an answer.
 
-In some runs, what it waits for never happens.
+In some runs, the event that a question waits for never happens.
 """
 
 
@@ -33,13 +33,16 @@ class Prediction:
     ConfigError for an unknown question, and ControlError if the cluster is not in the situation
     that the question needs.
 
-    seed: the one that the question made its situation from; None with a cluster.
-    student: their name, or "".
-    cluster: what the question is about.
-    scenario, at_ms, view: the run up to the moment of the question, that moment, and the state
-        then.
-    run: a fork that has continued.
-    answer: what is right, and why.
+    Attributes:
+        seed: The seed from which the question made its situation; None if it was given a cluster.
+        student: The student's name, or "".
+        cluster: The cluster that the question is about.
+        scenario: The run up to the moment of the question.
+        at_ms: The moment of the question.
+        view: The cluster's state at that moment.
+        run: A fork of the cluster, which has run on to find the answer.
+        answer: The right answer, with its explanations.
+        given: The student's answer, or None before `commit`.
     """
 
     question: Question
@@ -60,7 +63,7 @@ class Prediction:
         seed: int | None = None,
         student: str | None = None,
     ) -> None:
-        if sum(given is not None for given in (cluster, seed, student)) > 1:
+        if sum(argument is not None for argument in (cluster, seed, student)) > 1:
             raise ConfigError(
                 "give only one of a cluster, a seed or a student: with a seed or a student, the "
                 "question makes its own cluster"
@@ -76,15 +79,13 @@ class Prediction:
             self.student = str(student)
         self.seed = None
         if cluster is None:
-            # raises ConfigError
+            # Scenario validates the seed, and raises ConfigError.
             self.seed = Scenario(size=1, seed=1 if seed is None else seed).seed
             cluster = self.question.start(self.seed)
         self.cluster = cluster
-        self.scenario, self.at_ms, self.view = (
-            self.cluster.scenario,
-            self.cluster.now_ms,
-            self.cluster.view,
-        )
+        self.scenario = cluster.scenario
+        self.at_ms = cluster.now_ms
+        self.view = cluster.view
         self.run = self.cluster.fork()
         try:
             self.answer = limited(self.question.answer, ANSWER_LIMIT_S, "the question")(self.run)
@@ -92,7 +93,7 @@ class Prediction:
             raise
         except (ConditionNotReached, ConfigError, ControlError, RuleError) as error:
             raise ControlError(f"this question does not fit the run: {error}") from None
-        except StopIteration:  # of `next` without what it looks for
+        except StopIteration:  # the question called `next` for an event that never came
             raise ControlError(
                 "this question does not fit the run: what it asks about does not happen"
             ) from None
@@ -128,18 +129,10 @@ class Prediction:
             raise ControlError("commit to an answer first; then you will see whether it is right")
         if self.is_right:
             return f"Right. {self.answer.reason}"
-        said = correction(self.answer)
-        return " ".join(
-            part for part in (said, self.answer.remark(self.given), self.answer.reason) if part
-        )
+        parts = [correction(self.answer), self.answer.remark(self.given), self.answer.reason]
+        return " ".join(part for part in parts if part)
 
     def __repr__(self) -> str:
-        return "\n".join(
-            part
-            for part in (
-                self.answer.facts,
-                self.question.text,
-                *(f"- {option}" for option in self.options),
-            )
-            if part
-        )
+        lines = [self.answer.facts, self.question.text]
+        lines += [f"- {option}" for option in self.options]
+        return "\n".join(line for line in lines if line)

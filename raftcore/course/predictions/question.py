@@ -24,12 +24,13 @@ from raftcore.vocabulary.public import public_function
 class Question(Struct, frozen=True):
     """A question about how a run continues.
 
-    lab: the number of the lab with its topic.
-    mistake: what students often believe.
-    start: makes the situation for a seed.
-    answer: lets a run continue and computes the answer. Raises ControlError if the run is not in
-    the situation that the question needs.
-    in_words: whether the facts say everything, and the cluster has nothing to do with them.
+    Attributes:
+        lab: The number of the lab that teaches the topic.
+        mistake: The misconception that the question addresses.
+        start: Builds the situation from a seed.
+        answer: Lets a run continue, and computes the answer. Raises ControlError if the run is not
+            in the situation that the question needs.
+        in_words: Whether the answer's `facts` say everything, so that the cluster is irrelevant.
     """
 
     text: str
@@ -72,15 +73,11 @@ def question(
 
 def find_question(text: object) -> Question:
     """The question with this text. Raises ConfigError, which names the most similar one."""
-    found = QUESTIONS.get(text) if isinstance(text, str) else None
-    if found is None:
-        similar = (
-            get_close_matches(text, QUESTIONS, n=1, cutoff=0.3) if isinstance(text, str) else []
-        )
-        advice = (
-            f"did you mean {similar[0]!r}?"
-            if similar
-            else "raftcore.course.QUESTIONS has all of them"
-        )
-        raise ConfigError(f"there is no question {short_repr(text)}; {advice}")
-    return found
+    advice = "raftcore.course.QUESTIONS has all of them"
+    if isinstance(text, str):
+        if text in QUESTIONS:
+            return QUESTIONS[text]
+        similar_texts = get_close_matches(text, QUESTIONS, n=1, cutoff=0.3)
+        if similar_texts:
+            advice = f"did you mean {similar_texts[0]!r}?"
+    raise ConfigError(f"there is no question {short_repr(text)}; {advice}")

@@ -1,6 +1,4 @@
-"""The file with a student's answers, and the score: each answer is judged again, from
-its scenario.
-"""
+"""Saves a student's answers to a file, and scores them by replaying each one's scenario."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -27,9 +25,9 @@ FILE_NAME = "predictions.json"
 
 
 REPEAT_LIMIT_S = 20.0
-"""Processor time for the run up to a question, which takes a second for ten simulated minutes.
+"""The limit on processor time for replaying the run up to a question.
 
-The file says when that run ends.
+Ten simulated minutes take about a second, but a file may claim a run of any length.
 """
 
 TOTAL_LIMIT_S = 300.0
@@ -42,7 +40,9 @@ A file may have any number of long runs.
 class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """An answer with its question, and the run up to the moment of the question.
 
-    cell: the notebook cell that asked it, or "". student: the name that decided the run, or "".
+    Attributes:
+        cell: The notebook cell that asked the question, or "".
+        student: The name from which the run was generated, or "".
     """
 
     question: str
@@ -55,11 +55,12 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     def answers(self, prediction: Prediction, cell: str) -> bool:
         """Whether this is the answer to the same question.
 
-        A cell that runs again may ask it later in a run that a lab plays.
+        If the same cell asks again, the time may differ, since a lab may have played the run on.
         """
         if (self.question, self.scenario) != (prediction.question.text, prediction.scenario):
             return False
-        return self.at_ms == prediction.at_ms or self.cell == cell != ""
+        is_same_cell = cell != "" and self.cell == cell
+        return self.at_ms == prediction.at_ms or is_same_cell
 
     def restore(self) -> Prediction:
         """The answered question.
@@ -93,9 +94,9 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
 
     Raises FileError, OSError, and ConfigError for an invalid path.
     """
-    place = check_path(path)
+    checked_path = check_path(path)
     try:
-        file = msgspec.json.decode(place.read_bytes(), type=AnswerFile)
+        file = msgspec.json.decode(checked_path.read_bytes(), type=AnswerFile)
         for answer in file.answers:
             check_scenario(answer.scenario)
     except FileNotFoundError:
@@ -118,7 +119,9 @@ def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> Non
     Raises what `load_answers` raises.
     """
     assert prediction.given is not None
-    others = (answer for answer in load_answers(path) if not answer.answers(prediction, cell))
+    other_answers = (
+        answer for answer in load_answers(path) if not answer.answers(prediction, cell)
+    )
     answer = SavedAnswer(
         question=prediction.question.text,
         given=prediction.given,
@@ -127,14 +130,19 @@ def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> Non
         scenario=prediction.scenario,
         student=prediction.student,
     )
-    text = msgspec.json.format(msgspec.json.encode(AnswerFile(answers=(*others, answer))), indent=1)
+    text = msgspec.json.format(
+        msgspec.json.encode(AnswerFile(answers=(*other_answers, answer))), indent=1
+    )
     save_atomically(check_path(path), lambda file: file.write_bytes(text))
 
 
 class JudgedAnswer(Struct, frozen=True, kw_only=True):
     """An answer and what would have been right.
 
-    seed: that of the run. student: whose run it is, or "". problem: why it does not count.
+    Attributes:
+        seed: The seed of the run.
+        student: The name from which the run was generated, or "".
+        problem: Why the answer does not count, or "".
     """
 
     question: str
@@ -148,7 +156,7 @@ class JudgedAnswer(Struct, frozen=True, kw_only=True):
 
 
 class Score(Struct, frozen=True):
-    """How many predictions were right. answers: each of them."""
+    """A student's judged answers, and how many of them were right."""
 
     answers: tuple[JudgedAnswer, ...]
 
@@ -159,10 +167,9 @@ class Score(Struct, frozen=True):
     def __repr__(self) -> str:
         lines = [f"You got {self.right} of {len(self.answers)} predictions right."]
         for lab in sorted({answer.lab for answer in self.answers}):
-            judged = [answer for answer in self.answers if answer.lab == lab]
-            lines.append(
-                f"  lab {lab:02}: {sum(answer.is_right for answer in judged)} of {len(judged)}"
-            )
+            lab_answers = [answer for answer in self.answers if answer.lab == lab]
+            right_count = sum(answer.is_right for answer in lab_answers)
+            lines.append(f"  lab {lab:02}: {right_count} of {len(lab_answers)}")
         return "\n".join(lines)
 
 
@@ -189,26 +196,27 @@ def score(path: str | Path = FILE_NAME, *, student: str | None = None) -> Score:
 def judge_answers(answers: Iterable[SavedAnswer]) -> tuple[JudgedAnswer, ...]:
     """Judge all of a student's answers, which may be in several files."""
     watch = Stopwatch()
-    return tuple(_judge(answer, is_late=watch.seconds > TOTAL_LIMIT_S) for answer in answers)
+    return tuple(_judge(answer, is_out_of_time=watch.seconds > TOTAL_LIMIT_S) for answer in answers)
 
 
-def _judge(answer: SavedAnswer, *, is_late: bool) -> JudgedAnswer:
+def _judge(answer: SavedAnswer, *, is_out_of_time: bool) -> JudgedAnswer:
     lab = QUESTIONS[answer.question].lab if answer.question in QUESTIONS else 0
-    asked = JudgedAnswer(
+    unjudged_answer = JudgedAnswer(
         question=answer.question,
         lab=lab,
         seed=answer.scenario.seed,
         student=answer.student,
         given=answer.given,
     )
-    if is_late:
+    if is_out_of_time:
         return msgspec.structs.replace(
-            asked, problem=f"was not judged: the answers before it took {TOTAL_LIMIT_S:g} s"
+            unjudged_answer,
+            problem=f"was not judged: the answers before it took {TOTAL_LIMIT_S:g} s",
         )
     try:
         prediction = answer.restore()
     except RaftLabError as error:
-        return msgspec.structs.replace(asked, problem=str(error))
+        return msgspec.structs.replace(unjudged_answer, problem=str(error))
     return msgspec.structs.replace(
-        asked, solution=prediction.answer.solution, is_right=prediction.is_right
+        unjudged_answer, solution=prediction.answer.solution, is_right=prediction.is_right
     )

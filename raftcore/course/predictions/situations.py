@@ -1,4 +1,4 @@
-"""Situations that questions start from, made from a seed, and what questions do in their runs."""
+"""Helpers that questions use to set up a situation, check it, and let the run continue."""
 
 from collections.abc import Iterable
 from random import Random
@@ -66,17 +66,21 @@ def require_no_leader(run: Cluster) -> None:
 
 
 def elect_next(run: Cluster) -> ServerView:
-    """Run until a server wins an election, and return it.
+    """Run until a server wins an election, and return the winner.
 
-    An old leader that nobody follows may still lead its term.
+    An old leader that nobody follows may still lead its term, so current leaders don't count.
     """
-    known = {(leader.id, leader.current_term) for leader in run.view.leaders}
+    known_leaders = {(leader.id, leader.current_term) for leader in run.view.leaders}
 
-    def elected(view: ClusterView) -> list[ServerView]:
-        return [leader for leader in view.leaders if (leader.id, leader.current_term) not in known]
+    def new_leaders(view: ClusterView) -> list[ServerView]:
+        return [
+            leader
+            for leader in view.leaders
+            if (leader.id, leader.current_term) not in known_leaders
+        ]
 
-    run_until_view(run, elected)
-    return elected(run.view)[0]
+    run_until_view(run, new_leaders)
+    return new_leaders(run.view)[0]
 
 
 def running(view: ClusterView) -> list[ServerId]:
@@ -106,9 +110,14 @@ def set_order(cluster: Cluster, names: Iterable[ServerId]) -> None:
 
 
 def timers_text(view: ClusterView) -> str:
-    left = {name: view.servers[name].timer_ms for name in running(view)}
-    timers = (f"{name} {end[1] - view.at_ms:,.0f} ms" for name, end in left.items() if end)
-    return f"Time left on the election timers: {join_with_and(timers)}."
+    """A sentence that says how long each running server's election timer has left."""
+    descriptions = []
+    for name in running(view):
+        timer = view.servers[name].timer_ms
+        if timer:
+            _, end_ms = timer
+            descriptions.append(f"{name} {end_ms - view.at_ms:,.0f} ms")
+    return f"Time left on the election timers: {join_with_and(descriptions)}."
 
 
 def campaigning(view: ClusterView) -> list[ServerId]:
@@ -122,9 +131,9 @@ def campaigning(view: ClusterView) -> list[ServerId]:
 
 def free_client(view: ClusterView) -> ClientId:
     """A client that waits for nothing and can reach all servers."""
-    cut = {end for link in view.cut_ms for end in link}
+    cut_off_names = {end for link in view.cut_ms for end in link}
     names = (f"C{number}" for number in range(1, 100))
-    return next(name for name in idle_clients(view, names) if name not in cut)
+    return next(name for name in idle_clients(view, names) if name not in cut_off_names)
 
 
 def commit_command(run: Cluster) -> tuple[ServerId, Index] | None:
@@ -140,8 +149,9 @@ def commit_command(run: Cluster) -> tuple[ServerId, Index] | None:
         for event in reader.take():
             if isinstance(event, Committed):
                 log = run.view.servers[event.server].log
-                if log.last_index >= event.index and command in [
-                    entry.command for entry in log.window(event.index, event.index)
-                ]:
+                if log.last_index < event.index:
+                    continue
+                entries = log.window(event.index, event.index)
+                if any(entry.command == command for entry in entries):
                     return event.server, event.index
     return None

@@ -16,7 +16,8 @@ from raftcore.course.predictions.bank import (  # noqa: F401  each adds its ques
 )
 from raftcore.course.predictions.question import QUESTIONS
 
-for one in sorted(QUESTIONS.values(), key=lambda question: question.lab):
-    QUESTIONS[one.text] = QUESTIONS.pop(one.text)
+# Reinsert the questions, so that the dictionary is in the order of the labs.
+for question in sorted(QUESTIONS.values(), key=lambda question: question.lab):
+    QUESTIONS[question.text] = QUESTIONS.pop(question.text)
 
 __all__ = ["QUESTIONS"]

@@ -42,15 +42,15 @@ SECTIONS = {ELECTIONS: "§5.2", DATA: "Figure 3", CLIENTS: "§8", STOPS: "§2"}
 
 def with_bug(seed: int) -> Cluster:
     """A cluster whose servers all have the same mistake."""
-    # 9 invents voters
-    return (
-        Random(seed).choice([bug for bug in PLANTED_BUGS.values() if bug.number != "9"]).cluster()
-    )
+    # Bug 9 is left out, since it invents voters.
+    bugs = [bug for bug in PLANTED_BUGS.values() if bug.number != "9"]
+    return Random(seed).choice(bugs).cluster()
 
 
 def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
-    """The planted bug of this cluster, what it leads to first, and the sentence of the check that
-    finds it. Raises ControlError.
+    """Trigger this cluster's planted bug. Raises ControlError.
+
+    Returns the bug, the first harm that it causes, and the sentence of the check that detects it.
     """
     rules = run.scenario.rules
     bug = next(
@@ -64,16 +64,15 @@ def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
         )
     bug.trigger(run)
     # a trigger may damage a disk, which is not the fault of the bug
-    unrelated = {violation.property for violation in bug.fixed().reproduce().violations}
-    found = next(
-        (
-            (HARM[violation.property], violation.sentence)
-            for violation in run.violations
-            if violation.property in HARM and violation.property not in unrelated
-        ),
-        None,
-    )
-    harm, sentence = found or (HARM[bug.property], bug.symptom(run))
+    unrelated_properties = {violation.property for violation in bug.fixed().reproduce().violations}
+    for violation in run.violations:
+        if violation.property in HARM and violation.property not in unrelated_properties:
+            harm = HARM[violation.property]
+            sentence = violation.sentence
+            break
+    else:
+        harm = HARM[bug.property]
+        sentence = bug.symptom(run)
     if not sentence:
         raise UnsuitableRun(
             "this bug does not show up in this cluster; use the one that comes with it: "
@@ -85,7 +84,7 @@ def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
 @question("What does this mistake in all servers lead to first?", lab=10, start=with_bug)
 def harm_of_bug(run: Cluster) -> Answer:
     """Any mistake in Raft first leads to two leaders."""
-    bug, right, found = first_harm(run)
+    bug, right, violation_text = first_harm(run)
     return Choice(
         right=right,
         why={
@@ -93,7 +92,7 @@ def harm_of_bug(run: Cluster) -> Answer:
             for harm in dict.fromkeys(HARM.values())
             if harm != right
         },
-        reason=f"In this run, {found}. {SECTIONS[right]}",
+        reason=f"In this run, {violation_text}. {SECTIONS[right]}",
         facts=bug.description,
     )
 
@@ -105,7 +104,7 @@ AVAILABILITY = "only availability: something stops making progress"
 @question("Does this mistake break safety, or only availability?", lab=10, start=with_bug)
 def safety_or_availability(run: Cluster) -> Answer:
     """Every mistake is dangerous, or a cluster that stops has lost data."""
-    bug, harm, found = first_harm(run)
+    bug, harm, violation_text = first_harm(run)
     right = AVAILABILITY if harm == STOPS else SAFETY
     why = {
         SAFETY: "No answer is wrong and nothing is lost. The only harm is waiting.",
@@ -113,10 +112,10 @@ def safety_or_availability(run: Cluster) -> Answer:
     }
     return Choice(
         right=right,
-        why={option: said for option, said in why.items() if option != right},
+        why={option: explanation for option, explanation in why.items() if option != right},
         reason=(
-            f"In this run, {found}. Raft must always be safe, and be available while a majority "
-            "is working. §2"
+            f"In this run, {violation_text}. Raft must always be safe, and be available while a "
+            "majority is working. §2"
         ),
         facts=bug.description,
     )
@@ -137,7 +136,7 @@ def is_violation(run: Cluster) -> Answer:
             "and wait until the others elect a new one"
         )
     run.run_for(100)
-    broken = next(
+    violation_text = next(
         (
             violation.sentence
             for violation in run.violations
@@ -147,9 +146,9 @@ def is_violation(run: Cluster) -> Answer:
     )
     terms = join_with_and(f"{leader.id} leads term {leader.current_term}" for leader in leaders)
     return yes_or_no(
-        bool(broken),
+        bool(violation_text),
         not_yes=f"{terms}. The old leader can't commit an entry that the new one lacks.",
-        not_no=f"{broken}, and both could commit a command at the same index.",
+        not_no=f"{violation_text}, and both could commit a command at the same index.",
         reason="Raft allows one leader per term, not one at a time. §5.2, Figure 3",
         facts=f"{terms}.",
     )

@@ -23,7 +23,7 @@ from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.config import FIGURE_2, PRODUCTION
 from raftcore.vocabulary.wording import counted
 
-HOW = {
+READ_MODE_TEXTS = {
     ReadMode.LOG: "Reads go through the log, like writes.",
     ReadMode.READ_INDEX: (
         "Before a leader answers a read, it asks a majority whether it still leads (ReadIndex)."
@@ -42,15 +42,15 @@ def old_leader_asked(seed: int) -> Cluster:
     random = Random(seed)
     mode = random.choice([ReadMode.STALE, ReadMode.STALE, ReadMode.READ_INDEX, ReadMode.LOG])
     cluster = Cluster(5, seed, replace(FIGURE_2, reads=mode))
-    old, new = random.sample(range(10, 100), 2)
+    old_value, new_value = random.sample(range(10, 100), 2)
     for client in ("C1", "C2"):
-        cluster.client(client).set("x", old)
+        cluster.client(client).set("x", old_value)
     leader = leader_of(cluster).id
     cluster.run_for(100)
     cluster.partition(
         [leader, "C1"], [*(name for name in cluster.server_ids if name != leader), "C2"]
     )
-    cluster.client("C2").set("x", new)
+    cluster.client("C2").set("x", new_value)
     return cluster
 
 
@@ -62,18 +62,24 @@ def stale_read(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "this question needs an old leader that missed the new leader's write to x"
         )
-    old = leaders[0]
-    new = leaders[-1]
-    read = simulation_of(run).submit(Get("x"), through=old.id)
+    old_leader = leaders[0]
+    new_leader = leaders[-1]
+    read = simulation_of(run).submit(Get("x"), through=old_leader.id)
     run.run_for(250)
-    right = read.answer.value or NOTHING if read.answer is not None else NOTHING
-    values = {"old": old.encoded_store["x"], "new": new.encoded_store["x"]}
+    right = NOTHING
+    if read.answer is not None and read.answer.value:
+        right = read.answer.value
+    old_value = old_leader.encoded_store["x"]
+    new_value = new_leader.encoded_store["x"]
     why = {
-        values[
-            "old"
-        ]: f"{old.id} can't get a majority to confirm that it still leads, so it does not answer.",
-        values["new"]: f"{old.id} is cut off from {new.id}, and does not know this value.",
-        NOTHING: f"{old.id} answers from its own store, without asking anybody.",
+        old_value: (
+            f"{old_leader.id} can't get a majority to confirm that it still leads, so it does not "
+            "answer."
+        ),
+        new_value: (
+            f"{old_leader.id} is cut off from {new_leader.id}, and does not know this value."
+        ),
+        NOTHING: f"{old_leader.id} answers from its own store, without asking anybody.",
     }
     if right == NOTHING:
         reason = "It needs a majority to answer a read, and it can't reach one."
@@ -81,15 +87,17 @@ def stale_read(run: Cluster) -> Answer:
         reason = "It checks with no other server, so it answers with its old value."
     return Choice(
         right=right,
-        why={value: said for value, said in why.items() if value != right},
-        reason=f"{old.id} does not know that it was replaced. {reason} §8, thesis 6.4",
-        facts=f"{_two_values(old, new)} {HOW[run.config.reads]}",
+        why={value: explanation for value, explanation in why.items() if value != right},
+        reason=f"{old_leader.id} does not know that it was replaced. {reason} §8, thesis 6.4",
+        facts=f"{_two_values(old_leader, new_leader)} {READ_MODE_TEXTS[run.config.reads]}",
     )
 
 
-def _two_values(old: ServerView, new: ServerView) -> str:
-    x = old.encoded_store["x"], new.encoded_store["x"]
-    return f"x was {x[0]} when {old.id} was cut off with C1, and {new.id} has changed it to {x[1]}."
+def _two_values(old_leader: ServerView, new_leader: ServerView) -> str:
+    return (
+        f"x was {old_leader.encoded_store['x']} when {old_leader.id} was cut off with C1, and "
+        f"{new_leader.id} has changed it to {new_leader.encoded_store['x']}."
+    )
 
 
 def answer_lost(seed: int) -> Cluster:
@@ -113,7 +121,7 @@ def retried_append(run: Cluster) -> Answer:
         raise UnsuitableRun("this question makes its own cluster; call it with a seed")
     run.run_for(600)
     right = run.view.servers[leader.id].encoded_store["log"]
-    sessions = run.config.client_sessions
+    has_sessions = run.config.client_sessions
     why = {
         "ab": (
             "Nothing tells the servers that this is the same command, so they carry it out again."
@@ -124,23 +132,23 @@ def retried_append(run: Cluster) -> Answer:
         ),
         "a": "The command was carried out. Only the answer was lost.",
     }
-    if sessions:
+    if has_sessions:
         reason = "With sessions, the servers apply it only once."
     else:
         reason = "Without sessions, the servers apply it twice."
     return Choice(
         right=right,
-        why={value: said for value, said in why.items() if value != right},
+        why={value: explanation for value, explanation in why.items() if value != right},
         reason=f"A client that gets no answer sends its command again. {reason} §8",
         facts=(
             "C1 sent APPEND log b. It was carried out, but the answer was lost. "
-            f"The servers {'' if sessions else 'do not '}"
+            f"The servers {'' if has_sessions else 'do not '}"
             "remember the latest command of each client (sessions)."
         ),
     )
 
 
-def reading(seed: int) -> Cluster:
+def random_read_mode(seed: int) -> Cluster:
     """A cluster that reads through the log, or not."""
     return led_cluster(
         seed,
@@ -148,10 +156,12 @@ def reading(seed: int) -> Cluster:
     )
 
 
-@question("How many entries will the log have after three more reads?", lab=9, start=reading)
+@question(
+    "How many entries will the log have after three more reads?", lab=9, start=random_read_mode
+)
 def entries_of_reads(run: Cluster) -> Answer:
     """Every command of a client needs a log entry."""
-    before = leader_of(run).log.last_index
+    initial_length = leader_of(run).log.last_index
     client = run.client(free_client(run.view))
     for _ in range(3):
         client.get("x")
@@ -159,19 +169,19 @@ def entries_of_reads(run: Cluster) -> Answer:
     right = leader.log.last_index
     mode = run.config.reads
     mistakes = {
-        before: "With this configuration, reads are entries just like writes.",
-        before + 3: "These reads change nothing, and need no entry.",
+        initial_length: "With this configuration, reads are entries just like writes.",
+        initial_length + 3: "These reads change nothing, and need no entry.",
     }
     return Number(
         right=right,
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            f"{HOW[mode]} "
-            f"{'Each one adds an entry.' if right > before else 'So they add no entry.'} §8, "
-            "thesis 6.4"
+            f"{READ_MODE_TEXTS[mode]} "
+            f"{'Each one adds an entry.' if right > initial_length else 'So they add no entry.'} "
+            "§8, thesis 6.4"
         ),
-        facts=f"The log has {counted(before, 'entry', 'entries')}. {HOW[mode]}",
+        facts=f"The log has {counted(initial_length, 'entry', 'entries')}. {READ_MODE_TEXTS[mode]}",
     )
 
 
@@ -179,53 +189,56 @@ def skewed_lease(seed: int) -> Cluster:
     """The clock of an old leader is right, or much too slow. It relies on its lease."""
     random = Random(seed)
     cluster = Cluster(3, seed, replace(PRODUCTION, reads=ReadMode.LEASE, snapshot_every=0))
-    old, new = random.sample(range(10, 100), 2)
+    old_value, new_value = random.sample(range(10, 100), 2)
     for client in ("C1", "C2"):
-        cluster.client(client).set("x", old)
+        cluster.client(client).set("x", old_value)
     leader = leader_of(cluster).id
     cluster.set_clock_rate(leader, random.choice([1.0, 1.05, 0.08, 0.05]))
     cluster.partition(
         [leader, "C1"], [*(name for name in cluster.server_ids if name != leader), "C2"]
     )
-    cluster.client("C2").set("x", new)
+    cluster.client("C2").set("x", new_value)
     return cluster
 
 
 @question("Will the old leader answer with an old value?", lab=9, start=skewed_lease)
 def slow_clock(run: Cluster) -> Answer:
     """A lease is safe whatever the clocks do, or a wrong clock always breaks it."""
-    new = require_latest_leader(run)
+    new_leader = require_latest_leader(run)
     view = run.view
-    old = next(
-        (server for server in view.servers.values() if (new.id, server.id) in view.cut_ms), None
+    old_leader = next(
+        (server for server in view.servers.values() if (new_leader.id, server.id) in view.cut_ms),
+        None,
     )
     if (
         run.config.reads is not ReadMode.LEASE
-        or old is None
-        or old.encoded_store.get("x") == new.encoded_store.get("x")
+        or old_leader is None
+        or old_leader.encoded_store.get("x") == new_leader.encoded_store.get("x")
     ):
         raise UnsuitableRun("this question makes its own cluster; call it with a seed")
-    cut_off_ms = view.at_ms - view.cut_ms[new.id, old.id]
-    read = simulation_of(run).submit(Get("x"), through=old.id)
+    cut_off_ms = view.at_ms - view.cut_ms[new_leader.id, old_leader.id]
+    read = simulation_of(run).submit(Get("x"), through=old_leader.id)
     run.run_for(100)
-    is_old = read.answer is not None and read.answer.value == old.encoded_store["x"]
+    is_old = read.answer is not None and read.answer.value == old_leader.encoded_store["x"]
     return yes_or_no(
         is_old,
         not_yes=(
-            f"By its own clock, the lease of {old.id} has expired, so it does not answer on its "
-            "own."
+            f"By its own clock, the lease of {old_leader.id} has expired, so it does not answer on "
+            "its own."
         ),
         not_no=(
-            f"By {old.id}'s slow clock, its lease has not expired yet, although another server "
-            "was elected."
+            f"By {old_leader.id}'s slow clock, its lease has not expired yet, although another "
+            "server was elected."
         ),
         reason=(
-            f"By the clock of {old.id}, {cut_off_ms * old.clock_rate:,.0f} ms have passed since "
-            f"it was cut off, so its lease {'still holds' if is_old else 'is over'}. Thesis 6.4.1"
+            f"By the clock of {old_leader.id}, {cut_off_ms * old_leader.clock_rate:,.0f} ms have "
+            f"passed since it was cut off, so its lease {'still holds' if is_old else 'is over'}. "
+            "Thesis 6.4.1"
         ),
         facts=(
-            f"{_two_values(old, new)} {old.id} was cut off {cut_off_ms:,.0f} ms ago, and its clock "
-            f"runs at {old.clock_rate:g} times the normal speed. {HOW[ReadMode.LEASE]}"
+            f"{_two_values(old_leader, new_leader)} {old_leader.id} was cut off {cut_off_ms:,.0f} "
+            f"ms ago, and its clock runs at {old_leader.clock_rate:g} times the normal speed. "
+            f"{READ_MODE_TEXTS[ReadMode.LEASE]}"
         ),
     )
 
@@ -235,22 +248,33 @@ def slow_clock(run: Cluster) -> Answer:
 
 def random_history(random: Random) -> list[Operation]:
     """Two writes and three reads of x that overlap in time."""
-    places = random.sample(range(0, 100, 5), 10)
-    times = sorted(zip(places[::2], places[1::2], strict=True))
-    writes = random.sample(range(5), 2)
+    instants = random.sample(range(0, 100, 5), 10)
+    times = sorted(zip(instants[::2], instants[1::2], strict=True))
+    write_positions = random.sample(range(5), 2)
     operations = []
-    for number, (one, other) in enumerate(times):
+    for number, (first_time, second_time) in enumerate(times):
         client = f"C{number + 1}"
-        began = float(min(one, other))
-        ended = float(max(one, other))
-        if number in writes:
+        start_ms = float(min(first_time, second_time))
+        end_ms = float(max(first_time, second_time))
+        if number in write_positions:
             operations.append(
-                Operation(client, Set("x", str(writes.index(number) + 1)), began, ended, ok=True)
+                Operation(
+                    client,
+                    Set("x", str(write_positions.index(number) + 1)),
+                    start_ms,
+                    end_ms,
+                    ok=True,
+                )
             )
         else:
             operations.append(
                 Operation(
-                    client, Get("x"), began, ended, ok=True, value=random.choice([None, "1", "2"])
+                    client,
+                    Get("x"),
+                    start_ms,
+                    end_ms,
+                    ok=True,
+                    value=random.choice([None, "1", "2"]),
                 )
             )
     return sorted(operations, key=lambda operation: operation.began)
@@ -260,12 +284,17 @@ def random_history(random: Random) -> list[Operation]:
 def linearizable(run: Cluster) -> Answer:
     """Operations take effect in the order in which they were called."""
     random = Random(run.scenario.seed)
-    wanted = random.choice([Verdict.LINEARIZABLE, Verdict.NOT_LINEARIZABLE])
-    while (result := check(operations := random_history(random))).verdict is not wanted:
-        pass
-    order = ", then ".join(map(str, result.longest_prefix))
-    is_linearizable = wanted is Verdict.LINEARIZABLE
-    reason = f"This order explains all answers: {order}" if is_linearizable else result.sentence
+    target_verdict = random.choice([Verdict.LINEARIZABLE, Verdict.NOT_LINEARIZABLE])
+    while True:
+        operations = random_history(random)
+        check_result = check(operations)
+        if check_result.verdict is target_verdict:
+            break
+    order = ", then ".join(map(str, check_result.longest_prefix))
+    is_linearizable = target_verdict is Verdict.LINEARIZABLE
+    reason = (
+        f"This order explains all answers: {order}" if is_linearizable else check_result.sentence
+    )
     return yes_or_no(
         is_linearizable,
         not_yes="An operation can't take effect before its call, or after its answer.",

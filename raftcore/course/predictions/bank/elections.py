@@ -35,10 +35,13 @@ def leader_crashed(seed: int) -> Cluster:
     cluster = just_crashed(seed)
     random = Random(seed)
     followers = running(cluster.view)
-    close = random.randint(1, 3)
+    close_timer_count = random.randint(1, 3)
     random.shuffle(followers)
     cluster.set_timers(
-        {name: 50.0 + place * (4 if place < close else 30) for place, name in enumerate(followers)}
+        {
+            name: 50.0 + position * (4 if position < close_timer_count else 30)
+            for position, name in enumerate(followers)
+        }
     )
     return cluster
 
@@ -74,27 +77,25 @@ def next_candidates(run: Cluster) -> Answer:
         raise UnsuitableRun("this question needs at least two running servers")
     facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
     term = max(run.view.servers[name].current_term for name in names) + 1
-    begin = len(run.trace)
+    start_position = len(run.trace)
     run_until_view(
         run, lambda view: any(server.current_term >= term for server in view.servers.values())
     )
     run.run_for(100)
     votes = {
         event.server: event.candidate
-        for event in run.trace[begin:]
+        for event in run.trace[start_position:]
         if isinstance(event, VoteGranted) and event.term == term
     }
     why = {name: f"{name} takes no part in the election of term {term}." for name in names}
     for name, candidate in votes.items():
-        asked_first = (
-            f"{candidate}'s request reaches {name} first. {name} votes, and that restarts its "
-            "timer."
-        )
-        why[name] = (
-            f"{name}'s timer runs out before it hears of term {term}."
-            if candidate == name
-            else asked_first
-        )
+        if candidate == name:
+            why[name] = f"{name}'s timer runs out before it hears of term {term}."
+        else:
+            why[name] = (
+                f"{candidate}'s request reaches {name} first. {name} votes, and that restarts its "
+                "timer."
+            )
     return Several(
         right=tuple(name for name in names if votes.get(name) == name),
         why=why,
@@ -111,22 +112,24 @@ def next_election(run: Cluster) -> Answer:
     """The timers start when the leader crashes."""
     require_no_leader(run)
     timers = {name: run.view.servers[name].timer_ms for name in running(run.view)}
-    lengths = {name: (timer[0], timer[1] - timer[0]) for name, timer in timers.items() if timer}
+    starts_and_lengths = {
+        name: (timer[0], timer[1] - timer[0]) for name, timer in timers.items() if timer
+    }
     now_ms = run.now_ms
     run_until_view(run, campaigning)
-    first = campaigning(run.view)[0]
+    first_candidate = campaigning(run.view)[0]
     right = round(run.now_ms)
     run.run_for(100)
-    shortest = min(length for _, length in lengths.values())
+    shortest_ms = min(length for _, length in starts_and_lengths.values())
     mistakes = {
-        round(
-            now_ms + shortest
-        ): "The timers do not start now. They have been running since the leader's last message.",
-        round(shortest): "That is how long the shortest timer runs, not when it ends.",
+        round(now_ms + shortest_ms): (
+            "The timers do not start now. They have been running since the leader's last message."
+        ),
+        round(shortest_ms): "That is how long the shortest timer runs, not when it ends.",
     }
-    started = [
+    timer_lines = [
         f"{name}: started at {start:,.0f} ms, runs for {length:,.0f} ms"
-        for name, (start, length) in lengths.items()
+        for name, (start, length) in starts_and_lengths.items()
     ]
     return Number(
         right=right,
@@ -134,10 +137,10 @@ def next_election(run: Cluster) -> Answer:
         tolerance=2,
         why={wrong: why for wrong, why in mistakes.items() if abs(wrong - right) > 2},
         reason=(
-            f"Every message from the leader restarts a follower's timer. {first}'s timer runs out "
-            "first. §5.2"
+            f"Every message from the leader restarts a follower's timer. {first_candidate}'s timer "
+            "runs out first. §5.2"
         ),
-        facts="\n".join([f"It is {now_ms:,.0f} ms. The election timers:", *started]),
+        facts="\n".join([f"It is {now_ms:,.0f} ms. The election timers:", *timer_lines]),
     )
 
 
@@ -146,26 +149,22 @@ def votes_needed(run: Cluster) -> Answer:
     """A majority of the servers that still run is enough."""
     require_no_leader(run)
     size = len(run.view.configuration.all_voters)
-    alive = len(running(run.view))
+    running_count = len(running(run.view))
     winner = elect_next(run)
-    counted = [
-        event for event in run.trace if isinstance(event, VoteCounted) and not event.pre_vote
-    ]
-    right = len(
-        {winner.id}
-        | {
-            event.voter
-            for event in counted
-            if (event.server, event.term) == (winner.id, winner.current_term)
-        }
-    )
+    voters = {winner.id}
+    for event in run.trace:
+        if not isinstance(event, VoteCounted) or event.pre_vote:
+            continue
+        if (event.server, event.term) == (winner.id, winner.current_term):
+            voters.add(event.voter)
+    right = len(voters)
     run.run_for(100)
     # Of two mistakes that lead to the same number, the later one is explained.
     mistakes = {
         right - 1: "A candidate votes for itself, but that vote is one of those it needs.",
-        alive: "It does not have to wait for all running servers.",
-        majority(alive): (
-            f"That is a majority of the {alive} running servers. "
+        running_count: "It does not have to wait for all running servers.",
+        majority(running_count): (
+            f"That is a majority of the {running_count} running servers. "
             "Crashed servers still count as members."
         ),
     }
@@ -183,7 +182,8 @@ def votes_needed(run: Cluster) -> Answer:
 # ---- while votes are being cast
 
 
-def voters_of(view: ClusterView) -> dict[ServerId, ServerId | None]:
+def latest_votes(view: ClusterView) -> dict[ServerId, ServerId | None]:
+    """Each running server's vote in the latest term, or None if it has not voted in that term."""
     term = max(view.servers[name].current_term for name in running(view))
     servers = [view.servers[name] for name in running(view)]
     return {
@@ -202,16 +202,21 @@ def votes_left(seed: int) -> Cluster:
 
 
 def _two_candidates(
-    seed: int, wanted: Callable[[Mapping[ServerId, ServerId | None]], bool]
+    seed: int, is_suitable: Callable[[Mapping[ServerId, ServerId | None]], bool]
 ) -> Cluster:
+    """Try random elections with two candidates until the votes so far are suitable."""
     random = Random(seed)
     while True:
         cluster = Cluster(random.choice((4, 5, 6)), random.randrange(10**6), FIGURE_2)
-        one, other = random.sample(cluster.server_ids, 2)
-        cluster.set_timers({one: 20.0, other: 20.0 + random.random() * 4})
-        run_until_view(cluster, lambda view: wanted(voters_of(view)) or view.leaders)
-        votes = voters_of(cluster.view)
-        if wanted(votes) and not cluster.view.leaders and {one, other} <= set(votes.values()):
+        first, second = random.sample(cluster.server_ids, 2)
+        cluster.set_timers({first: 20.0, second: 20.0 + random.random() * 4})
+        run_until_view(cluster, lambda view: is_suitable(latest_votes(view)) or view.leaders)
+        votes = latest_votes(cluster.view)
+        if (
+            is_suitable(votes)
+            and not cluster.view.leaders
+            and {first, second} <= set(votes.values())
+        ):
             return cluster
 
 
@@ -219,7 +224,7 @@ def _two_candidates(
 def winner_of_term(run: Cluster) -> Answer:
     """The candidate with the most votes wins, even without a majority."""
     require_no_leader(run)
-    votes = voters_of(run.view)
+    votes = latest_votes(run.view)
     size = len(run.view.configuration.all_voters)
     term = max(server.current_term for server in run.view.servers.values())
     candidates = sorted({name for name in votes.values() if name})
@@ -240,24 +245,18 @@ def winner_of_term(run: Cluster) -> Answer:
         for name, count in counts.items()
         if name != right
     }
-    split = (
-        "No candidate has that many: the vote is split. A timer runs out again, "
-        "and the next term begins."
-    )
-    outcome = (
-        split
-        if right == NOBODY
-        else f"{right} has them, and each server votes only once, so nobody else can."
-    )
+    if right == NOBODY:
+        outcome = (
+            "No candidate has that many: the vote is split. A timer runs out again, "
+            "and the next term begins."
+        )
+    else:
+        outcome = f"{right} has them, and each server votes only once, so nobody else can."
+        why[NOBODY] = f"{right} has {counts[right]} of {size} votes, which is a majority."
     ballots = join_with_and(f"{name} voted for {candidate}" for name, candidate in votes.items())
     return Choice(
         right=right,
-        why=why
-        | (
-            {}
-            if right == NOBODY
-            else {NOBODY: f"{right} has {counts[right]} of {size} votes, which is a majority."}
-        ),
+        why=why,
         reason=f"A leader needs {majority(size)} of {size} votes. {outcome} §5.2",
         facts=f"Term {term}: {ballots}.",
     )
@@ -267,20 +266,21 @@ def winner_of_term(run: Cluster) -> Answer:
 def free_votes(run: Cluster) -> Answer:
     """A server can change its vote, or a candidate can vote for another one."""
     require_no_leader(run)
-    votes = voters_of(run.view)
+    votes = latest_votes(run.view)
     term = max(server.current_term for server in run.view.servers.values())
     run.run_for(60)
     ballots = join_with_and(
         f"{name} voted for {candidate}" for name, candidate in votes.items() if candidate
     )
+    why = {}
+    for name, candidate in votes.items():
+        if candidate:
+            why[name] = f"{name} has voted for {'itself' if candidate == name else candidate}."
+        else:
+            why[name] = f"{name} has not voted yet."
     return Several(
         right=tuple(name for name, candidate in votes.items() if candidate is None),
-        why={
-            name: f"{name} has voted for {'itself' if candidate == name else candidate}."
-            if candidate
-            else f"{name} has not voted yet."
-            for name, candidate in votes.items()
-        },
+        why=why,
         reason=(
             "A server votes once per term, for the first up-to-date candidate that asks, and "
             "never takes its vote back. §5.2"

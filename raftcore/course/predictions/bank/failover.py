@@ -44,13 +44,13 @@ def timers_and_logs(seed: int) -> Cluster:
 def next_leader(run: Cluster) -> Answer:
     """Whoever starts the first election wins it."""
     require_no_leader(run)
-    before = run.view
+    initial_view = run.view
     facts = timers_text(run.view)
     right = elect_next(run).id
     run.run_for(100)
-    why = {name: votes_text(before, name) for name in running(before) if name != right}
+    why = {name: votes_text(initial_view, name) for name in running(initial_view) if name != right}
     for name in why:
-        if has_enough_votes(before, name):
+        if has_enough_votes(initial_view, name):
             why[name] += f" But {right} was elected before it."
     return Choice(
         right=right,
@@ -68,31 +68,32 @@ def next_term(run: Cluster) -> Answer:
     """The term grows by one for each leader, not for each election."""
     require_no_leader(run)
     facts = timers_text(run.view)
-    latest = max(server.current_term for server in run.view.servers.values())
-    begun = [
+    latest_term = max(server.current_term for server in run.view.servers.values())
+    current_candidates = [
         server
         for server in run.view.servers.values()
-        if server.role is Role.CANDIDATE and server.current_term == latest
+        if server.role is Role.CANDIDATE and server.current_term == latest_term
     ]
     leader = elect_next(run)
     run.run_for(100)
     right = leader.current_term
-    lost = right - latest - (0 if begun else 1)
+    lost_elections = right - latest_term - (0 if current_candidates else 1)
     mistakes = {
-        latest: f"Term {latest} is the latest so far. Every election begins a new term.",
-        latest + 1: "The first candidate does not win that term: others have more up-to-date logs.",
+        latest_term: f"Term {latest_term} is the latest so far. Every election begins a new term.",
+        latest_term
+        + 1: "The first candidate does not win that term: others have more up-to-date logs.",
     }
-    if right == latest + 1:
-        mistakes[latest + 2] = "The first candidate wins, so there is only one election."
+    if right == latest_term + 1:
+        mistakes[latest_term + 2] = "The first candidate wins, so there is only one election."
     return Number(
         right=right,
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
             "Each candidate begins a new term, even if it loses. Elections lost before "
-            f"{leader.id} won: {lost}. §5.2"
+            f"{leader.id} won: {lost_elections}. §5.2"
         ),
-        facts=f"The latest term so far is {latest}. {facts}",
+        facts=f"The latest term so far is {latest_term}. {facts}",
     )
 
 
@@ -102,38 +103,42 @@ def outage(run: Cluster) -> Answer:
     require_no_leader(run)
     shortest_ms, longest_ms = run.config.delay_ms
     facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
-    begin = len(run.trace)
-    begin_ms = run.now_ms
+    start_position = len(run.trace)
+    start_ms = run.now_ms
     run_until_view(run, campaigning)
-    candidate_ms = run.now_ms - begin_ms
+    candidate_ms = run.now_ms - start_ms
     winner = elect_next(run)
-    right = round(run.now_ms - begin_ms)
+    right = round(run.now_ms - start_ms)
     candidacies = [
         event
-        for event in run.trace[begin:]
+        for event in run.trace[start_position:]
         if isinstance(event, RoleChanged) and event.role is Role.CANDIDATE
     ]
     starts_ms = [event.at_ms for event in candidacies if event.server == winner.id]
     if starts_ms and candidacies[0].term < winner.current_term:
         # The timeouts after a failed election are random, so a student can't work them out.
-        retry_ms = starts_ms[-1] - begin_ms - candidate_ms
+        retry_ms = starts_ms[-1] - start_ms - candidate_ms
         facts += (
             " The first election will fail. The winner's timer runs out "
             f"{retry_ms:,.0f} ms after that election starts."
         )
         candidate_ms += retry_ms
     run.run_for(100)
-    early = round(candidate_ms)
+    election_start_ms = round(candidate_ms)
+    tolerance_ms = 15
+    why: dict[float, str] = {}
+    if right - election_start_ms > tolerance_ms:
+        why[election_start_ms] = (
+            "That is only when the election starts. The votes take a while to arrive."
+        )
     return Number(
         right=right,
         unit="ms",
-        tolerance=15,
-        why={early: "That is only when the election starts. The votes take a while to arrive."}
-        if right - early > 15
-        else {},
+        tolerance=tolerance_ms,
+        why=why,
         reason=(
-            f"After {early} ms a timer runs out, and {right - early} ms later a majority of the "
-            "votes has arrived. §5.2"
+            f"After {election_start_ms} ms a timer runs out, and {right - election_start_ms} ms "
+            "later a majority of the votes has arrived. §5.2"
         ),
         facts=facts,
     )
@@ -162,25 +167,25 @@ def newest_entry(run: Cluster) -> Answer:
     """A crash loses whatever the leader had not committed, or never loses anything."""
     require_no_leader(run)
     logs = {name: server.log for name, server in run.view.servers.items()}
-    newest = max(logs.values(), key=lambda log: log.end)
-    holders = [name for name in running(run.view) if logs[name].end == newest.end]
+    newest_log = max(logs.values(), key=lambda log: log.end)
+    holders = [name for name in running(run.view) if logs[name].end == newest_log.end]
     facts = timers_text(run.view)
     leader = elect_next(run)
     run.run_for(100)
-    is_there = (
-        leader.log.last_index >= newest.last_index
-        and leader.log.term_at(newest.last_index) == newest.end[0]
+    has_newest_entry = (
+        leader.log.last_index >= newest_log.last_index
+        and leader.log.term_at(newest_log.last_index) == newest_log.end[0]
     )
-    stored = f"It is on {len(holders)} of the {len(running(run.view))} running servers"
+    copies_text = f"It is on {len(holders)} of the {len(running(run.view))} running servers"
     return yes_or_no(
-        is_there,
-        not_yes=f"{stored}, and {leader.id}, which wins, is not one of them.",
-        not_no=f"{stored}, and {leader.id}, which wins, is one of them.",
+        has_newest_entry,
+        not_yes=f"{copies_text}, and {leader.id}, which wins, is not one of them.",
+        not_no=f"{copies_text}, and {leader.id}, which wins, is one of them.",
         reason=(
             "An entry that its leader has copied to a majority is in the log of every later "
             "leader. With fewer copies, it depends on who wins the election. §5.4"
         ),
-        facts=f"The newest entry has index {newest.last_index}. {facts}",
+        facts=f"The newest entry has index {newest_log.last_index}. {facts}",
     )
 
 
@@ -196,26 +201,29 @@ def old_leader_down(seed: int) -> Cluster:
 def after_restart(run: Cluster) -> Answer:
     """The old leader takes its place again."""
     leader = leader_of(run).id
-    down = [name for name, server in run.view.servers.items() if not server.alive]
-    if not down:
+    crashed_servers = [name for name, server in run.view.servers.items() if not server.alive]
+    if not crashed_servers:
         raise UnsuitableRun("no server has crashed; crash the leader, and wait for the next one")
-    for name in down:
+    for name in crashed_servers:
         run.restart(name)
     run.run_for(SETTLED_MS)
     right = run.leader or leader
+    why = {}
+    for name in run.server_ids:
+        if name == right:
+            continue
+        if name in crashed_servers:
+            why[name] = f"{name} restarts as a follower."
+        else:
+            why[name] = f"{name} hears from the leader, so it does not start an election."
+    verb = "restarts" if len(crashed_servers) == 1 else "restart"
     return Choice(
         right=right,
-        why={
-            name: f"{name} restarts as a follower."
-            if name in down
-            else f"{name} hears from the leader, so it does not start an election."
-            for name in run.server_ids
-            if name != right
-        },
+        why=why,
         reason=(
             f"A server always restarts as a follower. It hears from {right}, and follows it. §5.2"
         ),
-        facts=f"{' and '.join(down)} restart{'s' if len(down) == 1 else ''} now.",
+        facts=f"{' and '.join(crashed_servers)} {verb} now.",
     )
 
 
@@ -232,30 +240,30 @@ def accepting(run: Cluster) -> Answer:
     require_latest_leader(run)
     leaders = {server.id: server.current_term for server in run.view.leaders}
     command = Set("asked", "1")
-    accepted = []
+    acceptors = []
     for name in running(run.view):
         trial = run.fork()
-        begin = len(run.trace)
+        start_position = len(run.trace)
         trial.submit(command, client=free_client(trial.view), through=name)
         trial.run_for(2 * trial.config.delay_ms[1])
-        added = [event for event in trial.trace[begin:] if isinstance(event, EntriesAppended)]
-        accepted += (
-            [name]
-            if any(event.server == name and event.entries[-1].command == command for event in added)
-            else []
-        )
+        appends = [
+            event for event in trial.trace[start_position:] if isinstance(event, EntriesAppended)
+        ]
+        if any(event.server == name and event.entries[-1].command == command for event in appends):
+            acceptors.append(name)
     run.run_for(100)
-    return Several(
-        right=tuple(accepted),
-        why={
-            name: (
+    why = {}
+    for name in run.server_ids:
+        if name in leaders:
+            why[name] = (
                 f"{name} believes that it leads term {leaders[name]}, so it adds the command, "
                 "even if it can't commit it."
             )
-            if name in leaders
-            else f"{name} does not lead. It tells the client which leader it knows."
-            for name in run.server_ids
-        },
+        else:
+            why[name] = f"{name} does not lead. It tells the client which leader it knows."
+    return Several(
+        right=tuple(acceptors),
+        why=why,
         reason=(
             "Only leaders accept commands, and a leader that lost its majority does not know that "
             "it was replaced. §8"

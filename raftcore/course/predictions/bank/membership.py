@@ -30,7 +30,7 @@ from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.wording import join_with_and
 
 
-def grown(seed: int) -> Cluster:
+def resized_cluster(seed: int) -> Cluster:
     """A cluster that has gained or lost servers."""
     random = Random(seed)
     cluster = led_cluster(seed, sizes=(3, 4, 5))
@@ -47,35 +47,35 @@ def grown(seed: int) -> Cluster:
     return cluster
 
 
-@question("How many servers must have the next command to commit it?", lab=8, start=grown)
+@question("How many servers must have the next command to commit it?", lab=8, start=resized_cluster)
 def new_majority(run: Cluster) -> Answer:
     """The majority stays what it was when the cluster was created."""
     leader_of(run)
-    now = run.view.configuration
-    first = run.scenario.size
-    if now.is_joint or len(now.voters) == first:
+    configuration = run.view.configuration
+    initial_size = run.scenario.size
+    if configuration.is_joint or len(configuration.voters) == initial_size:
         raise UnsuitableRun(
             "this question needs a completed membership change: cluster.add_server(), and then "
             "some time"
         )
-    committed = commit_command(run)
-    if committed is None:
+    commit = commit_command(run)
+    if commit is None:
         raise UnsuitableRun(
             "in this cluster no command can be committed; restart servers or heal links first"
         )
-    name, index = committed
+    name, index = commit
     leader = run.view.servers[name]
     holders = [
         other
-        for other in now.voters
+        for other in configuration.voters
         if other == name or leader.progress[other].match_index >= index
     ]
     run.run_for(100)
     right = len(holders)
-    size = len(now.voters)
+    size = len(configuration.voters)
     mistakes = {
-        majority(first): (
-            f"That was a majority of the {first} servers that the cluster started with."
+        majority(initial_size): (
+            f"That was a majority of the {initial_size} servers that the cluster started with."
         ),
         majority(len(run.server_ids)): "Servers that were removed do not count.",
         size: "The leader does not wait for every server.",
@@ -89,8 +89,8 @@ def new_majority(run: Cluster) -> Answer:
             f"{join_with_and(holders)} had it. §6"
         ),
         facts=(
-            f"The cluster began with {first} servers. Its members are now "
-            f"{join_with_and(now.voters)}."
+            f"The cluster began with {initial_size} servers. Its members are now "
+            f"{join_with_and(configuration.voters)}."
         ),
     )
 
@@ -98,13 +98,13 @@ def new_majority(run: Cluster) -> Answer:
 def crashes_tolerated(cluster: Cluster) -> int:
     """How many servers can crash, one after the other, until no command can be committed."""
     trial = cluster.fork()
-    crashed = 0
+    crash_count = 0
     while commit_command(trial) is not None:
         trial.crash(
             next(name for name in running(trial.view) if name in trial.view.configuration.voters)
         )
-        crashed += 1
-    return crashed - 1
+        crash_count += 1
+    return crash_count - 1
 
 
 @question(
@@ -115,14 +115,14 @@ def crashes_tolerated(cluster: Cluster) -> int:
 def one_more_server(run: Cluster) -> Answer:
     """Each additional server makes the cluster survive one more crash."""
     leader_of(run)
-    before = crashes_tolerated(run)
+    tolerated_before = crashes_tolerated(run)
     size = len(run.view.configuration.voters)
     run.add_server()
     run.run_for(700)
     right = crashes_tolerated(run)
     mistakes = {
-        before + 1: "The majority grows by one as well.",
-        before: "The majority stays the same, so one more server can be down.",
+        tolerated_before + 1: "The majority grows by one as well.",
+        tolerated_before: "The majority stays the same, so one more server can be down.",
         size: "One server alone can't commit anything.",
     }
     return Number(
@@ -159,18 +159,18 @@ def completes(run: Cluster) -> Answer:
             "this question needs a membership change in its joint phase: run until "
             "view.configuration.is_joint"
         )
-    alive = running(run.view)
-    down = [name for name, server in run.view.servers.items() if not server.alive]
+    running_servers = running(run.view)
+    crashed_servers = [name for name, server in run.view.servers.items() if not server.alive]
     groups = {"the old voters": configuration.voters, "the new voters": configuration.next_voters}
-    lacking = [
+    groups_without_majority = [
         text
         for text, voters in groups.items()
-        if len(set(voters) & set(alive)) < majority(len(voters))
+        if len(set(voters) & set(running_servers)) < majority(len(voters))
     ]
     run.run_for(2 * SETTLED_MS)
     return yes_or_no(
         not run.view.configuration.is_joint,
-        not_yes=f"There is no running majority of {' and '.join(lacking)}.",
+        not_yes=f"There is no running majority of {' and '.join(groups_without_majority)}.",
         not_no="A majority of the old voters is running, and so is a majority of the new ones.",
         reason=(
             "During the change, everything needs two majorities: "
@@ -178,25 +178,23 @@ def completes(run: Cluster) -> Answer:
         ),
         facts=(
             f"The voters change from {join_with_and(configuration.voters)} to "
-            f"{join_with_and(configuration.next_voters)}. {join_with_and(down)} "
-            f"{'is' if len(down) == 1 else 'are'} down."
+            f"{join_with_and(configuration.next_voters)}. {join_with_and(crashed_servers)} "
+            f"{'is' if len(crashed_servers) == 1 else 'are'} down."
         ),
     )
 
 
 def change_begun(seed: int) -> Cluster:
-    """The leader has added the new configuration to its log, and maybe some followers
-    have it too.
-    """
+    """The leader has appended the new configuration, and some followers may have it too."""
     random = Random(seed)
     cluster = led_cluster(seed, sizes=(3, 5))
     leader = leader_of(cluster).id
     cluster.remove_server(random.choice([name for name in cluster.server_ids if name != leader]))
-    users = random.randint(1, 3)
+    holder_count = random.randint(1, 3)
     run_until_view(
         cluster,
         lambda view: (
-            sum(server.configuration_index > 0 for server in view.servers.values()) >= users
+            sum(server.configuration_index > 0 for server in view.servers.values()) >= holder_count
         ),
     )
     return cluster
@@ -211,20 +209,21 @@ def new_configuration(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "this question needs a membership change that has just begun, and is not committed"
         )
-    users = tuple(
+    holders = tuple(
         name
         for name, server in run.view.servers.items()
         if server.configuration == leader.configuration
     )
     run.run_for(100)
+    why = {}
+    for name in run.view.servers:
+        if name in holders:
+            why[name] = f"{name} has entry {index}, the new configuration, in its log."
+        else:
+            why[name] = f"{name} has not received entry {index} yet."
     return Several(
-        right=users,
-        why={
-            name: f"{name} has entry {index}, the new configuration, in its log."
-            if name in users
-            else f"{name} has not received entry {index} yet."
-            for name in run.view.servers
-        },
+        right=holders,
+        why=why,
         reason=(
             "A server uses the latest configuration in its log, whether or not that is committed. "
             "§6"
@@ -236,7 +235,7 @@ def new_configuration(run: Cluster) -> Answer:
     )
 
 
-def leaves(seed: int) -> Cluster:
+def server_leaving(seed: int) -> Cluster:
     """The leader or a follower is about to be removed."""
     cluster = led_cluster(seed, sizes=(3, 4, 5))
     random = Random(seed)
@@ -247,22 +246,17 @@ def leaves(seed: int) -> Cluster:
 
 
 @question(
-    "Will the cluster have another leader after this change of the membership?", lab=8, start=leaves
+    "Will the cluster have another leader after this change of the membership?",
+    lab=8,
+    start=server_leaving,
 )
 def removed_leader(run: Cluster) -> Answer:
     """Every membership change needs an election, or a leader can stay without being a
     member.
     """
     leader = leader_of(run)
-    new = next(
-        (
-            action
-            for action in reversed(run.scenario.actions)
-            if isinstance(action, ChangeMembership)
-        ),
-        None,
-    )
-    if new is None:
+    changes = [action for action in run.scenario.actions if isinstance(action, ChangeMembership)]
+    if not changes:
         raise UnsuitableRun(
             "this question needs a membership change that has just begun: cluster.remove_server(…)"
         )
@@ -279,11 +273,11 @@ def removed_leader(run: Cluster) -> Answer:
             f"{leader.id} is not among the new members. It steps down when the change is committed."
         ),
         reason=f"{reason} §6",
-        facts=f"{leader.id} leads. The new members are {join_with_and(new.voters)}.",
+        facts=f"{leader.id} leads. The new members are {join_with_and(changes[-1].voters)}.",
     )
 
 
-WITHOUT = (
+REMOVAL_STEPS = (
     "it adds the new configuration to its log",
     "the new configuration is committed",
     "it steps down",
@@ -303,41 +297,49 @@ def removes_itself(run: Cluster) -> Answer:
     leader = leader_of(run).id
     if len(run.view.configuration.voters) < 2:
         raise UnsuitableRun("this question needs a cluster with at least two voters")
-    begin = len(run.trace)
+    start_position = len(run.trace)
     run.remove_server(leader)
     run.run_until(lambda cluster: cluster.leader not in (leader, None))
-    events = run.trace[begin:]
+    events = run.trace[start_position:]
     index = run.view.servers[leader].configuration_index
-    own = [event for event in events if isinstance(event, ServerEvent) and event.server == leader]
+    leader_events = [
+        event for event in events if isinstance(event, ServerEvent) and event.server == leader
+    ]
     times = {
-        WITHOUT[0]: next(
+        REMOVAL_STEPS[0]: next(
             event.at_ms
-            for event in own
+            for event in leader_events
             if isinstance(event, EntriesAppended) and event.first_index + len(event.entries) > index
         ),
-        WITHOUT[1]: next(
-            event.at_ms for event in own if isinstance(event, Committed) and event.index >= index
+        REMOVAL_STEPS[1]: next(
+            event.at_ms
+            for event in leader_events
+            if isinstance(event, Committed) and event.index >= index
         ),
-        WITHOUT[2]: next(event.at_ms for event in own if isinstance(event, RoleChanged)),
-        WITHOUT[3]: next(
+        REMOVAL_STEPS[2]: next(
+            event.at_ms for event in leader_events if isinstance(event, RoleChanged)
+        ),
+        REMOVAL_STEPS[3]: next(
             event.at_ms
             for event in events
             if isinstance(event, RoleChanged) and event.role is LEADER
         ),
     }
     return Order(
-        right=tuple(sorted(WITHOUT, key=lambda what: (times[what], WITHOUT.index(what)))),
+        right=tuple(
+            sorted(REMOVAL_STEPS, key=lambda step: (times[step], REMOVAL_STEPS.index(step)))
+        ),
         why={
-            WITHOUT[0]: f"{leader} begins the change, as with any other server.",
-            WITHOUT[1]: (
+            REMOVAL_STEPS[0]: f"{leader} begins the change, as with any other server.",
+            REMOVAL_STEPS[1]: (
                 f"{leader} must still replicate the entry to a majority of the others, not "
                 "counting itself."
             ),
-            WITHOUT[2]: (
+            REMOVAL_STEPS[2]: (
                 f"{leader} steps down only when the new configuration is committed. Before that, "
                 "the others may still need it as their leader."
             ),
-            WITHOUT[3]: f"The others start an election when they stop hearing from {leader}.",
+            REMOVAL_STEPS[3]: f"The others start an election when they stop hearing from {leader}.",
         },
         reason=(
             f"Until the new configuration is committed, {leader} leads a cluster that it does not "
@@ -348,7 +350,7 @@ def removes_itself(run: Cluster) -> Answer:
 
 
 def maybe_reachable(seed: int) -> Cluster:
-    """A follower is crashed, cut off, behind, or healthy."""
+    """The leader is handing over to a follower that is crashed, cut off, behind, or healthy."""
     cluster = led_cluster(seed, sizes=(3, 5))
     random = Random(seed)
     leader = leader_of(cluster).id
@@ -368,28 +370,29 @@ def maybe_reachable(seed: int) -> Cluster:
 @question("Will this transfer of the leadership succeed?", lab=8, start=maybe_reachable)
 def transfer(run: Cluster) -> Answer:
     """A server whose log is behind can't take over."""
-    started = next(
+    transfer_start = next(
         (event for event in reversed(run.trace) if isinstance(event, TransferStarted)), None
     )
-    if started is None or leader_of(run).transfer is None:
+    if transfer_start is None or leader_of(run).transfer is None:
         raise UnsuitableRun("no transfer is in progress; start one: cluster.transfer_leadership(…)")
-    target = run.view.servers[started.target]
+    target = run.view.servers[transfer_start.target]
     leader = leader_of(run)
-    begin = len(run.trace)
+    start_position = len(run.trace)
     run.run_for(700)
-    done = any(isinstance(event, TransferEnded) and event.done for event in run.trace[begin:])
-    behind = leader.log.last_index - target.log.last_index
-    state = (
-        f"lacks entries, and {leader.id} sends them first"
-        if behind
-        else "has the whole log, and starts an election at once"
+    has_succeeded = any(
+        isinstance(event, TransferEnded) and event.done for event in run.trace[start_position:]
     )
-    if done:
+    missing_entries = leader.log.last_index - target.log.last_index
+    if missing_entries:
+        state = f"lacks entries, and {leader.id} sends them first"
+    else:
+        state = "has the whole log, and starts an election at once"
+    if has_succeeded:
         reason = "The leader updates its successor's log, and tells it to start an election."
     else:
         reason = "A transfer fails if the successor does not take over within an election timeout."
     return yes_or_no(
-        done,
+        has_succeeded,
         not_yes=(
             f"{leader.id} can't reach {target.id}. After an election timeout it gives up, "
             "and accepts commands again."

@@ -38,7 +38,7 @@ def partitioned(seed: int) -> Cluster:
     random = Random(seed)
     names = random.sample(cluster.server_ids, 5)
     sizes = random.choice([(2, 3), (1, 4), (2, 2, 1), (1, 3, 1)])
-    ends = [sum(sizes[: place + 1]) for place in range(len(sizes))]
+    ends = [sum(sizes[: position + 1]) for position in range(len(sizes))]
     cluster.partition(*(names[end - size : end] for size, end in zip(sizes, ends, strict=True)))
     return cluster
 
@@ -66,27 +66,26 @@ def working_group(run: Cluster) -> Answer:
     size = len(run.view.configuration.all_voters)
     leader = run.leader
     run.run_for(700)
-    committed = commit_command(run)
-    texts = {join_with_and(group): group for group in groups}
+    commit = commit_command(run)
+    groups_by_text = {join_with_and(group): group for group in groups}
     right = next(
-        (text for text, group in texts.items() if committed and committed[0] in group), NONE
+        (text for text, group in groups_by_text.items() if commit and commit[0] in group), NONE
     )
     why = {
         text: (
             f"{text}: {len(group)} of {size} is not a "
             f"majority{', even with the leader' if leader in group else ''}."
         )
-        for text, group in texts.items()
+        for text, group in groups_by_text.items()
         if text != right
     }
-    none = (
-        f"No group has {majority(size)} of {size} servers."
-        if right == NONE
-        else f"{right} have a majority, and elect a leader if they have none."
-    )
+    if right == NONE:
+        why[NONE] = f"No group has {majority(size)} of {size} servers."
+    else:
+        why[NONE] = f"{right} have a majority, and elect a leader if they have none."
     return Choice(
         right=right,
-        why=why | {NONE: none},
+        why=why,
         reason=(
             f"Only a group with a majority, {majority(size)} of {size}, can commit, "
             "and there is never more than one. §5.3"
@@ -142,38 +141,39 @@ def command_for_old_leader(run: Cluster) -> Answer:
     """A leader that lost its majority refuses commands, or commits them in its own group."""
     view = run.view
     command = Set("asked", "1")
-    first = next(
-        (
-            event.server
-            for event in run.trace
-            if isinstance(event, RoleChanged) and event.role is Role.LEADER
-        ),
-        None,
+    elections = (
+        event for event in run.trace if isinstance(event, RoleChanged) and event.role is Role.LEADER
     )
-    if first is None or not view.servers[first].alive:
+    first_leader = next((election.server for election in elections), None)
+    if first_leader is None or not view.servers[first_leader].alive:
         raise UnsuitableRun("this question needs a cluster whose first leader is still running")
-    group = next(group for group in running_groups(view) if first in group)
-    begin = len(run.trace)
-    run.submit(command, client=free_client(view), through=first)
+    group = next(group for group in running_groups(view) if first_leader in group)
+    start_position = len(run.trace)
+    run.submit(command, client=free_client(view), through=first_leader)
     run.run_for(200)
-    added = [
+    appends = [
         event
-        for event in run.trace[begin:]
-        if isinstance(event, EntriesAppended) and event.server == first
+        for event in run.trace[start_position:]
+        if isinstance(event, EntriesAppended) and event.server == first_leader
     ]
-    stored = next(
-        (event.first_index for event in added if event.entries[-1].command == command), None
+    entry_index = next(
+        (event.first_index for event in appends if event.entries[-1].command == command), None
     )
-    server = run.view.servers[first]
+    server = run.view.servers[first_leader]
     size = len(view.configuration.all_voters)
-    right = REFUSES if stored is None else COMMITS if server.commit_index >= stored else STORES
-    reach = f"{first} reaches {len(group)} of {size} servers, itself included"
+    if entry_index is None:
+        right = REFUSES
+    elif server.commit_index >= entry_index:
+        right = COMMITS
+    else:
+        right = STORES
+    reach = f"{first_leader} reaches {len(group)} of {size} servers, itself included"
     why = {
-        STORES: f"{first} {'can commit it' if right == COMMITS else 'no longer leads'}.",
-        COMMITS: f"{first} can't commit it.",
-        REFUSES: f"{first} has not stepped down.",
+        STORES: f"{first_leader} {'can commit it' if right == COMMITS else 'no longer leads'}.",
+        COMMITS: f"{first_leader} can't commit it.",
+        REFUSES: f"{first_leader} has not stepped down.",
     }
-    rule = {
+    reasons = {
         STORES: "It still believes that it leads, but only a majority can commit. §5.3",
         COMMITS: "That is a majority, which is enough to commit. §5.3",
         REFUSES: "It has stepped down, and only a leader accepts commands. §8, thesis 6.2",
@@ -181,8 +181,8 @@ def command_for_old_leader(run: Cluster) -> Answer:
     return Choice(
         right=right,
         why={option: sentence for option, sentence in why.items() if option != right},
-        reason=f"{reach}. {rule[right]}",
-        facts=f"{first} was the first leader. {_check_quorum_text(view)}",
+        reason=f"{reach}. {reasons[right]}",
+        facts=f"{first_leader} was the first leader. {_check_quorum_text(view)}",
     )
 
 
@@ -212,14 +212,14 @@ def removed_entries(run: Cluster) -> Answer:
     old = leaders[0]
     new = leaders[-1]
     run.heal()
-    begin = len(run.trace)
+    start_position = len(run.trace)
     run.run_for(400)
-    cuts = [
+    truncation_indexes = [
         event.last_index
-        for event in run.trace[begin:]
+        for event in run.trace[start_position:]
         if isinstance(event, LogTruncated) and event.server == old.id
     ]
-    right = old.log.last_index - min(cuts, default=old.log.last_index)
+    right = old.log.last_index - min(truncation_indexes, default=old.log.last_index)
     mistakes = {
         0: (
             f"{new.id} never takes entries from other servers. {old.id} must make its own log "
@@ -268,7 +268,7 @@ def leader_after_healing(run: Cluster) -> Answer:
     )
 
 
-def overtaken(seed: int) -> Cluster:
+def deposed_leader_with_entry(seed: int) -> Cluster:
     """A deposed leader's newest entry is one copy short of a majority.
 
     The leader can reach one more server, but the others have already elected a new leader.
@@ -277,7 +277,7 @@ def overtaken(seed: int) -> Cluster:
     random = Random(seed)
     leader = leader_of(cluster).id
     length = leader_of(cluster).log.last_index
-    receiver, late, *others = random.sample(
+    receiver, extra_server, *others = random.sample(
         [name for name in cluster.server_ids if name != leader], 4
     )
     cluster.partition([leader, receiver])
@@ -286,19 +286,22 @@ def overtaken(seed: int) -> Cluster:
         cluster, lambda view: view.servers[leader].progress[receiver].match_index > length
     )
     hears_candidate = random.random() < 0.5
-    cluster.partition(
-        [receiver, *others, *[late] * hears_candidate], [leader], *[[late]] * (not hears_candidate)
-    )
+    if hears_candidate:
+        cluster.partition([receiver, *others, extra_server], [leader])
+    else:
+        cluster.partition([receiver, *others], [leader], [extra_server])
     cluster.set_timers(
-        {name: 10.0 if name == receiver else 300.0 for name in (receiver, late, *others)}
+        {name: 10.0 if name == receiver else 300.0 for name in (receiver, extra_server, *others)}
     )
     run_until_view(cluster, lambda view: len(view.leaders) == 2)
     cluster.run_for(2 * cluster.view.config.delay_ms[1])
-    cluster.partition([leader, late])
+    cluster.partition([leader, extra_server])
     return cluster
 
 
-@question("Can the old leader still commit its newest entry?", lab=4, start=overtaken)
+@question(
+    "Can the old leader still commit its newest entry?", lab=4, start=deposed_leader_with_entry
+)
 def late_commitment(run: Cluster) -> Answer:
     """An old leader commits nothing after the next election, or does harm if it does."""
     leaders = sorted(run.view.leaders, key=lambda server: server.current_term)
@@ -308,22 +311,19 @@ def late_commitment(run: Cluster) -> Answer:
         )
     old = leaders[0]
     new = leaders[-1]
-    reached = join_with_and(
-        name
-        for group in running_groups(run.view)
-        if old.id in group
-        for name in group
-        if name != old.id
-    )
+    old_side = [name for group in running_groups(run.view) if old.id in group for name in group]
+    reachable_servers = join_with_and(name for name in old_side if name != old.id)
     confirmers = [
         name
         for name, progress in old.progress.items()
         if progress.match_index >= old.log.last_index
     ]
     run.run_for(4 * run.config.heartbeat_ms)
-    later = run.view.servers[old.id]
-    commits = later.role is Role.LEADER and later.commit_index >= old.log.last_index
-    if commits:
+    final_state = run.view.servers[old.id]
+    has_committed = (
+        final_state.role is Role.LEADER and final_state.commit_index >= old.log.last_index
+    )
+    if has_committed:
         reason = (
             "A server that has not heard of the next term completes the old leader's majority. "
             "That does no harm: another server stored the entry before it voted for the new "
@@ -332,7 +332,7 @@ def late_commitment(run: Cluster) -> Answer:
     else:
         reason = "A server that has heard of the next term refuses the old leader's entries. §5.1"
     return yes_or_no(
-        commits,
+        has_committed,
         not_yes=(
             f"No server that {old.id} can reach is still in term {old.current_term}, so its "
             "messages are refused."
@@ -343,7 +343,7 @@ def late_commitment(run: Cluster) -> Answer:
         ),
         reason=reason,
         facts=(
-            f"{old.id} leads term {old.current_term} and reaches only {reached}. "
+            f"{old.id} leads term {old.current_term} and reaches only {reachable_servers}. "
             f"Its newest entry was confirmed by {join_with_and(confirmers or ['nobody'])}. "
             f"{new.id} was elected in term {new.current_term}. "
             "The label “can't commit” is only about future commands."
@@ -351,7 +351,7 @@ def late_commitment(run: Cluster) -> Answer:
     )
 
 
-def returning(seed: int) -> Cluster:
+def isolated_follower(seed: int) -> Cluster:
     """One follower was cut off for a while, and its link is about to work again."""
     random = Random(seed)
     asks_first = random.random() < 0.5
@@ -364,25 +364,28 @@ def returning(seed: int) -> Cluster:
     return cluster
 
 
-@question("Will the leader keep its term when the network heals?", lab=4, start=returning)
+@question("Will the leader keep its term when the network heals?", lab=4, start=isolated_follower)
 def disruption(run: Cluster) -> Answer:
     """A server that was cut off can't harm a working leader, or always does."""
     leader = leader_of(run)
-    latest = max(run.view.servers.values(), key=lambda server: server.current_term)
+    latest_server = max(run.view.servers.values(), key=lambda server: server.current_term)
     run.heal()
     run.run_for(400)
-    keeps = run.view.servers[leader.id].current_term == leader.current_term
+    keeps_term = run.view.servers[leader.id].current_term == leader.current_term
     if run.config.pre_vote:
         on_timeout = "first asks whether it would win (pre-vote)"
     else:
         on_timeout = "starts an election at once (no pre-vote)"
-    if keeps and run.config.pre_vote:
+    if keeps_term and run.config.pre_vote:
         reason = "With pre-vote, a server that can't win does not start a new term. Thesis 9.6"
     else:
         reason = "A leader keeps its term until it hears of a later one, from any server. §5.1"
     return yes_or_no(
-        keeps,
-        not_yes=(f"{latest.id} has kept starting elections, and is in term {latest.current_term}."),
+        keeps_term,
+        not_yes=(
+            f"{latest_server.id} has kept starting elections, and is in term "
+            f"{latest_server.current_term}."
+        ),
         not_no=f"No server is in a later term than {leader.id}.",
         reason=reason,
         facts=(
@@ -399,7 +402,8 @@ def one_way(seed: int) -> Cluster:
     can_send = Random(seed).random() < 0.5
     for other in cluster.server_ids:
         if other != leader:
-            cluster.set_link(*((other, leader) if can_send else (leader, other)), up=False)
+            source, target = (other, leader) if can_send else (leader, other)
+            cluster.set_link(source, target, up=False)
     return cluster
 
 
@@ -408,12 +412,12 @@ def one_way_partition(run: Cluster) -> Answer:
     """A leader is replaced as soon as it can't work."""
     leader = require_latest_leader(run)
     others = [name for name in running(run.view) if name != leader.id]
-    sends = any((leader.id, name) not in run.view.cut_ms for name in others)
+    can_send = any((leader.id, name) not in run.view.cut_ms for name in others)
     run.run_for(SETTLED_MS)
-    latest = require_latest_leader(run)
-    fate = "arrive, but no answer reaches it" if sends else "are lost, but it can still receive"
+    final_leader = require_latest_leader(run)
+    fate = "arrive, but no answer reaches it" if can_send else "are lost, but it can still receive"
     return yes_or_no(
-        latest.id != leader.id,
+        final_leader.id != leader.id,
         not_yes=(
             f"The others still hear from {leader.id}, so their timers never run out, although it "
             "can't commit anything."

@@ -45,12 +45,14 @@ def persistent_state(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "this question needs a leader that has carried out commands and has no snapshot"
         )
-    before = memory_of(leader)
+    memory_before = memory_of(leader)
     run.crash(leader.id)
     run.restart(leader.id)
-    after = memory_of(run.view.servers[leader.id])
+    memory_after = memory_of(run.view.servers[leader.id])
     run.run_for(600)
-    kept = tuple(what for what in before if before[what] == after[what])
+    surviving_parts = tuple(
+        part for part in memory_before if memory_before[part] == memory_after[part]
+    )
     why = {
         "its term": "The term must survive, or the server could vote twice in it.",
         "its vote": "The vote must survive, or the server could vote twice in a term.",
@@ -60,7 +62,7 @@ def persistent_state(run: Cluster) -> Answer:
         "its key–value store": "The store was in memory. The server rebuilds it from the log.",
     }
     return Several(
-        right=kept,
+        right=surviving_parts,
         why=why,
         reason=(
             f"Raft saves the term, the vote and the log before it answers. {leader.id} recovers "
@@ -101,19 +103,17 @@ def volatile_commit_index(run: Cluster) -> Answer:
         ),
         0: "Its snapshot is still there, and covers only committed entries.",
     }
-    saved = (
-        f"Its snapshot covers the entries up to {covered}, which were committed."
-        if covered
-        else "It has no snapshot, so it starts at 0."
-    )
-    coverage = (
-        f"its snapshot covers the entries up to {covered}" if covered else "it has no snapshot"
-    )
+    if covered:
+        snapshot_reason = f"Its snapshot covers the entries up to {covered}, which were committed."
+        coverage = f"its snapshot covers the entries up to {covered}"
+    else:
+        snapshot_reason = "It has no snapshot, so it starts at 0."
+        coverage = "it has no snapshot"
     return Number(
         right=right,
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
-        reason=f"The commit index is only in memory. {saved} Figure 2, §7",
+        reason=f"The commit index is only in memory. {snapshot_reason} Figure 2, §7",
         facts=f"{leader.id} leads. Its commit index is {leader.commit_index}, and {coverage}.",
     )
 
@@ -143,7 +143,7 @@ def synced_entries(run: Cluster) -> Answer:
     run.crash(leader.id)
     run.run_for(50)
     run.restart(leader.id)
-    kept = run.view.servers[leader.id].log.last_index
+    final_length = run.view.servers[leader.id].log.last_index
     run.run_for(300)
     mistakes = {
         length: "The last of them are not synced yet. The disk may lose them.",
@@ -151,21 +151,21 @@ def synced_entries(run: Cluster) -> Answer:
             "Committed is not the same as synced: entries reach the disk before they are committed."
         ),
     }
-    on_disk = (
-        "All of them are synced"
-        if length == right
-        else f"Its disk is still writing the entries from index {right + 1} onward"
-    )
+    if length == right:
+        disk_status = "All of them are synced"
+    else:
+        disk_status = f"Its disk is still writing the entries from index {right + 1} onward"
     return Number(
         right=right,
         unit="entries",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
             f"Only synced entries are sure to survive: the entries up to {right}. In this run, "
-            f"{kept} of {length} were left. Figure 2"
+            f"{final_length} of {length} were left. Figure 2"
         ),
         facts=(
-            f"{leader.id} leads, and its log has {counted(length, 'entry', 'entries')}. {on_disk}."
+            f"{leader.id} leads, and its log has {counted(length, 'entry', 'entries')}. "
+            f"{disk_status}."
         ),
     )
 
@@ -185,47 +185,45 @@ def slow_disks(seed: int) -> Cluster:
 def slow_disk(run: Cluster) -> Answer:
     """The slowest disk decides, or at least the leader's."""
     leader = leader_of(run)
-    slow = [
+    slow_servers = [
         name
         for name, server in run.view.servers.items()
         if server.disk and server.disk.sync_ms >= SLOW_MS
     ]
-    if not slow:
+    if not slow_servers:
         raise UnsuitableRun("no disk is slow; make one slow: cluster.set_disk(…, sync_ms=100)")
-    begin_ms = run.now_ms
+    start_ms = run.now_ms
     if commit_command(run) is None:
         raise UnsuitableRun(
             "in this cluster no command can be committed; restart servers or heal links first"
         )
-    waited = run.now_ms - begin_ms >= SLOW_MS
+    has_waited = run.now_ms - start_ms >= SLOW_MS
     run.run_for(50)
-    quick = [name for name in running(run.view) if name not in slow]
-    if not waited:
+    fast_servers = [name for name in running(run.view) if name not in slow_servers]
+    if not has_waited:
         reason = "The leader waits only for a majority, so a few slow followers do not matter."
-    elif leader.id in slow:
+    elif leader.id in slow_servers:
         reason = "This leader stores entries before it sends them, so everything waits for it."
     else:
         reason = "A majority must store the command, and here each majority has a slow disk."
-    too_few = (
-        f"Only {join_with_and(quick)} {'is' if len(quick) == 1 else 'are'} fast, and that is not "
-        "a majority."
+    too_few_text = (
+        f"Only {join_with_and(fast_servers)} {'is' if len(fast_servers) == 1 else 'are'} fast, and "
+        "that is not a majority."
     )
     return yes_or_no(
-        waited,
-        not_yes=f"{join_with_and(quick)} are fast, and they form a majority.",
-        not_no=f"{leader.id}'s own disk is slow." if leader.id in slow else too_few,
+        has_waited,
+        not_yes=f"{join_with_and(fast_servers)} are fast, and they form a majority.",
+        not_no=f"{leader.id}'s own disk is slow." if leader.id in slow_servers else too_few_text,
         reason=f"{reason} Thesis 10.2.1",
         facts=(
             f"{leader.id} leads, and sends entries only once they are on its disk. These servers "
-            f"need {SLOW_MS:g} ms for each write: {join_with_and(slow)}."
+            f"need {SLOW_MS:g} ms for each write: {join_with_and(slow_servers)}."
         ),
     )
 
 
 def forgetful_disks(seed: int) -> Cluster:
-    """Some disks have reported writes as done that are still in a cache, and all servers have
-    committed x.
-    """
+    """All servers have committed x, but some disks have it only in a cache that a crash loses."""
     random = Random(seed)
     cluster = Cluster(5, seed, FIGURE_2)
     for name in random.sample(cluster.server_ids, random.randint(1, 4)):
@@ -239,7 +237,7 @@ def forgetful_disks(seed: int) -> Cluster:
 def lost_by_disks(run: Cluster) -> Answer:
     """A committed entry survives whatever the disks do, or one bad disk is enough to lose it."""
     leader_of(run)
-    bad = [
+    lossy_servers = [
         name
         for name, server in run.view.servers.items()
         if server.disk and server.disk.loses_writes
@@ -249,28 +247,30 @@ def lost_by_disks(run: Cluster) -> Answer:
         run.crash(name)
     for name in names:
         run.restart(name)
-    empty = [name for name in names if not run.view.servers[name].log.last_index]
-    winners = [name for name in empty if wins_if_first(run, name)]
-    set_order(run, winners[:1] or [name for name in names if name not in empty][:1])
+    empty_servers = [name for name in names if not run.view.servers[name].log.last_index]
+    winners = [name for name in empty_servers if wins_if_first(run, name)]
+    set_order(run, winners[:1] or [name for name in names if name not in empty_servers][:1])
     run.run_for(300)
     if winners:
         reason = "Servers that forget x are a majority, so they can elect a leader without it."
     else:
         reason = "Servers that keep x refuse a candidate without it, and the others are too few."
+    if lossy_servers:
+        facts = (
+            "x is committed. In a power failure, these servers lose what their disks had "
+            f"reported as written: {join_with_and(lossy_servers)}."
+        )
+    else:
+        facts = "x is committed, and all disks keep what they report as written."
     return yes_or_no(
         bool(winners),
         not_yes=(
-            f"{join_with_and(name for name in names if name not in empty)} still have it, and "
-            "nobody can win without one of their votes."
+            f"{join_with_and(name for name in names if name not in empty_servers)} still have it, "
+            "and nobody can win without one of their votes."
         ),
-        not_no=f"{join_with_and(empty)} are a majority without it, so one of them can win.",
+        not_no=f"{join_with_and(empty_servers)} are a majority without it, so one of them can win.",
         reason=f"{reason} §5.4.1",
-        facts=(
-            "x is committed. In a power failure, these servers lose what their disks had "
-            f"reported as written: {join_with_and(bad)}."
-        )
-        if bad
-        else "x is committed, and all disks keep what they report as written.",
+        facts=facts,
     )
 
 
@@ -286,39 +286,35 @@ STEPS = (
 def follower_steps(run: Cluster) -> Answer:
     """A follower answers at once, and writes to its disk when it has time."""
     leader = leader_of(run)
-    name = next(
-        (
-            name
-            for name in running(run.view)
-            if name != leader.id and (leader.id, name) not in run.view.cut_ms
-        ),
-        None,
+    followers = [follower for follower in running(run.view) if follower != leader.id]
+    follower = next(
+        (follower for follower in followers if (leader.id, follower) not in run.view.cut_ms), None
     )
-    begin = len(run.trace)
-    committed = commit_command(run)
-    if name is None or committed is None:
+    start_position = len(run.trace)
+    commit = commit_command(run)
+    if follower is None or commit is None:
         raise UnsuitableRun(
             "this question needs a cluster that commits commands, with a running follower"
         )
-    index = committed[1]
+    _, index = commit
     run.run_for(4 * run.config.heartbeat_ms)
-    times: dict[str, int] = {}
-    for place, event in enumerate(run.trace[begin:]):
+    step_positions: dict[str, int] = {}
+    for position, event in enumerate(run.trace[start_position:]):
         match event:
             case MessageDelivered(target=target, message=AppendEntries(entries=entries)) if (
-                target == name and entries
+                target == follower and entries
             ):
-                times.setdefault(STEPS[0], place)
-            case Synced(server=server, last_index=last) if server == name and last >= index:
-                times.setdefault(STEPS[1], place)
+                step_positions.setdefault(STEPS[0], position)
+            case Synced(server=server, last_index=last) if server == follower and last >= index:
+                step_positions.setdefault(STEPS[1], position)
             case MessageSent(source=source, message=AppendEntriesReply(match_index=match)) if (
-                source == name and match >= index
+                source == follower and match >= index
             ):
-                times.setdefault(STEPS[2], place)
-            case Applied(server=server, index=applied) if server == name and applied == index:
-                times.setdefault(STEPS[3], place)
+                step_positions.setdefault(STEPS[2], position)
+            case Applied(server=server, index=applied) if server == follower and applied == index:
+                step_positions.setdefault(STEPS[3], position)
     return Order(
-        right=tuple(sorted(STEPS, key=lambda step: times.get(step, len(run.trace)))),
+        right=tuple(sorted(STEPS, key=lambda step: step_positions.get(step, len(run.trace)))),
         why={
             STEPS[0]: "Nothing happens before the entries arrive.",
             STEPS[1]: (
@@ -329,10 +325,10 @@ def follower_steps(run: Cluster) -> Answer:
                 "The answer comes before the entries are carried out: "
                 "the leader needs it to commit them."
             ),
-            STEPS[3]: f"{name} carries out entries once it knows that they are committed.",
+            STEPS[3]: f"{follower} carries out entries once it knows that they are committed.",
         },
         reason=(
-            f"{name} saves, then answers, and learns from a later message that the entries are "
+            f"{follower} saves, then answers, and learns from a later message that the entries are "
             "committed. Figure 2"
         ),
     )

@@ -28,13 +28,13 @@ from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.quorum import majority
 
 
-def other_delays(seed: int) -> Cluster:
+def constant_delay(seed: int) -> Cluster:
     """A cluster whose messages all take the same time."""
     delay_ms = float(Random(seed).choice([5, 10, 15, 20, 25]))
     return led_cluster(seed, sizes=(3, 5), config=replace(FIGURE_2, delay_ms=(delay_ms, delay_ms)))
 
 
-@question("What will latency_ms be in the next row of operations?", lab=11, start=other_delays)
+@question("What will latency_ms be in the next row of operations?", lab=11, start=constant_delay)
 def latency(run: Cluster) -> Answer:
     """A command takes as long as one message, or as one request and its answer."""
     leader_of(run)
@@ -89,22 +89,22 @@ def messages_of_command(run: Cluster) -> Answer:
     size = len(run.view.servers)
     if len(running(run.view)) < size:
         raise UnsuitableRun("this question needs a cluster in which all servers are running")
-    begin = len(run.trace)
-    committed = commit_command(run)
+    start_position = len(run.trace)
+    commit = commit_command(run)
     run.run_for(3 * run.config.delay_ms[1])
-    sent = [event for event in run.trace[begin:] if isinstance(event, MessageSent)]
-    index = committed[1] if committed else 0
-    asked = [
+    sends = [event for event in run.trace[start_position:] if isinstance(event, MessageSent)]
+    index = commit[1] if commit else 0
+    requests = [
         event
-        for event in sent
+        for event in sends
         if isinstance(event.message, AppendEntries) and event.message.entries
     ]
-    answered = [
+    replies = [
         event
-        for event in sent
+        for event in sends
         if isinstance(event.message, AppendEntriesReply) and event.message.match_index >= index
     ]
-    right = len(asked) + min(len(answered), len(asked))
+    right = len(requests) + min(len(replies), len(requests))
     mistakes = {
         size - 1: f"{leader.id} sends that many, and each is answered.",
         size: f"{leader.id} sends no message to itself, and each of the others answers.",
@@ -122,30 +122,35 @@ def messages_of_command(run: Cluster) -> Answer:
     )
 
 
-def other_heartbeats(seed: int) -> Cluster:
+def random_heartbeat_interval(seed: int) -> Cluster:
     heartbeat_ms = float(Random(seed).choice([20, 25, 40, 50, 100]))
     return led_cluster(seed, sizes=(3, 5, 7), config=replace(FIGURE_2, heartbeat_ms=heartbeat_ms))
 
 
-@question("How many messages does an idle leader send in a second?", lab=11, start=other_heartbeats)
+@question(
+    "How many messages does an idle leader send in a second?",
+    lab=11,
+    start=random_heartbeat_interval,
+)
 def idle_messages(run: Cluster) -> Answer:
     """A leader without commands sends nothing, or one message for all followers."""
     leader = leader_of(run)
     size = len(run.view.servers)
     interval_ms = run.config.heartbeat_ms
-    begin = len(run.trace)
+    start_position = len(run.trace)
     run.run_for(1_000)
     right = sum(
-        isinstance(event, MessageSent) and event.source == leader.id for event in run.trace[begin:]
+        isinstance(event, MessageSent) and event.source == leader.id
+        for event in run.trace[start_position:]
     )
     mistakes = {
         0: (
             "Then the followers would start an election: their timers run for "
             f"{run.config.election_timeout_ms[0]:g} ms or more."
         ),
-        round(
-            1_000 / interval_ms
-        ): "That is the number of heartbeats. Each one goes to every follower.",
+        round(1_000 / interval_ms): (
+            "That is the number of heartbeats. Each one goes to every follower."
+        ),
     }
     return Number(
         right=right,
@@ -171,15 +176,15 @@ def some_down(seed: int) -> Cluster:
 def rows_in_log(run: Cluster) -> Answer:
     """The log is one table, in which each command has one row."""
     leader_of(run)
-    alive = len(running(run.view))
+    running_count = len(running(run.view))
     size = len(run.view.servers)
-    committed = commit_command(run)
-    if committed is None:
+    commit = commit_command(run)
+    if commit is None:
         raise UnsuitableRun(
             "in this cluster no command can be committed; restart servers or heal links first"
         )
     run.run_for(200)
-    right = int((run.recording.log["index"] == committed[1]).sum())
+    right = int((run.recording.log["index"] == commit[1]).sum())
     mistakes = {
         1: "Each server has its own log, and the table has them all.",
         size: "Crashed servers store nothing.",
@@ -190,10 +195,10 @@ def rows_in_log(run: Cluster) -> Answer:
         unit="rows",
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
-            f"Each of the {alive} running servers adds the command to its own log, "
+            f"Each of the {running_count} running servers adds the command to its own log, "
             "and each entry has a row. §5.3"
         ),
-        facts=f"The cluster has {size} servers, with {size - alive} of them down.",
+        facts=f"The cluster has {size} servers, with {size - running_count} of them down.",
     )
 
 
@@ -211,9 +216,9 @@ def rows_in_elections(run: Cluster) -> Answer:
     table = run.recording.elections
     run.run_for(100)
     right = len(table)
-    lost = int(table["winner"].isna().sum())
+    lost_elections = int(table["winner"].isna().sum())
     mistakes = {
-        right - lost: "Elections without a winner have a row too.",
+        right - lost_elections: "Elections without a winner have a row too.",
         leader.current_term: "That is the leader's term. The run began in a term later than 0.",
         2 * right: f"{leader.id} was elected earlier: count the candidates until one can win.",
     }
@@ -223,7 +228,7 @@ def rows_in_elections(run: Cluster) -> Answer:
         why={wrong: why for wrong, why in mistakes.items() if wrong != right},
         reason=(
             "Each election begins a new term and has a row, with or without a winner. Elections "
-            f"without a winner: {lost}. §5.2"
+            f"without a winner: {lost_elections}. §5.2"
         ),
         facts=f"The run begins with these logs and in a high term. {facts}",
     )

@@ -54,28 +54,29 @@ def copies_needed(run: Cluster) -> Answer:
     """All servers must store it, or a majority of the running ones."""
     leader_of(run)
     size = len(run.view.configuration.all_voters)
-    alive = len(running(run.view))
-    committed = commit_command(run)
-    if committed is None:
+    running_count = len(running(run.view))
+    commit = commit_command(run)
+    if commit is None:
         raise UnsuitableRun(
             "in this cluster no command can be committed; restart servers or heal links first"
         )
-    name, index = committed
+    name, index = commit
     leader = run.view.servers[name]
     right = (leader.synced_index >= index) + sum(
         progress.match_index >= index for progress in leader.progress.values()
     )
-    wrong = {
-        alive // 2
-        + 1: f"That is a majority of the {alive} running servers. Crashed servers count too.",
-        alive: "The leader does not wait for all running servers.",
+    mistakes = {
+        majority(running_count): (
+            f"That is a majority of the {running_count} running servers. Crashed servers count too."
+        ),
+        running_count: "The leader does not wait for all running servers.",
         right - 1: "That is too few. Or did you leave out the leader? It counts itself.",
         size: "If all had to store it, one crash would stop the cluster.",
     }
     return Number(
         right=right,
         unit=f"of {size} servers",
-        why={number: why for number, why in wrong.items() if number != right},
+        why={number: why for number, why in mistakes.items() if number != right},
         reason=(
             f"{name} committed it when {right} of {size} servers had it, itself included: "
             "a majority of all, running or not. §5.3"
@@ -90,9 +91,9 @@ def crashes_left(run: Cluster) -> Answer:
     """
     leader = leader_of(run).id
     size = len(run.view.configuration.all_voters)
-    alive = running(run.view)
+    running_servers = running(run.view)
     right = -1
-    for name in [*(other for other in alive if other != leader), leader]:
+    for name in [*(other for other in running_servers if other != leader), leader]:
         if commit_command(run) is None:
             break
         right += 1
@@ -101,22 +102,22 @@ def crashes_left(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "this cluster is already unable to commit commands; restart servers or heal links first"
         )
-    tolerated = (size - 1) // 2
-    wrong = {
-        tolerated: (
-            f"A cluster of {size} tolerates {counted(tolerated, 'crash', 'crashes')} in all, and "
-            f"has already had {size - len(alive)}."
+    max_crashes = (size - 1) // 2
+    mistakes = {
+        max_crashes: (
+            f"A cluster of {size} tolerates {counted(max_crashes, 'crash', 'crashes')} in all, and "
+            f"has already had {size - len(running_servers)}."
         ),
-        len(alive) - 1: "One server alone can't commit anything.",
+        len(running_servers) - 1: "One server alone can't commit anything.",
         right + 1: "That is one too many: it leaves no majority.",
     }
     return Number(
         right=right,
         unit="servers",
-        why={number: why for number, why in wrong.items() if number != right},
+        why={number: why for number, why in mistakes.items() if number != right},
         reason=(
-            f"There are {len(alive)} running servers, and a majority of all {size} must store "
-            f"each command: {size // 2 + 1}. §5.3"
+            f"There are {len(running_servers)} running servers, and a majority of all {size} must "
+            f"store each command: {size // 2 + 1}. §5.3"
         ),
     )
 
@@ -128,20 +129,20 @@ def is_answered(run: Cluster) -> Answer:
     """One missing server stops the cluster, or a single leader can go on alone."""
     require_latest_leader(run)
     size = len(run.view.configuration.all_voters)
-    alive = len(running(run.view))
+    running_count = len(running(run.view))
     is_committed = commit_command(run) is not None
     return yes_or_no(
         is_committed,
         not_yes=(
-            f"With {alive} of {size} servers there is no majority, so the command waits until "
-            "others return."
+            f"With {running_count} of {size} servers there is no majority, so the command waits "
+            "until others return."
         ),
         not_no="The leader does not wait for all the others. They receive the command later.",
         reason=(
             f"The client gets an answer once {majority(size)} of the {size} servers have stored "
-            f"its command, and the cluster has {counted(alive, 'running server')}. §5.3"
+            f"its command, and the cluster has {counted(running_count, 'running server')}. §5.3"
         ),
-        facts=f"A client sends a command now, with {size - alive} of {size} servers down.",
+        facts=f"A client sends a command now, with {size - running_count} of {size} servers down.",
     )
 
 
@@ -149,23 +150,24 @@ def is_answered(run: Cluster) -> Answer:
 def who_knows(run: Cluster) -> Answer:
     """All servers commit a command at the same moment."""
     leader = leader_of(run).id
-    committed = commit_command(run)
-    if committed is None:
+    commit = commit_command(run)
+    if commit is None:
         raise UnsuitableRun(
             "in this cluster no command can be committed; restart servers or heal links first"
         )
-    informed = tuple(
-        name for name, server in run.view.servers.items() if server.commit_index >= committed[1]
+    informed_servers = tuple(
+        name for name, server in run.view.servers.items() if server.commit_index >= commit[1]
     )
     run.run_for(100)
+    why = {}
+    for name in run.view.servers:
+        if name in informed_servers:
+            why[name] = f"{name} counts who has stored the command, so it knows first."
+        else:
+            why[name] = f"{name} learns it when it accepts a later AppendEntries."
     return Several(
-        right=informed,
-        why={
-            name: f"{name} counts who has stored the command, so it knows first."
-            if name in informed
-            else f"{name} learns it when it accepts a later AppendEntries."
-            for name in run.view.servers
-        },
+        right=informed_servers,
+        why=why,
         reason=(
             f"{leader} commits the command when a majority has stored it. The others find out "
             "only from its next messages, so their commit index is behind. §5.3"
@@ -173,7 +175,7 @@ def who_knows(run: Cluster) -> Answer:
     )
 
 
-FATE = (
+COMMIT_STEPS = (
     "the leader stores the command",
     "a majority stores it",
     "the leader commits it",
@@ -187,37 +189,46 @@ def fate_of_a_command(run: Cluster) -> Answer:
     before the leader.
     """
     leader = leader_of(run)
-    begin = len(run.trace)
-    committed = commit_command(run)
-    if committed is None or not len(running(run.view)) == len(run.view.configuration.voters) == len(
-        run.view.servers
-    ):
+    start_position = len(run.trace)
+    commit = commit_command(run)
+    view = run.view
+    are_all_live_voters = len(running(view)) == len(view.configuration.voters) == len(view.servers)
+    if commit is None or not are_all_live_voters:
         raise UnsuitableRun(
             "this question needs a cluster in which all servers are running, are voters and can "
             "communicate"
         )
-    _, index = committed
+    _, index = commit
     run.run_for(3 * run.config.heartbeat_ms)
-    needed = majority(len(run.view.servers))
-    events = run.trace[begin:]
-    stored = [
+    quorum_size = majority(len(run.view.servers))
+    events = run.trace[start_position:]
+    sync_times = [
         event.at_ms for event in events if isinstance(event, Synced) and event.last_index >= index
     ]
-    known = [
+    commit_times = [
         event.at_ms for event in events if isinstance(event, Committed) and event.index >= index
     ]
-    times = dict(zip(FATE, (stored[0], stored[needed - 1], known[0], known[-1]), strict=True))
+    times = dict(
+        zip(
+            COMMIT_STEPS,
+            (sync_times[0], sync_times[quorum_size - 1], commit_times[0], commit_times[-1]),
+            strict=True,
+        )
+    )
+    times_text = ", ".join(f"{at_ms:,.0f} ms" for at_ms in sorted(times.values()))
     return Order(
-        right=tuple(sorted(FATE, key=lambda what: times[what])),
+        right=tuple(sorted(COMMIT_STEPS, key=lambda step: times[step])),
         why={
-            FATE[0]: f"{leader.id} adds the command to its own log before it sends it.",
-            FATE[1]: "A command can't be committed before a majority has stored it.",
-            FATE[2]: f"{leader.id} commits the command as soon as it knows that a majority has it.",
-            FATE[3]: "The followers learn from a later message that the command is committed.",
+            COMMIT_STEPS[0]: f"{leader.id} adds the command to its own log before it sends it.",
+            COMMIT_STEPS[1]: "A command can't be committed before a majority has stored it.",
+            COMMIT_STEPS[
+                2
+            ]: f"{leader.id} commits the command as soon as it knows that a majority has it.",
+            COMMIT_STEPS[
+                3
+            ]: "The followers learn from a later message that the command is committed.",
         },
-        reason="The times were "
-        + ", ".join(f"{at_ms:,.0f} ms" for at_ms in sorted(times.values()))
-        + ". §5.3",
+        reason=f"The times were {times_text}. §5.3",
     )
 
 
@@ -226,8 +237,8 @@ def two_writes(seed: int) -> Cluster:
     cluster = led_cluster(seed)
     random = Random(seed)
     leader = leader_of(cluster)
-    one, other = random.sample(range(10, 100), 2)
-    for client, value in random.sample([("C1", one), ("C2", other)], 2):
+    first_value, second_value = random.sample(range(10, 100), 2)
+    for client, value in random.sample([("C1", first_value), ("C2", second_value)], 2):
         cluster.submit(f"SET x {value}", client=client, through=leader.id)
     run_until_view(
         cluster, lambda view: view.servers[leader.id].log.last_index == leader.log.last_index + 2
@@ -239,10 +250,10 @@ def two_writes(seed: int) -> Cluster:
 def last_write(run: Cluster) -> Answer:
     """The command that was sent last wins, or each server may keep a different value."""
     leader = leader_of(run)
-    waiting = leader.log.window(leader.commit_index + 1, leader.log.last_index)
+    uncommitted_entries = leader.log.window(leader.commit_index + 1, leader.log.last_index)
     writes = [
         entry.command
-        for entry in waiting
+        for entry in uncommitted_entries
         if isinstance(entry.command, Set) and entry.command.key == "x"
     ]
     if len({write.value for write in writes}) < 2:
@@ -273,12 +284,8 @@ def leader_to_be(seed: int) -> Cluster:
         logs = short_logs(random)
         terms = {name: [*map(int, log.split())] for name, log in logs.items()}
         winner = random.choice(electable(terms))
-        losers = [
-            name
-            for name, log in terms.items()
-            if log[: len(terms[winner])] != terms[winner][: len(log)]
-            or len(log) > len(terms[winner])
-        ]
+        # A server loses entries unless its log is a prefix of the winner's.
+        losers = [name for name, log in terms.items() if log != terms[winner][: len(log)]]
         if 1 <= len(losers) <= 3:
             cluster = Cluster(5, seed, FIGURE_2, logs=logs)
             set_order(cluster, [winner])
@@ -289,22 +296,22 @@ def leader_to_be(seed: int) -> Cluster:
 def losers(run: Cluster) -> Answer:
     """A follower keeps entries that the leader does not have, or the logs are merged."""
     require_no_leader(run)
-    before = run.view.servers
+    initial_servers = run.view.servers
     leader = elect_next(run).id
     reader = run.trace.subscribe(len(run.trace))
     run.run_for(400)
-    cut = {
+    truncations = {
         event.server: event.last_index for event in reader.take() if isinstance(event, LogTruncated)
     }
-    why = {name: f"{name} has no entry that {leader} lacks." for name in before}
+    why = {name: f"{name} has no entry that {leader} lacks." for name in initial_servers}
     why[leader] = f"{leader} is the next leader."
-    for name, kept in cut.items():
+    for name, last_index in truncations.items():
         why[name] = (
-            f"{name} removes its entries from index {kept + 1} on, where its log differs "
+            f"{name} removes its entries from index {last_index + 1} on, where its log differs "
             f"from {leader}'s."
         )
     return Several(
-        right=tuple(name for name in before if name in cut),
+        right=tuple(name for name in initial_servers if name in truncations),
         why=why,
         reason=(
             f"{leader} only appends to its own log. Followers remove what conflicts with it, "
@@ -322,10 +329,10 @@ def held_copy(seed: int) -> Cluster:
     follower = random.choice([name for name in cluster.server_ids if name != leader])
     cluster.submit(f"SET x {random.randint(10, 99)}", through=leader)
     run_until_view(
-        cluster, lambda view: any(sent.target == follower for sent in _sent_entries(view))
+        cluster, lambda view: any(send.target == follower for send in _sent_entries(view))
     )
     cluster.duplicate_message(
-        next(sent.id for sent in _sent_entries(cluster.view) if sent.target == follower)
+        next(send.id for send in _sent_entries(cluster.view) if send.target == follower)
     )
     cluster.hold_message(max(cluster.view.messages))
     for number in range(random.randint(1, 4)):
@@ -336,9 +343,9 @@ def held_copy(seed: int) -> Cluster:
 
 def _sent_entries(view: ClusterView) -> list[MessageSent]:
     return [
-        sent
-        for sent in view.messages.values()
-        if isinstance(sent.message, AppendEntries) and sent.message.entries
+        send
+        for send in view.messages.values()
+        if isinstance(send.message, AppendEntries) and send.message.entries
     ]
 
 
@@ -347,24 +354,27 @@ def after_old_message(run: Cluster) -> Answer:
     """A follower removes what comes after the entries of a message, or a nextIndex that is too low
     does harm.
     """
-    sent = next((sent for sent in _sent_entries(run.view) if sent.id in run.view.held_ms), None)
-    if sent is None:
+    send = next((send for send in _sent_entries(run.view) if send.id in run.view.held_ms), None)
+    if send is None:
         raise UnsuitableRun(
             "this question needs a held AppendEntries that carries entries: cluster.hold_message(…)"
         )
-    message = sent.message
-    target = sent.target
+    message = send.message
+    target = send.target
     assert isinstance(message, AppendEntries)
-    before = run.view.servers[target].log.last_index
-    last = message.prev_log_index + len(message.entries)
-    run.release_message(sent.id)
+    log_end = run.view.servers[target].log.last_index
+    message_end = message.prev_log_index + len(message.entries)
+    run.release_message(send.id)
     run.run_for(1)
     right = run.view.servers[target].log.last_index
     run.run_for(100)
     mistakes = {
-        last: f"{target} would lose entries that it has confirmed, and that may be committed.",
-        before
-        + len(message.entries): f"{target} already has these entries, and does not add them twice.",
+        message_end: (
+            f"{target} would lose entries that it has confirmed, and that may be committed."
+        ),
+        log_end + len(message.entries): (
+            f"{target} already has these entries, and does not add them twice."
+        ),
     }
     return Number(
         right=right,
@@ -376,7 +386,7 @@ def after_old_message(run: Cluster) -> Answer:
             "twice, by the network or because the leader's nextIndex was too low. §5.3"
         ),
         facts=(
-            f"The log of {target} ends at index {before}. An old message from {sent.source}, with "
-            f"the entries up to index {last}, arrives only now."
+            f"The log of {target} ends at index {log_end}. An old message from {send.source}, with "
+            f"the entries up to index {message_end}, arrives only now."
         ),
     )

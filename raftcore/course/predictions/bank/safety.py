@@ -41,25 +41,25 @@ def different_logs(seed: int) -> Cluster:
             return Cluster(5, seed, FIGURE_2, logs=logs)
 
 
-def elected(run: Cluster, name: ServerId) -> Cluster:
+def fork_with_candidate(run: Cluster, name: ServerId) -> Cluster:
     """A fork in which the election timer of this server runs out long before all others.
 
     It becomes the leader if it can.
     """
     trial = run.fork()
     longest_ms = run.config.election_timeout_ms[1]
-    # until nobody believes any more that a leader may still be alive (thesis 4.2.3)
+    # Let time pass without an election, until no server still trusts a leader (thesis 4.2.3).
     for _ in range(3):
-        trial.set_timers(dict.fromkeys(with_timer(trial.view), longest_ms))
+        trial.set_timers(dict.fromkeys(servers_with_timer(trial.view), longest_ms))
         trial.run_for(longest_ms / 2)
     trial.set_timers(
-        {other: 0.0 if other == name else longest_ms for other in with_timer(trial.view)}
+        {other: 0.0 if other == name else longest_ms for other in servers_with_timer(trial.view)}
     )
     trial.run_for(longest_ms * 0.9)
     return trial
 
 
-def with_timer(view: ClusterView) -> list[ServerId]:
+def servers_with_timer(view: ClusterView) -> list[ServerId]:
     """The servers whose election timer runs.
 
     A leader has none, even if nobody follows it any more.
@@ -73,7 +73,7 @@ def with_timer(view: ClusterView) -> list[ServerId]:
 
 def wins_if_first(run: Cluster, name: ServerId) -> bool:
     """Whether this server is elected in a fork in which its timer runs out first."""
-    return elected(run, name).leader == name
+    return fork_with_candidate(run, name).leader == name
 
 
 def has_enough_votes(view: ClusterView, name: ServerId) -> bool:
@@ -82,21 +82,21 @@ def has_enough_votes(view: ClusterView, name: ServerId) -> bool:
     if not candidate.alive or candidate.paused:
         return False
     voters = view.configuration.all_voters
-    ahead, silent = _missing_votes(view, name)
-    return len(voters) - len(ahead) - len(silent) >= majority(len(voters))
+    voters_ahead, silent_voters = _missing_votes(view, name)
+    return len(voters) - len(voters_ahead) - len(silent_voters) >= majority(len(voters))
 
 
 def _missing_votes(view: ClusterView, name: ServerId) -> tuple[list[ServerId], list[ServerId]]:
     """The voters whose logs are ahead of this candidate's, and the others that can't answer."""
     candidate = view.servers[name]
     voters = view.configuration.all_voters
-    ahead = [other for other in voters if view.servers[other].log.end > candidate.log.end]
-    silent = [
+    voters_ahead = [other for other in voters if view.servers[other].log.end > candidate.log.end]
+    silent_voters = [
         other
         for other in voters
-        if other != name and other not in ahead and why_unreachable(view, candidate, other)
+        if other != name and other not in voters_ahead and why_unreachable(view, candidate, other)
     ]
-    return ahead, silent
+    return voters_ahead, silent_voters
 
 
 def votes_text(view: ClusterView, name: ServerId) -> str:
@@ -108,17 +108,17 @@ def votes_text(view: ClusterView, name: ServerId) -> str:
             f"{name} is {'paused' if candidate.alive else 'crashed'}, so it can't become a "
             "candidate."
         )
-    ahead, silent = _missing_votes(view, name)
-    votes = len(voters) - len(ahead) - len(silent)
+    voters_ahead, silent_voters = _missing_votes(view, name)
+    votes = len(voters) - len(voters_ahead) - len(silent_voters)
     if has_enough_votes(view, name):
         return f"{name} can win: {votes} of {len(voters)} servers would vote for it."
-    refusals = (
-        f"{join_with_and(ahead)} {'has' if len(ahead) == 1 else 'have'} a more up-to-date log"
-        if ahead
-        else ""
-    )
-    silence = f"{join_with_and(silent)} can't answer" if silent else ""
-    because = " and ".join(part for part in (refusals, silence) if part)
+    reasons = []
+    if voters_ahead:
+        verb = "has" if len(voters_ahead) == 1 else "have"
+        reasons.append(f"{join_with_and(voters_ahead)} {verb} a more up-to-date log")
+    if silent_voters:
+        reasons.append(f"{join_with_and(silent_voters)} can't answer")
+    because = " and ".join(reasons)
     return (
         f"{name} can't win: at most {votes} of {len(voters)} servers would vote for it, "
         f"since {because}."
@@ -130,16 +130,16 @@ def possible_leaders(run: Cluster) -> Answer:
     """The server with the longest log wins, or any server can."""
     require_no_leader(run)
     view = run.view
-    alive = [name for name, server in view.servers.items() if server.alive]
-    winners = tuple(name for name in alive if wins_if_first(run, name))
+    running_servers = [name for name, server in view.servers.items() if server.alive]
+    winners = tuple(name for name in running_servers if wins_if_first(run, name))
     run.run_for(600)
-    needed = majority(len(view.configuration.all_voters))
+    quorum_size = majority(len(view.configuration.all_voters))
     return Several(
         right=winners,
         why={name: votes_text(view, name) for name in view.servers},
         reason=(
-            f"A winner needs {needed} votes, and servers vote only for a log that is at least as "
-            "up to date as their own: the later "
+            f"A winner needs {quorum_size} votes, and servers vote only for a log that is at least "
+            "as up to date as their own: the later "
             "term of the last entry counts first, and only then the length. §5.4.1"
         ),
     )
@@ -159,16 +159,16 @@ def voters(run: Cluster) -> Answer:
     logs = {name: run.view.servers[name].log.end for name in running(run.view)}
     run_until_view(run, campaigning)
     candidate = campaigning(run.view)[0]
-    begin = len(run.trace)
+    start_position = len(run.trace)
     run.run_for(60)
-    granted = {
+    supporters = {
         event.server
-        for event in run.trace[begin:]
+        for event in run.trace[start_position:]
         if isinstance(event, VoteGranted) and event.candidate == candidate
     }
     others = [name for name in logs if name != candidate]
     return Several(
-        right=tuple(name for name in others if name in granted),
+        right=tuple(name for name in others if name in supporters),
         why={name: _vote_text(name, candidate, logs) for name in others},
         reason=(
             "A server refuses if its own log is more up to date: if its last entry has a later "
@@ -187,17 +187,22 @@ def _vote_text(
     if not index:
         return f"The log of {name} is empty, so no log is behind it."
     if term != other_term:
-        than = "later" if term > other_term else "earlier"
-        return f"{name}'s last entry has term {term}, which is {than} than {other_term}."
-    than = "longer" if index > other_index else "shorter" if index < other_index else "as long"
-    return f"{name}'s last entry has the same term as {candidate}'s, and its log is {than}."
+        comparison = "later" if term > other_term else "earlier"
+        return f"{name}'s last entry has term {term}, which is {comparison} than {other_term}."
+    if index > other_index:
+        comparison = "longer"
+    elif index < other_index:
+        comparison = "shorter"
+    else:
+        comparison = "as long"
+    return f"{name}'s last entry has the same term as {candidate}'s, and its log is {comparison}."
 
 
 def final_logs(run: Cluster) -> list[tuple[Term, ...]]:
     """How the log looks after each election that is possible now."""
     logs = []
     for name in running(run.view):
-        trial = elected(run, name)
+        trial = fork_with_candidate(run, name)
         if trial.leader == name:
             logs.append(tuple(entry.term for entry in trial.view.servers[name].log))
     return logs
@@ -205,9 +210,9 @@ def final_logs(run: Cluster) -> list[tuple[Term, ...]]:
 
 def safe_index(run: Cluster) -> Index:
     """The highest index up to which the current entries survive every possible election."""
-    latest = max(server.current_term for server in run.view.servers.values())
+    latest_term = max(server.current_term for server in run.view.servers.values())
     columns = takewhile(
-        lambda terms: len(set(terms)) == 1 and terms[0] <= latest,
+        lambda terms: len(set(terms)) == 1 and terms[0] <= latest_term,
         zip(*final_logs(run), strict=False),
     )
     return len(list(columns))
@@ -220,8 +225,8 @@ def holders(view: ClusterView, index: Index) -> list[ServerId]:
         for name, server in view.servers.items()
         if index <= server.log.last_index
     }
-    frequent = max(sorted(set(terms.values())), key=[*terms.values()].count, default=0)
-    return [name for name, term in terms.items() if term == frequent]
+    commonest_term = max(sorted(set(terms.values())), key=[*terms.values()].count, default=0)
+    return [name for name, term in terms.items() if term == commonest_term]
 
 
 def majority_index(view: ClusterView) -> Index:
@@ -247,7 +252,8 @@ def _with_majority(seed: int, can_be_lost: bool) -> Cluster:
         cluster = Cluster(5, seed, FIGURE_2, logs=logs)
         index = majority_index(cluster.view)
         winners = set(electable({name: [*map(int, log.split())] for name, log in logs.items()}))
-        if index > 1 and can_be_lost != (winners <= set(holders(cluster.view, index))):
+        is_safe = winners <= set(holders(cluster.view, index))
+        if index > 1 and can_be_lost != is_safe:
             return cluster
 
 
@@ -323,7 +329,7 @@ def figure_8(run: Cluster) -> Answer:
 # ---- logs that can't exist
 
 
-def impossible(logs: Mapping[ServerId, str]) -> bool:
+def are_impossible(logs: Mapping[ServerId, str]) -> bool:
     try:
         check_logs(logs, 0, 5)
     except ConfigError:
@@ -331,15 +337,22 @@ def impossible(logs: Mapping[ServerId, str]) -> bool:
     return False
 
 
-def any_log(random: Random) -> str:
-    return next(
-        log for log in iter(lambda: short_logs(random)["S1"], None) if len(set(log.split())) > 1
-    )
+def any_log(random: Random, min_terms: int = 2) -> str:
+    """A random log with entries from at least this many terms."""
+    while True:
+        log = short_logs(random)["S1"]
+        if len(set(log.split())) >= min_terms:
+            return log
+
+
+def shuffled_log(random: Random) -> str:
+    terms = any_log(random).split()
+    return " ".join(random.sample(terms, len(terms)))
 
 
 def one_log(seed: int) -> Cluster:
-    random = Random(seed)
-    log = next(log for log in iter(lambda: any_log(random), None) if len(set(log.split())) > 2)
+    """S1 has a log with at least three terms, and the other logs are empty."""
+    log = any_log(Random(seed), min_terms=3)
     return Cluster(5, seed, FIGURE_2, logs={"S1": log})
 
 
@@ -352,17 +365,17 @@ def one_log(seed: int) -> Cluster:
 def impossible_log(run: Cluster) -> Answer:
     """Every term must appear in a log, or terms may come in any order."""
     random = Random(run.scenario.seed)
-    options = set[str]()
-    while len(options) < 3:
-        options.add(any_log(random))
-    wrong = " ".join(random.sample(words := any_log(random).split(), len(words)))
-    while not impossible({"S1": wrong}):
-        wrong = " ".join(random.sample(words := any_log(random).split(), len(words)))
+    valid_logs = set[str]()
+    while len(valid_logs) < 3:
+        valid_logs.add(any_log(random))
+    invalid_log = shuffled_log(random)
+    while not are_impossible({"S1": invalid_log}):
+        invalid_log = shuffled_log(random)
     return Choice(
-        right=wrong,
+        right=invalid_log,
         why={
             log: f"In {log}, the terms never decrease. A log may repeat or skip a term."
-            for log in sorted(options)
+            for log in sorted(valid_logs)
         },
         reason=(
             "A leader appends entries of its own term, which is at least as late as any in its "
@@ -375,16 +388,16 @@ def impossible_log(run: Cluster) -> Answer:
 @question("Which log can't exist beside that of S1?", lab=5, start=one_log)
 def unmatched_log(run: Cluster) -> Answer:
     """Two logs may have the same entry somewhere, and different ones before it."""
-    own = " ".join(str(entry.term) for entry in run.view.servers["S1"].log)
+    s1_log = " ".join(str(entry.term) for entry in run.view.servers["S1"].log)
     random = Random(run.scenario.seed)
-    options = set[str]()
-    wrong = ""
+    valid_logs = set[str]()
+    invalid_log = ""
     for log in (any_log(random) for _ in range(1_000)):
-        if impossible({"S1": own, "S2": log}):
-            wrong = wrong or log
-        elif len(options) < 3 and log != own:
-            options.add(log)
-        if wrong and len(options) == 3:
+        if are_impossible({"S1": s1_log, "S2": log}):
+            invalid_log = invalid_log or log
+        elif len(valid_logs) < 3 and log != s1_log:
+            valid_logs.add(log)
+        if invalid_log and len(valid_logs) == 3:
             break
     else:
         raise UnsuitableRun(
@@ -392,14 +405,14 @@ def unmatched_log(run: Cluster) -> Answer:
             "terms 1 to 4"
         )
     return Choice(
-        right=wrong,
+        right=invalid_log,
         why={
             log: f"{log} is possible: the logs are equal before any term that they share."
-            for log in sorted(options)
+            for log in sorted(valid_logs)
         },
         reason=(
             "One leader appends all entries of a term, after its own log. So all logs with an "
             "entry of that term are equal up to where the term begins. §5.2, §5.3"
         ),
-        facts=f"The log of S1 has the terms {own}.",
+        facts=f"The log of S1 has the terms {s1_log}.",
     )

@@ -22,18 +22,18 @@ def follower_behind(seed: int) -> Cluster:
     cluster = led_cluster(seed)
     random = Random(seed)
     leader = leader_of(cluster).id
-    absent = random.choice([name for name in cluster.server_ids if name != leader])
-    seen = random.choice([0, 1, 5, 6])
+    follower = random.choice([name for name in cluster.server_ids if name != leader])
+    commands_before_crash = random.choice([0, 1, 5, 6])
     for number in range(8):
-        if number == seen:
+        if number == commands_before_crash:
             cluster.run_for(100)
-            cluster.crash(absent)
+            cluster.crash(follower)
         cluster.client("C1").set("w", number)
     cluster.take_snapshot(leader)
-    cluster.isolate(absent)
+    cluster.isolate(follower)
     cluster.run_for(30)  # until no message to it is on its way
     cluster.heal()
-    cluster.restart(absent)
+    cluster.restart(follower)
     return cluster
 
 
@@ -45,40 +45,44 @@ SNAPSHOT = "its snapshot"
 def entries_or_snapshot(run: Cluster) -> Answer:
     """A server that was away always gets a snapshot, or always the missing entries."""
     leader = leader_of(run)
-    behind = min(running(run.view), key=lambda name: run.view.servers[name].log.last_index)
-    last = run.view.servers[behind].log.last_index
-    covered = leader.log.base_index
-    begin = len(run.trace)
+    follower = min(running(run.view), key=lambda name: run.view.servers[name].log.last_index)
+    last_index = run.view.servers[follower].log.last_index
+    snapshot_index = leader.log.base_index
+    start_position = len(run.trace)
     run.run_for(400)
-    received = [
+    messages = [
         event.message
-        for event in run.trace[begin:]
-        if isinstance(event, MessageDelivered) and event.target == behind
+        for event in run.trace[start_position:]
+        if isinstance(event, MessageDelivered) and event.target == follower
     ]
     right = (
-        SNAPSHOT if any(isinstance(message, InstallSnapshot) for message in received) else ENTRIES
+        SNAPSHOT if any(isinstance(message, InstallSnapshot) for message in messages) else ENTRIES
     )
-    deleted = covered - covered // 2
-    if last >= covered or (right == SNAPSHOT) != (last < deleted):
+    last_deleted_index = snapshot_index - snapshot_index // 2
+    if last_index >= snapshot_index or (right == SNAPSHOT) != (last_index < last_deleted_index):
         raise UnsuitableRun(
             "this question needs a leader with one snapshot, and a follower that has just "
             "restarted and lacks entries that it covers"
         )
     if right == SNAPSHOT:
-        why = {ENTRIES: f"{leader.id} has deleted entry {last + 1}, which {behind} needs next."}
+        why = {
+            ENTRIES: f"{leader.id} has deleted entry {last_index + 1}, which {follower} needs next."
+        }
         reason = "A leader sends its snapshot if it no longer has the entry that is needed next."
     else:
-        why = {SNAPSHOT: f"{leader.id} still has entry {last + 1}, which {behind} needs next."}
+        why = {
+            SNAPSHOT: f"{leader.id} still has entry {last_index + 1}, which {follower} needs next."
+        }
         reason = "A leader sends entries as long as it has the one that is needed next."
     return Choice(
         right=right,
         why=why,
         reason=f"{reason} §7",
         facts=(
-            f"The log of {behind} ends at index {last}. {leader.id}, the leader, "
-            f"has a snapshot of the entries up to {covered}. It has "
-            f"deleted those up to {deleted}, and keeps the others for followers that are "
-            "a little behind."
+            f"The log of {follower} ends at index {last_index}. {leader.id}, the leader, "
+            f"has a snapshot of the entries up to {snapshot_index}. It has "
+            f"deleted those up to {last_deleted_index}, and keeps the others for followers that "
+            "are a little behind."
         ),
     )
 
@@ -88,10 +92,10 @@ def uncompacted(seed: int) -> Cluster:
     cluster = led_cluster(seed)
     random = Random(seed)
     leader = leader_of(cluster).id
-    stuck = random.randint(0, 3)
-    if stuck:
+    uncommitted_count = random.randint(0, 3)
+    if uncommitted_count:
         cluster.isolate(leader)
-    for number in range(stuck):
+    for number in range(uncommitted_count):
         cluster.submit(f"SET w {number}", client=f"C{number + 2}", through=leader)
     cluster.run_for(50)
     return cluster
@@ -135,20 +139,21 @@ def entries_left(run: Cluster) -> Answer:
 def who_compacts(run: Cluster) -> Answer:
     """The leader makes the snapshots for all servers."""
     leader = leader_of(run)
-    before = {name: server.snapshot for name, server in run.view.servers.items()}
+    old_snapshots = {name: server.snapshot for name, server in run.view.servers.items()}
     run.take_snapshot(leader.id)
     run.run_for(300)
-    changed = tuple(
-        name for name, server in run.view.servers.items() if server.snapshot != before[name]
+    snapshot_takers = tuple(
+        name for name, server in run.view.servers.items() if server.snapshot != old_snapshots[name]
     )
+    why = {}
+    for name in old_snapshots:
+        if name in snapshot_takers:
+            why[name] = f"{name} takes this snapshot for itself."
+        else:
+            why[name] = f"{name} has its own log, and decides for itself when to compact it."
     return Several(
-        right=changed,
-        why={
-            name: f"{name} takes this snapshot for itself."
-            if name in changed
-            else f"{name} has its own log, and decides for itself when to compact it."
-            for name in before
-        },
+        right=snapshot_takers,
+        why=why,
         reason=(
             "Each server takes its own snapshots, whenever it wants to. They cover only "
             "committed entries, so no agreement is needed. §7"
@@ -225,10 +230,10 @@ def compacted_server(seed: int) -> Cluster:
     cluster = led_cluster(seed)
     random = Random(seed)
     leader = leader_of(cluster).id
-    compacted = random.choice([name for name in cluster.server_ids if name != leader])
-    cluster.take_snapshot(compacted)
+    follower = random.choice([name for name in cluster.server_ids if name != leader])
+    cluster.take_snapshot(follower)
     if random.random() < 0.5:
-        cluster.isolate(compacted)
+        cluster.isolate(follower)
         cluster.client("C1").set("w", 1)
         cluster.run_for(60)
     cluster.crash(leader)
@@ -241,31 +246,29 @@ def compacted_server(seed: int) -> Cluster:
 def empty_log_wins(run: Cluster) -> Answer:
     """A server without entries in its log is behind all others."""
     servers = [run.view.servers[name] for name in running(run.view)]
-    compacted = next(
-        (server for server in servers if server.snapshot and not len(server.log)), None
-    )
-    if compacted is None or run.leader is not None:
+    follower = next((server for server in servers if server.snapshot and not len(server.log)), None)
+    if follower is None or run.leader is not None:
         raise UnsuitableRun(
             "this question needs a server whose snapshot covers its whole log, and no leader"
         )
-    wins = wins_if_first(run, compacted.id)
-    set_order(run, [compacted.id])
+    wins = wins_if_first(run, follower.id)
+    set_order(run, [follower.id])
     run.run_for(300)
-    covered = compacted.log.last_index
-    longest = max(server.log.last_index for server in servers)
+    snapshot_index = follower.log.last_index
+    longest_length = max(server.log.last_index for server in servers)
     return yes_or_no(
         wins,
         not_yes=(
-            f"The snapshot of {compacted.id} ends at entry {covered}, "
-            f"and a majority has entries up to {longest}."
+            f"The snapshot of {follower.id} ends at entry {snapshot_index}, "
+            f"and a majority has entries up to {longest_length}."
         ),
         not_no=(
-            f"The snapshot of {compacted.id} covers the entries up to {covered}, "
+            f"The snapshot of {follower.id} covers the entries up to {snapshot_index}, "
             "and nobody has more."
         ),
         reason=(
             "A snapshot records the term and index of the last entry that it covers. They count "
             "like those of the last entry in a log. §7, §5.4.1"
         ),
-        facts=f"{compacted.id} has a snapshot that covers all entries of its log.",
+        facts=f"{follower.id} has a snapshot that covers all entries of its log.",
     )

@@ -21,7 +21,7 @@ from raftcore.vocabulary.events import MessageDropped, RoleChanged
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
 RUNS = 9
-"""Runs that a median is computed from."""
+"""The number of runs from which a median is computed."""
 
 LIMIT_MS = 1_500
 """How long each of these runs waits for a leader."""
@@ -68,31 +68,42 @@ def range_text(timeout_ms: Range) -> str:
 def best_timeout(run: Cluster) -> Answer:
     """The shortest timeouts are the fastest, however close together they are."""
     random = Random(run.scenario.seed)
-    short = float(random.choice([100, 120, 150]))
-    long = float(random.choice([400, 500, 600]))
+    short_ms = float(random.choice([100, 120, 150]))
+    long_ms = float(random.choice([400, 500, 600]))
     ranges = random.sample(
-        [(short, short + 2), (short, 2 * short), (long, long + 2), (long, 2 * long)], 3
+        [
+            (short_ms, short_ms + 2),
+            (short_ms, 2 * short_ms),
+            (long_ms, long_ms + 2),
+            (long_ms, 2 * long_ms),
+        ],
+        3,
     )
     times = {
-        one: typical_ms(len(run.server_ids), replace(run.config, election_timeout_ms=one))
-        for one in ranges
+        timeout_range: typical_ms(
+            len(run.server_ids), replace(run.config, election_timeout_ms=timeout_range)
+        )
+        for timeout_range in ranges
     }
     require_leader(*times.values())
-    best = min(times, key=lambda one: times[one])
-    run.set_config(election_timeout_ms=best)
-    run.run_for(2 * best[1])
-    split = "The timers run out nearly together, so votes are split again and again."
-    waiting = "Votes are rarely split, but the wait for the first timeout is long."
+    best_range = min(times, key=lambda timeout_range: times[timeout_range])
+    run.set_config(election_timeout_ms=best_range)
+    run.run_for(2 * best_range[1])
+    split_text = "The timers run out nearly together, so votes are split again and again."
+    waiting_text = "Votes are rarely split, but the wait for the first timeout is long."
+    why = {}
+    for timeout_range in ranges:
+        if timeout_range != best_range:
+            is_narrow = timeout_range[1] - timeout_range[0] < 10
+            why[range_text(timeout_range)] = split_text if is_narrow else waiting_text
+    medians = ", ".join(
+        f"{time_text(time_ms)} ({range_text(timeout_range)})"
+        for timeout_range, time_ms in times.items()
+    )
     return Choice(
-        right=range_text(best),
-        why={
-            range_text(one): split if one[1] - one[0] < 10 else waiting
-            for one in ranges
-            if one != best
-        },
-        reason=f"The median time to elect a leader, in {RUNS} runs: "
-        + ", ".join(f"{time_text(ms)} ({range_text(one)})" for one, ms in times.items())
-        + ". §9.3",
+        right=range_text(best_range),
+        why=why,
+        reason=f"The median time to elect a leader, in {RUNS} runs: {medians}. §9.3",
         facts=(
             f"A cluster of {len(run.server_ids)} servers starts. "
             f"A message takes {run.config.delay_ms[0]:g} to {run.config.delay_ms[1]:g} ms."
@@ -104,8 +115,8 @@ def far_apart(seed: int) -> Cluster:
     """Servers in different places, with election timeouts that are long enough or not."""
     random = Random(seed)
     delay_ms = float(random.choice([60, 80, 100]))
-    shortest = random.choice([1.2, 10.0])
-    timeout_ms = (round(delay_ms * shortest), round(delay_ms * shortest * 1.5))
+    timeout_factor = random.choice([1.2, 10.0])
+    timeout_ms = (round(delay_ms * timeout_factor), round(delay_ms * timeout_factor * 1.5))
     config = replace(
         FIGURE_2,
         delay_ms=(delay_ms, delay_ms),
@@ -158,15 +169,15 @@ def exact_timeout(seed: int) -> Cluster:
     return cluster
 
 
-def starts_election(run: Cluster, leader: ServerId, follower: ServerId, lost: int) -> bool:
+def starts_election(run: Cluster, leader: ServerId, follower: ServerId, lost_count: int) -> bool:
     """Whether the follower starts an election if it misses this many heartbeats in a row."""
     trial = run.fork()
     trial.set_link(leader, follower, up=False)
     reader = trial.trace.subscribe(len(trial.trace))
-    dropped = 0
-    while dropped < lost:
+    dropped_count = 0
+    while dropped_count < lost_count:
         trial.step()
-        dropped += sum(
+        dropped_count += sum(
             isinstance(event, MessageDropped) and event.target == follower
             for event in reader.take()
         )
@@ -190,7 +201,11 @@ def lost_heartbeats(run: Cluster) -> Answer:
             "and it makes its own cluster"
         )
     follower = next(name for name in run.server_ids if name != leader.id)
-    right = next(lost for lost in count() if starts_election(run, leader.id, follower, lost + 1))
+    right = next(
+        lost_count
+        for lost_count in count()
+        if starts_election(run, leader.id, follower, lost_count + 1)
+    )
     run.set_link(leader.id, follower, up=False)
     run.run_for(2 * timeout_ms)
     mistakes = {

@@ -1,4 +1,4 @@
-"""What grading changes in a node's outputs, so that a run judges only what it gives points for."""
+"""Filters that adjust a node's outputs during grading, so that unrelated mistakes cost nothing."""
 
 from collections.abc import Collection
 from typing import Any
@@ -19,13 +19,13 @@ from raftcore.nodes.protocol import (
 )
 
 
-def hide_progress(_saved: Mirror, _given: Input, output: Output) -> Output:
+def hide_progress(_mirror: Mirror, _node_input: Input, output: Output) -> Output:
     """Remove nextIndex and matchIndex, which are reported only for display."""
     return without_progress(output)
 
 
 def add_missing_saves(
-    ignored: Collection[str], saved: Mirror, given: Input, output: Output
+    ignored: Collection[str], mirror: Mirror, node_input: Input, output: Output
 ) -> Output:
     """Save what a node changed only in memory, if that mistake is among the `ignored` ones.
 
@@ -36,28 +36,29 @@ def add_missing_saves(
         record = SaveTermAndVote(output.state.current_term, output.state.voted_for)
         output = replace(output, save=[*output.save, record])
     if WRONG_SAVE in ignored:
-        output = _add_missing_entries(saved, given, output)
+        output = _add_missing_entries(mirror, node_input, output)
     return output
 
 
-def _add_missing_entries(saved: Mirror, given: Input, output: Output) -> Output:
+def _add_missing_entries(mirror: Mirror, node_input: Input, output: Output) -> Output:
+    """Save the entries that the node has evidently appended in this step, if it saved none."""
     state = output.state
-    log = saved.log
+    log = mirror.log
     if any(type(record) is SaveEntries for record in output.save):
         return output
     if state.role is Role.LEADER:
-        command: Any = given.command if type(given) is OnCommand else None
-        before = log.last_index
+        command: Any = node_input.command if type(node_input) is OnCommand else None
+        prev_index = log.last_index
         entries = [Entry(state.current_term, command)]
-    elif (
-        type(given) is OnMessage
-        and type(request := given.message) is AppendEntries
-        and any(getattr(send.message, "success", False) for send in output.send)
-    ):
-        before = max(request.prev_log_index, log.base_index)
-        entries = list(request.entries[before - request.prev_log_index :])
+    elif type(node_input) is OnMessage and type(node_input.message) is AppendEntries:
+        was_accepted = any(getattr(send.message, "success", False) for send in output.send)
+        if not was_accepted:
+            return output
+        request = node_input.message
+        prev_index = max(request.prev_log_index, log.base_index)
+        entries = list(request.entries[prev_index - request.prev_log_index :])
     else:
         return output
-    if not entries or state.last_log_index != before + len(entries):
+    if not entries or state.last_log_index != prev_index + len(entries):
         return output
-    return replace(output, save=[*output.save, SaveEntries(before + 1, entries)])
+    return replace(output, save=[*output.save, SaveEntries(prev_index + 1, entries)])

@@ -9,15 +9,17 @@ from raftcore.conformance.scenarios import ELECTIONS, PERSISTENCE, REPLICATION, 
 from raftcore.vocabulary.errors import ConfigError
 
 MAX_POINTS = 20
-"""Of each part, by default. Safety is worth what the scenarios leave."""
+"""The default points for each part. Safety is worth whatever the scenarios don't add up to."""
 
 SAFETY = "safety"
 
 
 class Part(Struct, frozen=True):
-    """One part of the project. notebook: its text, in labs/project.
+    """One part of the project.
 
-    safety_scenarios: those that a Raft must get through to count as safe.
+    Attributes:
+        notebook: The notebook with its instructions, in labs/project.
+        safety_scenarios: The scenarios that a Raft must get through to count as safe.
     """
 
     name: str
@@ -72,20 +74,22 @@ _PARTS = (
 )
 
 PARTS: dict[str, Part] = {part.name: part for part in _PARTS}
-"""By name, in the order in which they are written."""
+"""The parts by name, in the order in which students write them."""
 
 
-def weights_of(part: object, changed: Mapping[str, int] | None = None) -> dict[str, int]:
+def weights_of(part: object, custom_points: Mapping[str, int] | None = None) -> dict[str, int]:
     """The points for each scenario of a part, and then for safety. Raises ConfigError."""
     if not isinstance(part, str) or part not in PARTS:
         raise ConfigError(
             f"{short_repr(part)} is not a part of the project; the parts are {', '.join(PARTS)}"
         )
-    if not isinstance(changed, Mapping | None):
-        raise ConfigError(f'points={short_repr(changed)} must be a dict, such as {{"safety": 5}}')
+    if not isinstance(custom_points, Mapping | None):
+        raise ConfigError(
+            f'points={short_repr(custom_points)} must be a dict, such as {{"safety": 5}}'
+        )
     weights = dict.fromkeys(PARTS[part].scenarios, PARTS[part].points_per_scenario)
     weights[SAFETY] = MAX_POINTS - sum(weights.values())
-    for name, points in (changed or {}).items():
+    for name, points in (custom_points or {}).items():
         if name not in weights:
             raise ConfigError(
                 f"the part {part!r} has no points for {name!r}; choose from {', '.join(weights)}"

@@ -1,8 +1,8 @@
 """Gives points for a part of the project: some for each scenario, and a share for safety.
 
-A scenario that breaks a safety rule is run again with only the rules that it is about, so that one
-mistake does not cost all scenarios. The share also needs the part's safety scenarios, so that
-getting stuck before a mistake shows does not earn it.
+If a Raft breaks a safety rule in a scenario, the scenario is run again with only the rules that it
+tests, so that one mistake does not cost every scenario. To earn the points for safety, a Raft must
+also get through the part's safety scenarios. Otherwise it could earn them by doing nothing.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -31,12 +31,12 @@ from raftcore.vocabulary.errors import RUNAWAY, RuleError
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.step_rules import SafetyRule
 
-RULES = tuple(name for name in (*ALL_PROPERTIES, *SafetyRule) if name not in LIVENESS)
+IGNORABLE_RULES = tuple(name for name in (*ALL_PROPERTIES, *SafetyRule) if name not in LIVENESS)
 """The safety rules that a run can ignore."""
 
-UNSAFE = (*RULES, NOT_SAVED, WRONG_SAVE, WRONG_APPLY)
+UNSAFE_FAILURES = (*IGNORABLE_RULES, NOT_SAVED, WRONG_SAVE, WRONG_APPLY)
 
-NAMED = (*UNSAFE, *LIVENESS, *EXPECTATIONS, RUNAWAY)
+NAMED_FAILURES = (*UNSAFE_FAILURES, *LIVENESS, *EXPECTATIONS, RUNAWAY)
 """Failures that have the same name in a notebook and in a sandbox, unlike a node's exceptions."""
 
 CHECKED_LAST = (*LIVENESS, NOT_FOLLOWING, WRONG_TIMER)
@@ -71,87 +71,122 @@ def grade_part(
     rules = replace(rules_of(node), node_filter=hide_progress)
     try:
         Cluster(3, rules=rules).close()
-        [simplest] = run_scenarios(rules, PARTS[part].scenarios[:1], seed, (), 1)
-        if simplest.found and has_timed_out(simplest.found.violation):
-            # the others would wait for the timeout too
-            return Report(no_points(part, simplest.sentence, points), lambda: simplest.found)
-        results = [simplest, *run_scenarios(rules, PARTS[part].scenarios[1:], seed, (), cores)]
-        unsafe = [result for result in results if _property(result) in UNSAFE]
-        again = [_with_tested_rules_only(result) for result in unsafe]
-        failed = unsafe or [result for result in results if result.failed]
-        first = _with_progress(failed[0]) if failed else None
+        [first_result] = run_scenarios(rules, PARTS[part].scenarios[:1], seed, (), 1)
+        if first_result.found and has_timed_out(first_result.found.violation):
+            # Every other scenario would wait for the timeout too.
+            return Report(
+                no_points(part, first_result.sentence, points), lambda: first_result.found
+            )
+        results = [first_result, *run_scenarios(rules, PARTS[part].scenarios[1:], seed, (), cores)]
+        unsafe_results = [
+            result for result in results if _violated_property(result) in UNSAFE_FAILURES
+        ]
+        reruns = [_with_tested_rules_only(result) for result in unsafe_results]
+        failed_results = unsafe_results or [result for result in results if result.failed]
+        main_failure = _with_progress(failed_results[0]) if failed_results else None
     except RuleError as error:
         return Report(no_points(part, str(error), points), lambda: None)
-    jobs = {result.name: result for result in (*results, first, *again) if result}
-    safety = _safety_row(results, first if unsafe else None, weights[SAFETY])
-    broken = {result.name: _property(result) for result in unsafe}
-    rows = *_scenario_rows(list(jobs.values()), broken, weights), safety
-    not_reached = tuple(one.name for one in results if not (one.is_reached or one.failed))
-    if not first:
-        grade = Grade(part, rows, safety.text if safety.cause else "", not_reached)
+    # A later run of a scenario replaces the earlier one.
+    final_results = {result.name: result for result in (*results, main_failure, *reruns) if result}
+    safety_row = _safety_row(results, main_failure if unsafe_results else None, weights[SAFETY])
+    broken_rules = {result.name: _violated_property(result) for result in unsafe_results}
+    rows = *_scenario_rows(list(final_results.values()), broken_rules, weights), safety_row
+    not_reached = tuple(
+        result.name for result in results if not (result.is_reached or result.failed)
+    )
+    if not main_failure:
+        grade = Grade(part, rows, safety_row.text if safety_row.cause else "", not_reached)
         return Report(grade, lambda: None)
-    grade = Grade(part, rows, f"{first.name}: {first.sentence}", not_reached)
-    return Report(grade, lambda: _shrunk(node, first) if shrink else first.found)
+    grade = Grade(part, rows, f"{main_failure.name}: {main_failure.sentence}", not_reached)
+    return Report(
+        grade, lambda: _shrunk_counterexample(node, main_failure) if shrink else main_failure.found
+    )
 
 
 def no_points(part: str, why: str, points: Mapping[str, int] | None = None) -> Grade:
     """No points for any criterion of this part. Raises ConfigError."""
-    first, *rest = (
-        Result(name, "", 0, most, "not run") for name, most in weights_of(part, points).items()
+    first_row, *other_rows = (
+        Result(name, "", 0, max_points, "not run")
+        for name, max_points in weights_of(part, points).items()
     )
-    return Grade(part, (replace(first, text=why), *rest), why)
+    return Grade(part, (replace(first_row, text=why), *other_rows), why)
 
 
-def _with_tested_rules_only(unsafe: ScenarioResult) -> ScenarioResult:
+def _with_tested_rules_only(unsafe_result: ScenarioResult) -> ScenarioResult:
     """Run a scenario again, and ignore the safety rules that it is not about."""
-    ignored = tuple(rule for rule in UNSAFE if rule not in TESTED_RULES[unsafe.name])
-    rules = replace(unsafe.rules, node_filter=partial(add_missing_saves, ignored))
-    [again] = run_scenarios(rules, [unsafe.name], unsafe.seed, ignored, 1)
-    return again
+    ignored_rules = tuple(
+        rule for rule in UNSAFE_FAILURES if rule not in TESTED_RULES[unsafe_result.name]
+    )
+    rules = replace(unsafe_result.rules, node_filter=partial(add_missing_saves, ignored_rules))
+    [rerun] = run_scenarios(rules, [unsafe_result.name], unsafe_result.seed, ignored_rules, 1)
+    return rerun
 
 
 def _scenario_rows(
-    results: Sequence[ScenarioResult], broken: dict[str, str], weights: dict[str, int]
+    results: Sequence[ScenarioResult], broken_rules: dict[str, str], weights: dict[str, int]
 ) -> Iterator[Result]:
-    """One report row per scenario. `broken` has the safety rule that each violated earlier."""
-    first_with: dict[str, str] = {}  # by failure
+    """One row for each scenario. `broken_rules` has the rule that each broke in its first run."""
+    first_scenario_by_failure: dict[str, str] = {}
     for result in results:
         name = result.name
-        most = weights[result.name]
+        max_points = weights[result.name]
         text = result.sentence
         cause = _cause(result)
-        kind = _property(result) if _property(result) in NAMED else ""
-        like = first_with.setdefault(kind or _problem(result) or text, name)
-        if result.failed and like != name:
-            text = f"{kind or 'The same error'}, as in {like}."
+        failure_name = (
+            _violated_property(result) if _violated_property(result) in NAMED_FAILURES else ""
+        )
+        first_scenario = first_scenario_by_failure.setdefault(
+            failure_name or _problem(result) or text, name
+        )
+        if result.failed and first_scenario != name:
+            text = f"{failure_name or 'The same error'}, as in {first_scenario}."
             cause = ""
-        if name in broken and broken[name] != _property(result):
-            text = f"Unsafe ({broken[name]}). Apart from that: {text or 'passed.'}"
+        if name in broken_rules and broken_rules[name] != _violated_property(result):
+            text = f"Unsafe ({broken_rules[name]}). Apart from that: {text or 'passed.'}"
             cause = ""
-        # some correct designs avoid a situation, but so does a Raft that does nothing
+        # Some correct designs never reach the tested situation. Neither does a Raft that does
+        # nothing, so this earns points only if the first scenario has passed.
         is_avoided = not (result.failed or (result.is_reached and result.is_applicable))
-        earned = most if result.passed or (is_avoided and results[0].passed) else 0
-        yield Result(name, "", earned, most, text or SCENARIOS[name].description, cause)
+        points = max_points if result.passed or (is_avoided and results[0].passed) else 0
+        yield Result(name, "", points, max_points, text or SCENARIOS[name].description, cause)
 
 
 def _safety_row(
-    results: Sequence[ScenarioResult], unsafe: ScenarioResult | None, most: int
+    results: Sequence[ScenarioResult], unsafe_result: ScenarioResult | None, max_points: int
 ) -> Result:
-    if unsafe:
-        return Result(SAFETY, "", 0, most, f"{unsafe.name}: {unsafe.sentence}", _cause(unsafe))
-    needed = PARTS[results[0].part].safety_scenarios
-    if missing := [one.name for one in results if one.name in needed and not _tests_safety(one)]:
-        text = f"Safety can't be judged until it gets through {', '.join(missing)}."
-        cause = "" if any(one.failed for one in results) else "Safety can't be judged"
-        return Result(SAFETY, "", 0, most, text, cause)
-    return Result(SAFETY, "", most, most, "It got through the safety scenarios, and broke no rule.")
+    if unsafe_result:
+        return Result(
+            SAFETY,
+            "",
+            0,
+            max_points,
+            f"{unsafe_result.name}: {unsafe_result.sentence}",
+            _cause(unsafe_result),
+        )
+    safety_scenarios = PARTS[results[0].part].safety_scenarios
+    untested_scenarios = [
+        result.name
+        for result in results
+        if result.name in safety_scenarios and not _tests_safety(result)
+    ]
+    if untested_scenarios:
+        text = f"Safety can't be judged until it gets through {', '.join(untested_scenarios)}."
+        cause = "" if any(result.failed for result in results) else "Safety can't be judged"
+        return Result(SAFETY, "", 0, max_points, text, cause)
+    return Result(
+        SAFETY,
+        "",
+        max_points,
+        max_points,
+        "It got through the safety scenarios, and broke no rule.",
+    )
 
 
 def _tests_safety(result: ScenarioResult) -> bool:
-    return result.is_reached and (result.passed or _property(result) in CHECKED_LAST)
+    return result.is_reached and (result.passed or _violated_property(result) in CHECKED_LAST)
 
 
-def _property(result: ScenarioResult) -> str:
+def _violated_property(result: ScenarioResult) -> str:
     return result.found.violation.property if result.found else ""
 
 
@@ -169,28 +204,29 @@ def _cause(result: ScenarioResult) -> str:
     return result.found.diagnosis.name if result.found else ""
 
 
-def _with_progress(failed: ScenarioResult) -> ScenarioResult:
-    """The same failure with the reported nextIndex and matchIndex, which help to explain it."""
-    if _is_endless(failed):
-        return failed
-    rules = replace(failed.rules, node_filter=None)
-    [again] = run_scenarios(rules, [failed.name], failed.seed, (SafetyRule.MATCH_INDEX,), 1)
-    return again if again.failed and _property(again) == _property(failed) else failed
+def _with_progress(failure: ScenarioResult) -> ScenarioResult:
+    """Rerun a failure with the node's nextIndex and matchIndex, which help to explain it."""
+    if _is_endless(failure):
+        return failure
+    rules = replace(failure.rules, node_filter=None)
+    [rerun] = run_scenarios(rules, [failure.name], failure.seed, (SafetyRule.MATCH_INDEX,), 1)
+    is_same_failure = rerun.failed and _violated_property(rerun) == _violated_property(failure)
+    return rerun if is_same_failure else failure
 
 
-def _shrunk(node: NodeType, failed: ScenarioResult) -> Counterexample | None:
-    """The failure with few actions, or as it was if it does not repeat or can't be shrunk.
+def _shrunk_counterexample(node: NodeType, failure: ScenarioResult) -> Counterexample | None:
+    """Shrink a failure to few actions. If that is not possible, return its original run.
 
-    An endless loop stays as it was too, since each replay would wait for the timeout.
+    An endless loop is not shrunk, since each replay would wait for the timeout.
     """
-    if _is_endless(failed) or _property(failed) in EXPECTATIONS:
-        return failed.found
-    [again] = check_node(
+    if _is_endless(failure) or _violated_property(failure) in EXPECTATIONS:
+        return failure.found
+    [rerun] = check_node(
         node,
-        failed.name,
-        seed=failed.seed,
+        failure.name,
+        seed=failure.seed,
         ignore=SafetyRule.MATCH_INDEX,
         cores=1,
         on_progress=silent,
     )
-    return again.found or failed.found
+    return rerun.found or failure.found

@@ -23,7 +23,10 @@ DEFINES_RAFT = {
     ".py": re.compile(rb"^[ \t]*class\s+(Raft\b|\w+\s*\([^()]*\bNode\b)", re.MULTILINE),
     ".go": re.compile(rb"^[ \t]*type\s+Raft\b", re.MULTILINE),
 }
-"""No part may match again from each of many lines: a search would take hours."""
+"""Patterns that find the definition of a Raft, by file suffix.
+
+They must not rescan the same text from many starting lines, or a search could take hours.
+"""
 
 NO_RAFT = (
     "There is neither a raft.py nor a raft.go, nor another file that defines `Raft`, of at most "
@@ -34,8 +37,13 @@ _GO_MAIN = re.compile(rb"^func main\(", re.MULTILINE)
 
 
 class SubmittedRaft(Struct, frozen=True):
-    """main: the name of the file with the Raft. sources: it and those that it needs, by their paths
-    from its folder. counted, ignored: that file and other Rafts, as the student knows them.
+    """The files that make up a student's Raft.
+
+    Attributes:
+        main: The name of the file that defines the Raft.
+        sources: The contents of that file and of those that it needs, by path from its folder.
+        counted: The path of that file in the submission.
+        ignored: The paths of other Rafts in the submission, which are not graded.
     """
 
     main: str
@@ -45,33 +53,37 @@ class SubmittedRaft(Struct, frozen=True):
 
 
 def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
-    """Choose a Raft: prefer an edited one, then no backup, the starter's name, and more lines."""
-    top = Path(commonpath([file.parent for file in files])) if files else Path()
-    own_lines = {
-        file.relative_to(top): len(_lines(file) - _lines(STARTERS / f"raft{file.suffix}"))
+    """Choose the Raft to grade among these files, or return None if there is none.
+
+    In order of importance, it should be edited, not be a backup, have the starter's name, and have
+    the most lines of the student's own.
+    """
+    root = Path(commonpath([file.parent for file in files])) if files else Path()
+    own_line_counts = {
+        file.relative_to(root): len(_lines(file) - _lines(STARTERS / f"raft{file.suffix}"))
         for file in sorted(files)
         if is_raft(file)
     }
-    if not own_lines:
+    if not own_line_counts:
         return None
     main = max(
-        own_lines,
+        own_line_counts,
         # of two unchanged starters take Python, since the teacher may not have Go
         key=lambda file: (
-            own_lines[file] > 0,
+            own_line_counts[file] > 0,
             not is_backup(str(file)),
             file.stem == "raft",
-            own_lines[file],
+            own_line_counts[file],
             file.suffix == ".py",
         ),
     )
-    sources = read_sources(top / main)
-    ignored = [
+    sources = read_sources(root / main)
+    ignored_files = [
         printable(name)
-        for name, lines in own_lines.items()
-        if lines and name not in [main.parent / file for file in sources]
+        for name, line_count in own_line_counts.items()
+        if line_count and name not in [main.parent / file for file in sources]
     ]
-    return SubmittedRaft(main.name, sources, printable(main), tuple(ignored))
+    return SubmittedRaft(main.name, sources, printable(main), tuple(ignored_files))
 
 
 def is_raft(file: Path) -> bool:
@@ -82,7 +94,7 @@ def is_raft(file: Path) -> bool:
 
 
 def read_sources(main: Path) -> dict[str, bytes]:
-    """The file and those that it needs, by their paths from its folder."""
+    """The contents of this file and of those that it needs, by path from its folder."""
     return _go_files(main) if main.suffix == ".go" else _python_files(main)
 
 
@@ -96,34 +108,34 @@ def _is_source(file: Path) -> bool:
 
 def _python_files(main: Path) -> dict[str, bytes]:
     """The file, and the modules and packages that its `import` lines name, recursively."""
-    needed = [main]
-    beside = sorted(main.parent.iterdir())
-    for importer in needed:  # it grows
+    source_files = [main]
+    siblings = sorted(main.parent.iterdir())
+    for importer in source_files:  # the loop appends to this list
         lines = (line for line in importer.read_bytes().splitlines() if b"import" in line)
         words = set(re.findall(r"\w+", b" ".join(lines).decode(errors="replace"))) - {"raftcore"}
-        named = [
+        imported_files = [
             file
-            for place in beside
-            if place.stem in words
-            for file in (sorted(place.rglob("*.py")) if place.is_dir() else [place])
-            if file.suffix == ".py" and file not in needed and _is_source(file)
+            for sibling in siblings
+            if sibling.stem in words
+            for file in (sorted(sibling.rglob("*.py")) if sibling.is_dir() else [sibling])
+            if file.suffix == ".py" and file not in source_files and _is_source(file)
         ]
-        needed += named[: MAX_MODULES - len(needed)]
-    return {file.relative_to(main.parent).as_posix(): file.read_bytes() for file in needed}
+        source_files += imported_files[: MAX_MODULES - len(source_files)]
+    return {file.relative_to(main.parent).as_posix(): file.read_bytes() for file in source_files}
 
 
 def _go_files(main: Path) -> dict[str, bytes]:
     """The file and the others of its package, with the starter's protocol.go if that is missing."""
     files = filter(_is_source, sorted(main.parent.glob("[!.]*.go")))
-    beside = {file.name: file.read_bytes() for file in (main, *files)}
-    others = (
+    texts_by_name = {file.name: file.read_bytes() for file in (main, *files)}
+    helper_names = (
         name
-        for name, text in beside.items()
+        for name, text in texts_by_name.items()
         if not name.endswith("_test.go")
         and not DEFINES_RAFT[".go"].search(text)
         and not _GO_MAIN.search(text)
     )
-    sources = {name: beside[name] for name in [main.name, *others][:MAX_MODULES]}
-    if not _GO_MAIN.search(beside[main.name]):
-        sources["protocol.go"] = beside.get("protocol.go") or GO_PROTOCOL.read_bytes()
+    sources = {name: texts_by_name[name] for name in [main.name, *helper_names][:MAX_MODULES]}
+    if not _GO_MAIN.search(texts_by_name[main.name]):
+        sources["protocol.go"] = texts_by_name.get("protocol.go") or GO_PROTOCOL.read_bytes()
     return sources

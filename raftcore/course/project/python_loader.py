@@ -1,6 +1,6 @@
 """Runs a student's Python files by the same rules in a notebook and in the teacher's sandbox.
 
-It refuses in both places what could work only in the notebook. It is not a security boundary.
+Code that could work only in a notebook is refused in both places. This is not a security boundary.
 """
 
 import builtins
@@ -28,21 +28,17 @@ NODE_MODULES = (
     *("_support/console", "_support/reprs", "_support/source_lines"),
     *("course/project/python_loader", "course/submissions/project_runner"),
 )
-"""All that a Python server gets of the lab."""
+"""The only modules of raftcore that are copied into a Python server's sandbox."""
 
-PUBLIC_NAMES = {
-    name: value
-    for name, value in (
-        vars(commands) | vars(node_format) | vars(protocol) | {"Node": Node}
-    ).items()
-    if not name.startswith("_")
-}
-"""What it can import from `raftcore.nodes`, and from `raftcore` as in the exercises."""
+_INTERFACE = vars(commands) | vars(node_format) | vars(protocol) | {"Node": Node}
 
-INTERACTIVE = ("display", "get_ipython", "input", "help", "exit", "quit")
+PUBLIC_NAMES = {name: value for name, value in _INTERFACE.items() if not name.startswith("_")}
+"""The names that a student's Raft can import from `raftcore.nodes` or from `raftcore`."""
+
+INTERACTIVE_BUILTINS = ("display", "get_ipython", "input", "help", "exit", "quit")
 
 STEP_S = 2.0
-"""Processor time to load the files, and for one step, as in a notebook."""
+"""The limit on processor time for loading the files, and for each step of a server."""
 
 
 @rule_wrapper
@@ -57,17 +53,17 @@ def load_node(main: str, sources: dict[str, bytes]) -> type[Node]:
         raise
     except (Exception, SystemExit) as error:  # noqa: BLE001  it becomes a RuleError
         raise raised_error(main, error, is_node=True) from None
-    kinds = {
+    node_classes = {
         name: value
         for name, value in vars(module).items()
         if isinstance(value, type) and issubclass(value, Node) and value is not Node
     }
-    if not kinds:
+    if not node_classes:
         raise RuleError(f"{main} must define `class Raft(Node)`")
-    kind = kinds.get("Raft") or [*kinds.values()][-1]
-    if kind.is_opaque:
+    node_class = node_classes.get("Raft") or [*node_classes.values()][-1]
+    if node_class.is_opaque:
         raise RuleError(f"{main} must use the messages of raftcore.nodes; remove `is_opaque`")
-    return kind
+    return node_class
 
 
 class _Importer:
@@ -79,7 +75,9 @@ class _Importer:
         self._sources = sources
         self._modules = {"raftcore": lab, "raftcore.nodes": lab}
         self._builtins = {
-            name: value for name, value in vars(builtins).items() if name not in INTERACTIVE
+            name: value
+            for name, value in vars(builtins).items()
+            if name not in INTERACTIVE_BUILTINS
         } | {"__import__": self._import, "open": _refuse_file}
 
     def run(self, name: str, file: str) -> ModuleType:
@@ -87,9 +85,9 @@ class _Importer:
         package = file.rpartition("/")[0].replace("/", ".")
         vars(module).update(__builtins__=self._builtins, __file__=file, __package__=package)
         self._modules.setdefault(name, module)
-        sys.modules.setdefault(name, module)  # where dataclasses look for the types of their fields
+        sys.modules.setdefault(name, module)  # dataclasses look up their field types there
         try:
-            exec(_compiled(file, self._sources.get(file, b"")), vars(module))  # noqa: S102
+            exec(_compile_cached(file, self._sources.get(file, b"")), vars(module))  # noqa: S102
         finally:
             if sys.modules.get(name) is module:
                 del sys.modules[name]
@@ -98,25 +96,25 @@ class _Importer:
     def _import(
         self,
         name: str,
-        names: Any = None,
+        importer_globals: Any = None,
         _locals: object = None,
         fromlist: Sequence[str] | None = None,
         level: int = 0,
     ) -> ModuleType:
-        name = resolve_name("." * level + name, names["__package__"]) if level else name
-        top, _, rest = name.partition(".")
-        if top in sys.stdlib_module_names or top == "msgspec":
+        name = resolve_name("." * level + name, importer_globals["__package__"]) if level else name
+        top_package, _, submodule = name.partition(".")
+        if top_package in sys.stdlib_module_names or top_package == "msgspec":
             return __import__(name, fromlist=fromlist or ())
-        if top == "raftcore" and rest.replace(".", "/") in NODE_MODULES:
+        if top_package == "raftcore" and submodule.replace(".", "/") in NODE_MODULES:
             self._modules[name] = __import__(name, fromlist=["*"])
         module = self._module(name)
         for member in fromlist or ():
             if member != "*" and not hasattr(module, member):
                 setattr(module, member, self._module(f"{name}.{member}"))
-        return module if fromlist else self._modules[top]
+        return module if fromlist else self._modules[top_package]
 
     def _module(self, name: str) -> ModuleType:
-        parent, _, last = name.rpartition(".")
+        parent, _, short_name = name.rpartition(".")
         package = self._module(parent) if parent and name not in self._modules else None
         if name in self._modules:
             return self._modules[name]
@@ -126,19 +124,19 @@ class _Importer:
         elif any(file.startswith(f"{path}/") for file in self._sources):
             module = self.run(name, f"{path}/__init__.py")
         elif package and not name.startswith("raftcore."):
-            raise ImportError(f"cannot import name {last!r} from {parent!r}")
+            raise ImportError(f"cannot import name {short_name!r} from {parent!r}")
         else:
             raise ModuleNotFoundError(
                 f"can't import {name}; a Raft can import only the standard library, the files "
                 "beside it, and Node and its messages and values from raftcore.nodes"
             )
         if package:
-            setattr(package, last, module)
+            setattr(package, short_name, module)
         return module
 
 
 @lru_cache(maxsize=64)
-def _compiled(file: str, text: bytes) -> CodeType:
+def _compile_cached(file: str, text: bytes) -> CodeType:
     try:
         return compile(text, file, "exec")
     except (SyntaxError, ValueError) as error:

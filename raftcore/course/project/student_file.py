@@ -1,4 +1,4 @@
-"""Builds a node from a student's own file, as that file is now. Nothing here isolates it."""
+"""Loads a student's Raft from a Python or Go file, in this process and without a sandbox."""
 
 import linecache
 import logging
@@ -24,7 +24,7 @@ GO_SETTINGS = {
     "CGO_ENABLED": "0",
     "GO111MODULE": "on",
     "GOENV": "off",
-    "GOFLAGS": "-trimpath",  # the sentence about a fatal error then has more room for its line
+    "GOFLAGS": "-trimpath",  # short paths leave more room for the rest of an error message
     "GOPROXY": "off",
     "GOTOOLCHAIN": "local",
     "GOWORK": "off",
@@ -53,7 +53,8 @@ def load_raft(file: str | Path) -> NodeType:
         raise ConfigError(f"there is no file {path}; {_missing_file_advice()}")
     if not is_raft(path):
         raise RuleError(NO_RAFT)
-    return (_build_go if path.suffix == ".go" else _load_python)(path.name, read_sources(path))
+    load = _build_go if path.suffix == ".go" else _load_python
+    return load(path.name, read_sources(path))
 
 
 def _missing_file_advice() -> str:
@@ -72,9 +73,9 @@ def _load_python(main: str, sources: dict[str, bytes]) -> type[Node]:
         linecache.cache[name] = (len(text), None, lines, name)
     node: type[Node] = limited(load_node, STEP_S, main)(main, sources)
 
-    def new_server(kind: type[Node]) -> Node:
+    def new_server(node_class: type[Node]) -> Node:
         """Reload the class, so that servers share no variables and a crash loses them all."""
-        return _load_again(main, sources)() if kind is node else object.__new__(kind)
+        return _load_again(main, sources)() if node_class is node else object.__new__(node_class)
 
     node.__new__ = staticmethod(new_server)  # type: ignore[assignment, method-assign]
     return node
@@ -83,9 +84,11 @@ def _load_python(main: str, sources: dict[str, bytes]) -> type[Node]:
 def _load_again(main: str, sources: dict[str, bytes]) -> type[Node]:
     """Reload the class, discarding new log handlers, which would repeat every line."""
     loggers = (logging.root, *logging.root.manager.loggerDict.values())
-    before = {one: one.handlers[:] for one in loggers if isinstance(one, logging.Logger)}
+    previous_handlers = {
+        logger: logger.handlers[:] for logger in loggers if isinstance(logger, logging.Logger)
+    }
     node: type[Node] = load_node(main, sources)
-    for logger, handlers in before.items():
+    for logger, handlers in previous_handlers.items():
         logger.handlers = handlers
     return node
 
@@ -93,26 +96,28 @@ def _load_again(main: str, sources: dict[str, bytes]) -> type[Node]:
 def _build_go(main: str, sources: dict[str, bytes]) -> Program:
     if not (go := shutil.which("go")):
         raise RuleError(f"{main} needs Go 1.19 or newer, and the command `go` was not found")
-    built = Path(tempfile.mkdtemp(prefix="raft-lab-"), "raft")
-    program = Program([built])
+    executable = Path(tempfile.mkdtemp(prefix="raft-lab-"), "raft")
+    program = Program([executable])
     program.title = main
-    weakref.finalize(program, shutil.rmtree, built.parent, ignore_errors=True)
+    weakref.finalize(program, shutil.rmtree, executable.parent, ignore_errors=True)
     for name, text in sources.items():
-        built.with_name(name).write_bytes(text)
-    done = subprocess.run(  # noqa: S603  the user's own source
-        [go, "build", "-o", built, *(f"./{name}" for name in sorted(sources))],
-        cwd=built.parent,
+        executable.with_name(name).write_bytes(text)
+    build = subprocess.run(  # noqa: S603  the user's own source
+        [go, "build", "-o", executable, *(f"./{name}" for name in sorted(sources))],
+        cwd=executable.parent,
         env=os.environ | GO_SETTINGS,
         capture_output=True,
         encoding="utf-8",
         check=False,
     )
-    if done.returncode:
-        raise go_error(main, done.stderr)
+    if build.returncode:
+        raise go_error(main, build.stderr)
     return program
 
 
-def go_error(main: str, said: str) -> RuleError:
+def go_error(main: str, compiler_output: str) -> RuleError:
     """Convert the compiler's output to an error, without its complaint about the sandbox."""
-    said = re.sub(r"(?m)^(# command-line-arguments|failed to start telemetry).*\n", "", said)
-    return RuleError(f"Go can't build {main}: {said.strip()}")
+    compiler_output = re.sub(
+        r"(?m)^(# command-line-arguments|failed to start telemetry).*\n", "", compiler_output
+    )
+    return RuleError(f"Go can't build {main}: {compiler_output.strip()}")

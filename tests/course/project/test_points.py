@@ -158,7 +158,7 @@ def test_a_mistake_that_frees_a_stuck_raft_does_not_earn_the_scenario_that_forbi
 
 def test_each_scenario_names_the_safety_rules_that_it_is_about():
     assert list(TESTED_RULES) == list(SCENARIOS)
-    assert set().union(*TESTED_RULES.values()) <= set(points.UNSAFE)
+    assert set().union(*TESTED_RULES.values()) <= set(points.UNSAFE_FAILURES)
 
 
 def test_a_leader_that_commits_alone_loses_the_scenario_that_forbids_it(monkeypatch):

@@ -1,8 +1,7 @@
-"""Finds a function in a submission by its name, with the helpers, imports and constants that it
-needs, in whatever order they are written.
+"""Finds a student's function in a submission, with the helpers, imports and constants it needs.
 
-Only these statements are executed. The rest of a notebook, such as a lab that it opens, is not. A
-submitted Python file runs as a whole when they import it.
+These statements may be written in any order, and only they are executed. The rest of a notebook,
+such as a lab that it opens, is not. A submitted Python file runs as a whole if they import it.
 """
 
 import __future__
@@ -42,16 +41,18 @@ LAZY_TYPES = __future__.annotations.compiler_flag
 
 
 class NotFound(Exception):
-    """Why a submission has no function that can be graded, in a sentence."""
+    """A submission has no function that can be graded. The message says why, in a sentence."""
 
 
 class Statement(Struct, frozen=True, eq=False):
-    """A statement outside of functions.
+    """A top-level statement of a submission.
 
-    binds, needs: the names that it assigns, and those that it or its functions read. changes: the
-    names whose objects it changes.
-    is_empty: whether it is a function without code, or the one that students are given.
-    error: the syntax error of the lines that it stands for. Such a statement is empty.
+    Attributes:
+        binds: The names that it assigns.
+        needs: The names that it reads, including inside the functions that it defines.
+        changes: The names whose objects it mutates.
+        is_empty: Whether it defines a function without code, or the unchanged starter function.
+        error: The syntax error, if it is a placeholder for broken lines. It is then also empty.
     """
 
     cell: SourceCell
@@ -80,9 +81,11 @@ class Statement(Struct, frozen=True, eq=False):
 class Definition(Struct, frozen=True):
     """A student's function, found without running any code.
 
-    statement: the one that defines it. needed: all that are executed, in this order.
-    imported_files: the submitted files that they can import.
-    rivals: the code that does not count, although the student may have meant it.
+    Attributes:
+        statement: The statement that defines the function.
+        needed: All statements that must be executed for it, in order.
+        imported_files: The submitted files that those statements can import.
+        rivals: Code that is not graded, although the student may have meant it to be.
     """
 
     name: str
@@ -95,14 +98,14 @@ class Definition(Struct, frozen=True):
 
 def find_function(cells: list[SourceCell], exercise: Exercise) -> Callable[..., Any]:
     """The student's function. This runs submitted code. Raises NotFound."""
-    found = find_definition(cells, exercise)
-    check_imports(found, found.modules)
-    sys.meta_path.insert(0, found.modules)
-    file = found.statement.file
-    names = _execute(found.needed, exercise, file, found.modules.package)
-    function: Any = names.get(found.name)
+    definition = find_definition(cells, exercise)
+    check_imports(definition, definition.modules)
+    sys.meta_path.insert(0, definition.modules)
+    file = definition.statement.file
+    names = _execute(definition.needed, exercise, file, definition.modules.package)
+    function: Any = names.get(definition.name)
     if not callable(function):
-        raise NotFound(f"{found.name} is not a function.")
+        raise NotFound(f"{definition.name} is not a function.")
     return cast("Callable[..., Any]", function)
 
 
@@ -120,18 +123,22 @@ def find_definition(cells: list[SourceCell], exercise: Exercise) -> Definition:
         if name in statement.binds and not (statement.is_empty or statement.is_import)
     ]
     if not candidates:
-        _check_syntax(it for it in reversed(statements) if it.binds.intersection(names))
+        _check_syntax(
+            statement for statement in reversed(statements) if statement.binds.intersection(names)
+        )
         raise NotFound(_why_missing(cells, statements, rule))
     name, function = max(candidates, key=lambda candidate: _rank(candidate[1], rule))
     modules = SubmittedModules(cells, function.file, partial(_execute_module, exercise))
-    scope = _seen_from(function.file, list(_protect_names(function, statements)), modules)
-    needed = tuple(_needed(scope, name, modules))
-    given = exercise.given_names().keys()
-    _check_syntax(it for it in needed if it.binds.isdisjoint(given))
-    files = tuple(modules.keep_reachable([statement.node for statement in needed]))
+    scope = _by_priority(function.file, list(_protect_names(function, statements)), modules)
+    needed_statements = tuple(_needed_statements(scope, name, modules))
+    starter_names = exercise.given_names().keys()
+    _check_syntax(
+        statement for statement in needed_statements if statement.binds.isdisjoint(starter_names)
+    )
+    files = tuple(modules.keep_reachable([statement.node for statement in needed_statements]))
     rivals = list[Statement | SourceCell](_rival_files(cells, files))
-    rivals += _rival_statements(statements, function, needed, names)
-    return Definition(name, function, needed, files, tuple(rivals), modules)
+    rivals += _rival_statements(statements, function, needed_statements, names)
+    return Definition(name, function, needed_statements, files, tuple(rivals), modules)
 
 
 def _rank(definition: Statement, rule: str) -> tuple[int, ...]:
@@ -142,43 +149,45 @@ def _rank(definition: Statement, rule: str) -> tuple[int, ...]:
 
 
 def _protect_names(function: Statement, statements: list[Statement]) -> Iterator[Statement]:
-    """The statements, without their claims to names that already have a meaning for the function.
+    """Yield the statements, minus any bindings that would override a name that the function uses.
 
-    A later cell of lower priority can't assign such a name, and an experiment can't change its
+    A later cell of lower priority can't assign such a name, and an experiment can't mutate its
     object either. Neither an experiment nor another file can replace a builtin.
     """
-    names = set[str]()
-    is_below = False
+    protected_names = set[str]()
+    is_after_function = False
     for statement in statements:
         priority = statement.cell.priority
         if statement.file != function.file:
             yield replace(statement, binds=statement.binds - BUILTINS)
-        elif not is_below or priority >= function.cell.priority:
+        elif not is_after_function or priority >= function.cell.priority:
             if not statement.is_empty:
-                names |= statement.binds
+                protected_names |= statement.binds
             yield statement
         elif priority is Priority.EXPERIMENT:
-            binds = statement.binds - names - BUILTINS
-            yield replace(statement, binds=binds, changes=statement.changes - names)
+            binds = statement.binds - protected_names - BUILTINS
+            yield replace(statement, binds=binds, changes=statement.changes - protected_names)
         else:
-            yield replace(statement, binds=statement.binds - names)
+            yield replace(statement, binds=statement.binds - protected_names)
         if statement is function:
-            is_below = True
+            is_after_function = True
 
 
 def _rival_statements(
     statements: list[Statement],
     function: Statement,
-    needed: tuple[Statement, ...],
+    needed_statements: tuple[Statement, ...],
     function_names: list[str],
 ) -> Iterator[Statement]:
     """The statements that are not executed, and define the function or a name that it uses."""
-    executed_code = {(statement.file, ast.unparse(statement.node)) for statement in needed}
-    used_names = {name for statement in needed for name in statement.needs}
+    executed_code = {
+        (statement.file, ast.unparse(statement.node)) for statement in needed_statements
+    }
+    used_names = {name for statement in needed_statements for name in statement.needs}
     # Other files compete only for the function, and for helpers that its own file lacks.
     shared_names = set(function_names)
     own_names = set[str]()
-    for statement in needed:
+    for statement in needed_statements:
         if statement.file != function.file:
             shared_names |= statement.binds
         elif not statement.is_import:
@@ -219,16 +228,23 @@ def _check_syntax(statements: Iterable[Statement]) -> None:
 def _why_missing(cells: list[SourceCell], statements: list[Statement], rule: str) -> str:
     """Say that there is no function, and what may be the reason. Other exercises are left out."""
     sentences = [f"The function {rule} is missing or empty"]
-    defined = dict.fromkeys(
-        it.node.name
-        for it in statements
-        if isinstance(it.node, ast.FunctionDef) and not it.is_empty and it.node.name not in SUITABLE
+    function_names = dict.fromkeys(
+        statement.node.name
+        for statement in statements
+        if isinstance(statement.node, ast.FunctionDef)
+        and not statement.is_empty
+        and statement.node.name not in SUITABLE
     )
-    if defined:
-        sentences.append(f"The submission defines {', '.join(defined)}")
+    if function_names:
+        sentences.append(f"The submission defines {', '.join(function_names)}")
     sentences += [cell.error for cell in cells if cell.is_unreadable]
-    # such as a misspelt `def`
-    sentences += [it.error for it in statements if it.error and rule in _first_line(it)][-1:]
+    # A broken line that mentions the rule may be its definition, such as with a misspelt `def`.
+    errors = [
+        statement.error
+        for statement in statements
+        if statement.error and rule in _first_line(statement)
+    ]
+    sentences += errors[-1:]
     return " ".join(f"{sentence}." for sentence in sentences)
 
 
@@ -236,15 +252,18 @@ def _first_line(statement: Statement) -> str:
     return statement.cell.text.split("\n")[statement.node.lineno - 1]
 
 
-def check_imports(found: Definition, own_modules: Container[str]) -> None:
+def check_imports(definition: Definition, own_modules: Container[str]) -> None:
     """Raise NotFound if the function needs a package that the sandbox does not have."""
-    known = {*sys.stdlib_module_names, "raftcore", "msgspec"}
-    waiting: list[ast.AST] = [it.node for it in found.needed if it.binds]
-    for node in waiting:  # it grows
-        if not isinstance(node, ast.Try):  # it may do without the package
-            waiting += ast.iter_child_nodes(node)
-        for name in _imported(node) if isinstance(node, ast.Import | ast.ImportFrom) else ():
-            if (package := name.partition(".")[0]) not in known and package not in own_modules:
+    available_packages = {*sys.stdlib_module_names, "raftcore", "msgspec"}
+    nodes: list[ast.AST] = [statement.node for statement in definition.needed if statement.binds]
+    for node in nodes:  # the loop appends to this list
+        if not isinstance(node, ast.Try):  # an import inside `try` may be optional
+            nodes += ast.iter_child_nodes(node)
+        if not isinstance(node, ast.Import | ast.ImportFrom):
+            continue
+        for name in _imported_modules(node):
+            package = name.partition(".")[0]
+            if package not in available_packages and package not in own_modules:
                 raise NotFound(
                     f"The function needs {package}, but can import only the standard library, "
                     "raftcore, and Python files that you hand in."
@@ -252,21 +271,31 @@ def check_imports(found: Definition, own_modules: Container[str]) -> None:
 
 
 def _names_for(statements: list[Statement], rule: str) -> Iterator[str]:
-    """The rule's name, and then the names passed for it, as to `grade`, the last one first."""
+    """The names that the student's function may have.
+
+    The rule's name comes first. Then come names from calls such as `grade(rule=mine)`, last first.
+    """
     yield rule
-    calls = [node for it in statements for node in ast.walk(it.node) if isinstance(node, ast.Call)]
+    calls = [
+        node
+        for statement in statements
+        for node in ast.walk(statement.node)
+        if isinstance(node, ast.Call)
+    ]
     # The labs pass deliberately broken functions to Rules, and may be among the submitted files.
     calls = [call for call in calls if getattr(call.func, "id", "") != "Rules"]
-    given = [keyword.value for call in calls for keyword in call.keywords if keyword.arg == rule]
+    arguments = [
+        keyword.value for call in calls for keyword in call.keywords if keyword.arg == rule
+    ]
     yield from (
-        it.id if isinstance(it, ast.Name) else it.attr
-        for it in reversed(given)
-        if isinstance(it, ast.Name | ast.Attribute)
+        argument.id if isinstance(argument, ast.Name) else argument.attr
+        for argument in reversed(arguments)
+        if isinstance(argument, ast.Name | ast.Attribute)
     )
 
 
 def _statements(cells: list[SourceCell], exercise: Exercise) -> Iterator[Statement]:
-    given = {ast.dump(node) for node in ast.parse(exercise.given).body}
+    starter_code = {ast.dump(node) for node in ast.parse(exercise.given).body}
     for cell in cells:
         linecache.cache[cell.place] = (
             len(cell.text),
@@ -276,7 +305,7 @@ def _statements(cells: list[SourceCell], exercise: Exercise) -> Iterator[Stateme
         )
         for node in split_at_errors(cell):
             if isinstance(node, BrokenBlock):
-                yield _in_place_of(node, cell)
+                yield _placeholder_for(node, cell)
                 continue
             try:
                 code = compile(ast.Module([node], []), cell.place, "exec", LAZY_TYPES)
@@ -285,16 +314,16 @@ def _statements(cells: list[SourceCell], exercise: Exercise) -> Iterator[Stateme
                 # such as `await` outside of a function
                 continue
             is_empty = isinstance(node, ast.FunctionDef) and (
-                ast.dump(node) in given or all(map(_does_nothing, node.body))
+                ast.dump(node) in starter_code or all(map(_does_nothing, node.body))
             )
             parts = list(_outside_functions(node))
-            binds = frozenset(_bound(parts))
-            changes = frozenset(_changed(parts))
+            binds = frozenset(_bound_names(parts))
+            changes = frozenset(_changed_names(parts))
             needs = changes.union(_globals_used(scope))
             yield Statement(cell, node, code, binds, needs, changes, is_empty)
 
 
-def _in_place_of(block: BrokenBlock, cell: SourceCell) -> Statement:
+def _placeholder_for(block: BrokenBlock, cell: SourceCell) -> Statement:
     """A statement that does nothing, and keeps the names and the error of a broken block."""
     node = ast.Pass(lineno=block.line, col_offset=0, end_lineno=block.line, end_col_offset=0)
     code = compile("", cell.place, "exec")
@@ -319,7 +348,7 @@ def _outside_functions(node: ast.AST) -> Iterator[ast.AST]:
             yield from _outside_functions(part)
 
 
-def _bound(parts: list[ast.AST]) -> Iterator[str]:
+def _bound_names(parts: list[ast.AST]) -> Iterator[str]:
     for part in parts:
         if isinstance(part, Scope):
             yield part.name
@@ -329,22 +358,23 @@ def _bound(parts: list[ast.AST]) -> Iterator[str]:
             yield part.id
 
 
-def _changed(parts: list[ast.AST]) -> Iterator[str]:
-    """The names in statements such as `LIMIT += 1`, `LIMITS["S1"] = 3`, `answer.calls = 0` and
-    `FREE.add("S1")`.
+def _changed_names(parts: list[ast.AST]) -> Iterator[str]:
+    """The names whose objects these nodes mutate.
+
+    Examples are `LIMIT += 1`, `LIMITS["S1"] = 3`, `answer.calls = 0` and `FREE.add("S1")`.
     """
     for part in parts:
         match part:
             case (
-                ast.AugAssign(target=changed)
-                | ast.Expr(ast.Call(ast.Attribute(changed)))
-                | ast.Attribute(changed, ctx=ast.Store() | ast.Del())
-                | ast.Subscript(changed, ctx=ast.Store() | ast.Del())
+                ast.AugAssign(target=target)
+                | ast.Expr(ast.Call(ast.Attribute(target)))
+                | ast.Attribute(target, ctx=ast.Store() | ast.Del())
+                | ast.Subscript(target, ctx=ast.Store() | ast.Del())
             ):
-                while isinstance(changed, ast.Attribute | ast.Subscript):
-                    changed = changed.value
-                if isinstance(changed, ast.Name):
-                    yield changed.id
+                while isinstance(target, ast.Attribute | ast.Subscript):
+                    target = target.value
+                if isinstance(target, ast.Name):
+                    yield target.id
 
 
 def _does_nothing(node: ast.stmt) -> bool:
@@ -353,106 +383,133 @@ def _does_nothing(node: ast.stmt) -> bool:
     )
 
 
-def _last(
-    statements: list[Statement], name: str, modules: Container[str] = (), *, written: bool = False
+def _last_binding(
+    statements: list[Statement],
+    name: str,
+    modules: Container[str] = (),
+    *,
+    own_code_only: bool = False,
 ) -> int | None:
     """The position of the last statement that binds a name, or None.
 
-    A function that is written in the submission comes before an empty one, and before an import,
-    since that file may have been renamed. A syntax error comes last, since it defines nothing in a
-    notebook either.
+    Code that the student has written is preferred to an empty function, and to an import of a file
+    that was not submitted, which may have been renamed. A syntax error is the last resort, since it
+    defines nothing in a notebook either.
 
-    written: accept nothing else.
-    modules: the submitted ones, whose imports count as written.
+    An import of one of the submitted `modules` counts as the student's own code. With
+    `own_code_only`, nothing else is accepted.
     """
-    found = [position for position, it in enumerate(statements) if name in it.binds]
-    filled = [position for position in found if not statements[position].is_empty]
-    best = [
-        position for position in filled if not _is_foreign_import(statements[position], modules)
+    positions = [
+        position for position, statement in enumerate(statements) if name in statement.binds
     ]
-    valid = [position for position in found if not statements[position].error]
-    return next(reversed(best if best or written else valid or found), None)
+    own_positions = [
+        position
+        for position in positions
+        if not statements[position].is_empty
+        and not _is_foreign_import(statements[position], modules)
+    ]
+    if own_positions or own_code_only:
+        return max(own_positions, default=None)
+    valid_positions = [position for position in positions if not statements[position].error]
+    return max(valid_positions or positions, default=None)
 
 
 def _is_foreign_import(statement: Statement, modules: Container[str]) -> bool:
-    return statement.is_import and not any(it in modules for it in _imported(statement.node))
+    return statement.is_import and not any(
+        module in modules for module in _imported_modules(statement.node)
+    )
 
 
-def _imported(node: ast.stmt) -> Iterator[str]:
+def _imported_modules(node: ast.stmt) -> Iterator[str]:
     """The names of the modules that a statement may import."""
-    for it in ast.walk(node):
-        if isinstance(it, ast.Import):
-            yield from (alias.name for alias in it.names)
-        elif isinstance(it, ast.ImportFrom) and it.module and not it.level:
-            yield from (it.module, *(f"{it.module}.{alias.name}" for alias in it.names))
+    for part in ast.walk(node):
+        if isinstance(part, ast.Import):
+            yield from (alias.name for alias in part.names)
+        elif isinstance(part, ast.ImportFrom) and part.module and not part.level:
+            yield from (part.module, *(f"{part.module}.{alias.name}" for alias in part.names))
 
 
-def _seen_from(
+def _by_priority(
     file: Path, statements: list[Statement], modules: SubmittedModules
 ) -> list[Statement]:
     """Order statements by rising priority: unrelated files, imported files, and then `file`.
 
     Statements of imported files are left out if they bind or change a name that `file` binds.
     """
-    own = [it for it in statements if it.file == file and not it.is_empty]
-    names = {name for it in own for name in it.binds}
-    cells = (modules.cell_of(module) for it in statements for module in _imported(it.node))
-    imported = {cell.file for cell in cells if cell} - {file}
-    seen = [
-        it
-        for it in statements
-        if it.file not in imported or names.isdisjoint(it.binds | it.changes)
+    own_statements = [
+        statement for statement in statements if statement.file == file and not statement.is_empty
     ]
-    return sorted(seen, key=lambda it: (it.file == file, it.file in imported))
+    own_names = {name for statement in own_statements for name in statement.binds}
+    cells = (
+        modules.cell_of(module)
+        for statement in statements
+        for module in _imported_modules(statement.node)
+    )
+    imported_files = {cell.file for cell in cells if cell} - {file}
+    visible_statements = [
+        statement
+        for statement in statements
+        if statement.file not in imported_files
+        or own_names.isdisjoint(statement.binds | statement.changes)
+    ]
+    return sorted(
+        visible_statements,
+        key=lambda statement: (statement.file == file, statement.file in imported_files),
+    )
 
 
-def _needed(
+def _needed_statements(
     statements: list[Statement], name: str, modules: SubmittedModules
 ) -> Iterable[Statement]:
     """The statements to run for a name: its dependencies, its definition, and its mutations.
 
-    `from … import *` may be needed, and comes first.
+    Every `from … import *` comes first, since it may provide any name.
     """
-    needed = {
-        position: it
-        for position, it in enumerate(statements)
-        if isinstance(it.node, ast.ImportFrom) and it.node.names[0].name == "*"
+    needed_by_position = {
+        position: statement
+        for position, statement in enumerate(statements)
+        if isinstance(statement.node, ast.ImportFrom) and statement.node.names[0].name == "*"
     }
-    visited = {*needed}
+    visited_positions = {*needed_by_position}
 
-    def visit(name: str, before: int, *, written: bool = False) -> None:
-        position = _last(statements[:before], name, () if written else modules, written=written)
+    def visit(name: str, before: int, *, own_code_only: bool = False) -> None:
+        position = _last_binding(
+            statements[:before], name, () if own_code_only else modules, own_code_only=own_code_only
+        )
         if position is None:
             return
-        if position not in visited:
+        if position not in visited_positions:
             add(position)
-        if position in needed and not _is_foreign_import(statements[position], modules):
-            for later in range(position + 1, before):
-                if name in statements[later].changes and later not in visited:
-                    add(later)
+        if position in needed_by_position and not _is_foreign_import(statements[position], modules):
+            for later_position in range(position + 1, before):
+                if (
+                    name in statements[later_position].changes
+                    and later_position not in visited_positions
+                ):
+                    add(later_position)
 
     def add(position: int) -> None:
-        visited.add(position)
+        visited_positions.add(position)
         statement = statements[position]
         is_scope = isinstance(statement.node, Scope)  # a function may call itself
-        for other in sorted(statement.needs):
-            # as in `limit = limit + 1`
-            is_earlier = other in statement.binds | statement.changes and not is_scope
-            visit(other, position if is_earlier else len(statements))
-        needed[position] = statement
+        for dependency in sorted(statement.needs):
+            # A statement such as `limit = limit + 1` reads the value from before itself.
+            needs_earlier_value = dependency in statement.binds | statement.changes and not is_scope
+            visit(dependency, position if needs_earlier_value else len(statements))
+        needed_by_position[position] = statement
 
-    visit(name, len(statements), written=True)
-    return needed.values()
+    visit(name, len(statements), own_code_only=True)
+    return needed_by_position.values()
 
 
 def _display(*_objects: object, **_options: object) -> None:
     """Show nothing, in place of IPython's function."""
 
 
-def _give_names(module: ModuleType, exercise: Exercise, file: Path) -> dict[str, Any]:
-    """Fill a new module, and return its names.
+def _fill_module(module: ModuleType, exercise: Exercise, file: Path) -> dict[str, Any]:
+    """Add the starter's names and `display` to a new module, and return its namespace.
 
-    The student may have lost the given imports, and a notebook has `display`.
+    The student may have deleted the starter's imports, and a notebook always has `display`.
     """
     names = vars(module)
     names.update(
@@ -470,9 +527,9 @@ def _execute_module(exercise: Exercise, cell: SourceCell, module: ModuleType) ->
     """Run an imported file. Raises ImportError for a syntax error."""
     if cell.error:
         raise ImportError(cell.error)
-    names = _give_names(module, exercise, cell.file)
+    names = _fill_module(module, exercise, cell.file)
     for statement in _statements([cell], exercise):
-        # it may need what only the student's computer has, and the function may not need it
+        # A statement may work only on the student's computer, and be irrelevant to the function.
         with suppress(Exception):
             exec(statement.code, names)  # noqa: S102  this is what the process was made for
 
@@ -480,22 +537,19 @@ def _execute_module(exercise: Exercise, cell: SourceCell, module: ModuleType) ->
 def _execute(
     statements: Iterable[Statement], exercise: Exercise, file: Path, package: str
 ) -> dict[str, Any]:
-    """The names after these statements. Raises NotFound."""
-    # where dataclasses look for the types of their fields
-    module = sys.modules[MODULE] = ModuleType(MODULE)
+    """Execute the statements in a new module, and return its namespace. Raises NotFound."""
+    module = ModuleType(MODULE)
+    sys.modules[MODULE] = module  # dataclasses look up their field types there
     module.__package__ = package
-    names = _give_names(module, exercise, file)
+    names = _fill_module(module, exercise, file)
     for statement in statements:
         try:
             exec(statement.code, names)  # noqa: S102  this is what the process was made for
         except Exception as error:
             if statement.changes or not statement.binds:  # in a notebook, later cells would run too
                 continue
+            problem = f"{type(error).__name__}: {shortened(error)}".rstrip(": ")
             raise NotFound(
-                (
-                    f"The function needs {statement.place}, which raises {type(error).__name__}: "
-                    f"{shortened(error)}"
-                ).rstrip(": ")
-                + "."
+                f"The function needs {statement.place}, which raises {problem}."
             ) from error
     return names

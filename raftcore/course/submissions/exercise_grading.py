@@ -21,10 +21,10 @@ from raftcore.user_code.timeout import limited
 from raftcore.vocabulary.errors import ControlError, RuleError
 
 MAX_BYTES = 20_000_000
-"""The total size of all notebooks and Python files. They are parsed outside the sandbox."""
+"""The maximum total size of notebooks and Python files, which are parsed outside the sandbox."""
 
 READ_S = 30.0
-"""Processor time to find the function. It grows with the square of the number of statements."""
+"""The limit on processor time for finding the function, which is quadratic in the statements."""
 
 
 def grade_exercise(
@@ -32,50 +32,54 @@ def grade_exercise(
 ) -> Outcome:
     """The points that `grade` gives the function in these files. Raises GraderError.
 
-    replay: whether to make a page that plays the first mistake.
+    With `replay`, the outcome includes a page that plays the first mistake.
     """
-    code = [file for file in files if file.suffix in (".py", ".ipynb")]
-    if sum(file.stat().st_size for file in code) > MAX_BYTES:
+    code_files = [file for file in files if file.suffix in (".py", ".ipynb")]
+    if sum(file.stat().st_size for file in code_files) > MAX_BYTES:
         why = f"The notebooks and Python files are larger than {MAX_BYTES // 10**6} MB."
         return Outcome(no_points(exercise, why))
+    read_in_time = limited(_read, READ_S, "Reading the submission")
     try:
-        cells, found, about = limited(_read, READ_S, "Reading the submission")(code, exercise)
+        cells, definition, source_details = read_in_time(code_files, exercise)
     except NotFound as error:
         return Outcome(no_points(exercise, str(error)))
     except RecursionError:
         return Outcome(no_points(exercise, "The code is nested too deeply."))
     except RuleError as error:
         raise GraderError(str(error)) from None
-    attempt = SandboxGroup(sandbox.limits.processor_s)
-    with closing(Connection(sandbox, attempt)) as connection:
+    sandboxes = SandboxGroup(sandbox.limits.processor_s)
+    with closing(Connection(sandbox, sandboxes)) as connection:
         try:
-            solution = SandboxedSolution(exercise, cells, found.statement, connection)
+            solution = SandboxedSolution(exercise, cells, definition.statement, connection)
         except Ungradable as error:
-            report, why = None, str(error)
+            report = None
+            why = str(error)
         else:
             report = grade_solution(exercise, solution)
-            why = connection.broken  # the calls after that have failed for no reason of their own
-        if attempt.failure:
-            raise GraderError(attempt.failure)
+            why = connection.broken  # if it broke, the report blames later calls unfairly
+        if sandboxes.failure:
+            raise GraderError(sandboxes.failure)
         if why or report is None:
             grade = no_points(exercise, f"{why[:1].upper()}{why[1:]}.")
-            outcome = replace(Outcome(grade, *about), is_refused=True)
+            outcome = replace(Outcome(grade, *source_details), is_refused=True)
         else:
-            outcome = Outcome(report.grade, *about)
+            outcome = Outcome(report.grade, *source_details)
             if replay and report.points < report.max_points:
-                outcome = replace(outcome, replay=_page(report, connection))
-    return outcome.with_rivals_flagged() if found.rivals else outcome
+                outcome = replace(outcome, replay=_replay_page(report, connection))
+    return outcome.with_rivals_flagged() if definition.rivals else outcome
 
 
 def _read(
-    code: list[Path], exercise: Exercise
+    code_files: list[Path], exercise: Exercise
 ) -> tuple[list[SourceCell], Definition, tuple[str, dict[str, str], tuple[str, ...]]]:
-    cells = read_submission(code)
-    found = find_definition(cells, exercise)
-    return cells, found, (counted(found), sources(found, exercise), remarks(found, exercise))
+    """Return the cells, the definition, and an Outcome's `counted`, `sources` and `remarks`."""
+    cells = read_submission(code_files)
+    definition = find_definition(cells, exercise)
+    details = counted(definition), sources(definition, exercise), remarks(definition, exercise)
+    return cells, definition, details
 
 
-def _page(report: Report, connection: Connection) -> bytes:
+def _replay_page(report: Report, connection: Connection) -> bytes:
     """The replay as HTML; empty without a counterexample, a live sandbox or the widgets."""
     with TemporaryDirectory() as folder, suppress(ControlError, RuleError):
         page = Path(folder, "replay.html")

@@ -1,7 +1,7 @@
-"""What the grader and the sandbox of an exercise say to each other, one line of base64 at a time.
+"""The messages between the grader and an exercise's sandbox, each sent as one line of base64.
 
-Questions are pickled, since the sandbox trusts the grader. Answers are MessagePack of the types
-below, and are never trusted. No question contains what Raft's own rule does.
+Requests are pickled, since the sandbox trusts the grader. Answers are MessagePack of the types
+below, and are never trusted. No request reveals what Raft's own rule does.
 """
 
 from collections import deque
@@ -20,8 +20,8 @@ from raftcore.vocabulary.messages import Envelope
 
 Returned = TypeVar("Returned")
 
-DRAWN = 0.5
-"""Each random number in the sandbox. The grader then draws the real ones from the run's seed."""
+FIXED_RANDOM = 0.5
+"""The value of every random number in the sandbox. The grader then draws the real ones."""
 
 MAX_DRAWS = 100
 
@@ -31,7 +31,7 @@ _LogFields = defstruct("_LogFields", list(_LOG_FIELDS.items()), array_like=True)
 
 
 class WritableState(Struct, frozen=True):
-    """All that a rule may write. draws: how many random numbers it has used."""
+    """Everything that a rule may change. `draws` counts the random numbers that it has used."""
 
     fields: _Fields  # type: ignore[valid-type]  # made from the state's own slots
     log: _LogFields  # type: ignore[valid-type]
@@ -41,10 +41,10 @@ class WritableState(Struct, frozen=True):
 
     @classmethod
     def of(cls, me: NodeState, draws: int) -> "WritableState":
-        """What a rule has left in a copy of the state."""
-        own = _Fields(*(getattr(me, name) for name in FIELD_TYPES))
-        log = _LogFields(*(getattr(me.log, name) for name in _LOG_FIELDS))
-        return cls(own, log, me.outbox, me.events, draws)  # type: ignore[arg-type]
+        """Capture the state after a call of the rule."""
+        state_fields = _Fields(*(getattr(me, name) for name in FIELD_TYPES))
+        log_fields = _LogFields(*(getattr(me.log, name) for name in _LOG_FIELDS))
+        return cls(state_fields, log_fields, me.outbox, me.events, draws)  # type: ignore[arg-type]
 
     def write_into(self, me: NodeState) -> None:
         """Change the real state as the rule has changed the copy."""
@@ -57,26 +57,28 @@ class WritableState(Struct, frozen=True):
             me.configuration = me.log.configuration
         me.outbox += self.outbox
         me.events += self.events
+        # Repeat the rule's draws with the run's own random numbers. Keep the resulting deadline
+        # only if the rule's deadline came from a draw too.
         deadline_ms = me.deadline_ms
         for _ in range(min(self.draws, MAX_DRAWS)):
             me.reset_election_timer()
-        if deadline_ms != me.now_ms + me.min_timeout_ms + me.timeout_range_ms * DRAWN:
+        if deadline_ms != me.now_ms + me.min_timeout_ms + me.timeout_range_ms * FIXED_RANDOM:
             me.deadline_ms = deadline_ms
 
 
 def _assign(target: Any, source: Any) -> None:
-    """Write the fields that differ. The server and the guard compare some by their identity."""
+    """Copy only the fields that differ, since the server and the guard compare some by identity."""
     for name in source.__struct_fields__:
-        old = getattr(target, name)
-        new = getattr(source, name)
-        if old == new:
+        old_value = getattr(target, name)
+        new_value = getattr(source, name)
+        if old_value == new_value:
             continue
-        if name == "leader_state" and old and new:
-            _assign(old, new)
+        if name == "leader_state" and old_value and new_value:
+            _assign(old_value, new_value)
         elif name == "entries":
-            old[:] = new
+            old_value[:] = new_value
         else:
-            setattr(target, name, new)
+            setattr(target, name, new_value)
 
 
 class RuleErrorData(Struct, frozen=True):
@@ -93,8 +95,10 @@ class RuleErrorData(Struct, frozen=True):
 class SandboxAnswer(Struct, Generic[Returned], frozen=True):
     """The sandbox's response to one request.
 
-    state: after a call of the rule; None if it has none, or has left one that can't be sent.
-    used_s: the processor time for all answers so far, without reading and writing them.
+    Attributes:
+        state: The server's state after a call of the rule. None if the rule takes no state, or has
+            left one that can't be encoded.
+        used_s: The processor time for all requests so far, without encoding and decoding.
     """
 
     returned: Returned | None = None
@@ -103,7 +107,7 @@ class SandboxAnswer(Struct, Generic[Returned], frozen=True):
     used_s: float = 0.0
 
 
-def _plain(value: object) -> object:
+def _encode_custom_type(value: object) -> object:
     if isinstance(value, deque):
         return list(value)
     if isinstance(value, SnapshotTransfer):
@@ -111,7 +115,7 @@ def _plain(value: object) -> object:
     raise TypeError(f"{type(value).__name__} is not part of a server's state")
 
 
-def _rich(kind: Any, value: object) -> object:
+def _decode_custom_type(kind: Any, value: object) -> object:
     if get_origin(kind) is deque:
         return deque(convert(value, list[get_args(kind)[0]]))  # type: ignore[misc]
     transfer = object.__new__(SnapshotTransfer)
@@ -119,10 +123,10 @@ def _rich(kind: Any, value: object) -> object:
     return transfer
 
 
-encode = msgpack.Encoder(enc_hook=_plain).encode
+encode = msgpack.Encoder(enc_hook=_encode_custom_type).encode
 
 
 @cache
-def decoder(returned: Any) -> "msgpack.Decoder[SandboxAnswer[Any]]":
-    """A decoder for answers whose value has the type `returned`."""
-    return msgpack.Decoder(SandboxAnswer[returned], dec_hook=_rich)
+def decoder(return_type: Any) -> "msgpack.Decoder[SandboxAnswer[Any]]":
+    """A decoder for answers whose value has this type."""
+    return msgpack.Decoder(SandboxAnswer[return_type], dec_hook=_decode_custom_type)

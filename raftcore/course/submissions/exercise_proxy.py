@@ -34,28 +34,28 @@ WORKER = "raftcore.course.submissions.exercise_worker"
 
 
 class Connection:
-    """The process in a sandbox. Raises GraderError if it does not start.
+    """The grader's connection to an ExerciseWorker. Raises GraderError if the sandbox won't start.
 
-    broken: why it no longer answers, in a sentence; "" while it does.
+    `broken` says in a sentence why the worker no longer answers. It is "" while the worker does.
     """
 
-    def __init__(self, sandbox: Sandbox, attempt: SandboxGroup) -> None:
+    def __init__(self, sandbox: Sandbox, sandboxes: SandboxGroup) -> None:
         self.broken = ""
         self.used_s = 0.0
         command = sandbox.python(WORKER)
         try:
-            self._process = SandboxProcess(command, "The submission", attempt)
+            self._process = SandboxProcess(command, "The submission", sandboxes)
         except RuleError:
-            raise GraderError(attempt.failure) from None
+            raise GraderError(sandboxes.failure) from None
 
-    def ask(self, returned: Any, name: str, *arguments: Any) -> SandboxAnswer[Any]:
-        """Call a method of the Worker, which returns this type. Raises Ungradable."""
+    def ask(self, return_type: Any, name: str, *arguments: Any) -> SandboxAnswer[Any]:
+        """Call the worker's method `name`, and return its answer. Raises Ungradable."""
         if self.broken:
             raise Ungradable(self.broken)
-        question = b64encode(pickle.dumps((name, arguments))) + b"\n"
+        request = b64encode(pickle.dumps((name, arguments))) + b"\n"
         try:
-            line = self._process.exchange(question)
-            answer = decoder(returned).decode(b64decode(line[:MAX_ANSWER_BYTES]))
+            line = self._process.exchange(request)
+            answer = decoder(return_type).decode(b64decode(line[:MAX_ANSWER_BYTES]))
         except RuleError as error:
             self.broken = str(error).partition(", where one line")[0]
         except (*UNREADABLE, ValueError):
@@ -65,20 +65,20 @@ class Connection:
             return answer
         raise Ungradable(self.broken)
 
-    def value(self, returned: Any, name: str, *arguments: Any) -> Any:
+    def value(self, return_type: Any, name: str, *arguments: Any) -> Any:
         """Like `ask`, but return only the value. Raises Ungradable if the method fails."""
-        answer = self.ask(returned, name, *arguments)
+        answer = self.ask(return_type, name, *arguments)
         if answer.failure:
-            raise Ungradable(_text(answer.failure.sentence).removesuffix("."))
+            raise Ungradable(_safe_text(answer.failure.sentence).removesuffix("."))
         return answer.returned
 
     def close(self) -> None:
         self._process.close()
 
 
-def _text(said: str) -> str:
+def _safe_text(untrusted_text: str) -> str:
     """Shorten untrusted text from the sandbox to one line."""
-    return printable(said[:MAX_SENTENCE])
+    return printable(untrusted_text[:MAX_SENTENCE])
 
 
 class SandboxedSolution(Solution):
@@ -92,7 +92,7 @@ class SandboxedSolution(Solution):
         connection: Connection,
     ) -> None:
         self._connection = connection
-        # the criteria stay here, and those of a teacher could not be imported there
+        # The sandbox must not see the criteria, and could not import those of a teacher anyway.
         connection.value(None, "load", cells, replace(exercise, criteria=(), variations=()))
         super().__init__(exercise, _proxy(exercise.rule, statement, connection), timeout_s=inf)
 
@@ -105,7 +105,7 @@ class SandboxedSolution(Solution):
 
     def deciding_line(self, call: RecordedCall, effect: str) -> str:
         line = self._connection.value(str, "deciding_line", _without_answer(call), effect)
-        return _text(line or "")
+        return _safe_text(line or "")
 
 
 def _without_answer(call: RecordedCall) -> RecordedCall:
@@ -115,23 +115,24 @@ def _without_answer(call: RecordedCall) -> RecordedCall:
 def _sendable(argument: Any) -> Any:
     if not isinstance(argument, NodeState):
         return argument
-    copied = copy_state(argument)
-    copied.draw = float  # a function that can be pickled; the sandbox puts its own there
-    return copied
+    state_copy = copy_state(argument)
+    state_copy.draw = float  # a placeholder that can be pickled; the sandbox replaces it
+    return state_copy
 
 
 def _proxy(name: str, statement: Statement, connection: Connection) -> Callable[..., Any]:
-    returned = rule_types(name)[1]
+    return_type = rule_types(name)[1]
 
     def proxy(*arguments: Any) -> Any:
-        answer = connection.ask(returned, "call", *map(_sendable, arguments))
+        answer = connection.ask(return_type, "call", *map(_sendable, arguments))
         if answer.state and isinstance(arguments[0], NodeState):
             answer.state.write_into(arguments[0])
         if failure := answer.failure:
-            error = ForwardedError(_text(failure.sentence))
-            error.finding, error.place = _text(failure.finding), _text(failure.place)
-            error.field = _text(failure.field)
-            error.raised = _text(failure.raised)
+            error = ForwardedError(_safe_text(failure.sentence))
+            error.finding = _safe_text(failure.finding)
+            error.place = _safe_text(failure.place)
+            error.field = _safe_text(failure.field)
+            error.raised = _safe_text(failure.raised)
             error.timed_out = failure.timed_out
             raise error
         return answer.returned

@@ -1,4 +1,7 @@
-"""What the text of a submission shows about its function. Nothing is run, so nothing is forged."""
+"""Describes a submitted function for the teacher: where it is, its source, and if it is a copy.
+
+No submitted code runs here, so a submission can't forge this information.
+"""
 
 import ast
 import inspect
@@ -9,27 +12,30 @@ from raftcore.course.submissions.resemblance import function_fingerprint, publis
 from raftcore.course.submissions.source_text import SourceCell
 from raftcore.user_code.rulebook import RAFT
 
-MAX_OTHERS = 5
+MAX_RIVALS_SHOWN = 5
 
 
-def counted(found: Definition) -> str:
+def counted(definition: Definition) -> str:
     """Which definition was graded, such as "line 1 of b.py, and not line 4 of a.py"."""
-    others = [_place_and_error(rival) for rival in found.rivals]
-    named = " or ".join(others[-MAX_OTHERS:])
-    more = f" or {len(others) - MAX_OTHERS} more" * (len(others) > MAX_OTHERS)
-    return f"{found.statement.place}{f', and not {named}{more}' * bool(others)}"
+    description = definition.statement.place
+    rivals = [_place_and_error(rival) for rival in definition.rivals]
+    if rivals:
+        description += f", and not {' or '.join(rivals[-MAX_RIVALS_SHOWN:])}"
+    if len(rivals) > MAX_RIVALS_SHOWN:
+        description += f" or {len(rivals) - MAX_RIVALS_SHOWN} more"
+    return description
 
 
 def _place_and_error(rival: Statement | SourceCell) -> str:
     return f"{rival.place} ({rival.error})" if rival.error else rival.place
 
 
-def sources(found: Definition, exercise: Exercise) -> dict[str, str]:
+def sources(definition: Definition, exercise: Exercise) -> dict[str, str]:
     """The statements that were executed, and the submitted files that they can import."""
     # Statements that share a line are shown once.
-    passages = dict.fromkeys((statement.place, _text(statement)) for statement in found.needed)
+    passages = dict.fromkeys((statement.place, _text(statement)) for statement in definition.needed)
     texts = {f"{exercise.rule}.py": "\n\n".join(text for _, text in passages) + "\n"}
-    for cell in found.imported_files:
+    for cell in definition.imported_files:
         name = cell.place
         while name in texts:
             name = f"_{name}"
@@ -40,28 +46,23 @@ def sources(found: Definition, exercise: Exercise) -> dict[str, str]:
 
 def _text(statement: Statement) -> str:
     node = statement.node
-    first = min(part.lineno for part in (node, *getattr(node, "decorator_list", ())))
+    first_line = min(part.lineno for part in (node, *getattr(node, "decorator_list", ())))
     lines = statement.cell.text.split("\n")
-    return "\n".join(lines[first - 1 : node.end_lineno])
+    return "\n".join(lines[first_line - 1 : node.end_lineno])
 
 
-def remarks(found: Definition, exercise: Exercise) -> tuple[str, ...]:
-    """Flags Raft's own rule and the model answers, apart from names, comments and type hints."""
-    [own] = ast.parse(inspect.getsource(getattr(RAFT, exercise.rule))).body
-    trees = [statement.node for statement in found.needed] + [
-        file.tree for file in found.imported_files
-    ]
+def remarks(definition: Definition, exercise: Exercise) -> tuple[str, ...]:
+    """Flag a copy of Raft's own rule or of a model answer, ignoring names, comments and hints."""
+    [own_rule] = ast.parse(inspect.getsource(getattr(RAFT, exercise.rule))).body
+    trees: list[ast.AST] = [statement.node for statement in definition.needed]
+    trees += [file.tree for file in definition.imported_files if file.tree]
     functions = (
-        node
-        for tree in trees
-        if tree
-        for node in ast.walk(tree)
-        if isinstance(node, ast.FunctionDef)
+        node for tree in trees for node in ast.walk(tree) if isinstance(node, ast.FunctionDef)
     )
-    assert isinstance(own, ast.FunctionDef)
-    submitted = set(map(function_fingerprint, functions))
-    if function_fingerprint(own) in submitted:
+    assert isinstance(own_rule, ast.FunctionDef)
+    fingerprints = set(map(function_fingerprint, functions))
+    if function_fingerprint(own_rule) in fingerprints:
         return ("copy of the lab's own rule",)
-    is_published = submitted.intersection(published("answers").get(exercise.rule, ()))
+    is_published = fingerprints.intersection(published("answers").get(exercise.rule, ()))
     remark = "resembles a model answer: has the same statements, possibly by chance"
     return (remark,) if is_published else ()

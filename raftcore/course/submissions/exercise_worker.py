@@ -7,7 +7,6 @@ import os
 import pickle
 import sys
 from base64 import b64decode, b64encode
-from itertools import count
 from math import inf
 from typing import Any
 
@@ -20,7 +19,7 @@ from raftcore.course.grading.exercise import Exercise, RecordedCall
 from raftcore.course.grading.solution import Solution, Ungradable
 from raftcore.course.submissions.definitions import NotFound, find_function
 from raftcore.course.submissions.exercise_protocol import (
-    DRAWN,
+    FIXED_RANDOM,
     RuleErrorData,
     SandboxAnswer,
     WritableState,
@@ -32,7 +31,7 @@ from raftcore.user_code import timeout
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
 LOAD_S = 20.0
-"""Processor time for the statements that define the function."""
+"""The limit on processor time for the statements that define the function."""
 
 
 class ExerciseWorker:
@@ -42,7 +41,7 @@ class ExerciseWorker:
     _title: str
 
     def load(self, cells: list[SourceCell], exercise: Exercise) -> SandboxAnswer[None]:
-        """Execute what defines the function."""
+        """Execute the statements that define the function."""
         try:
             function = timeout.limited(find_function, LOAD_S, "The submission")(cells, exercise)
             self._solution = Solution(exercise, function)
@@ -53,13 +52,19 @@ class ExerciseWorker:
 
     def call(self, *arguments: Any) -> SandboxAnswer[Any]:
         me = arguments[0]
-        draws = count()
+        draws = 0
+
+        def draw() -> float:
+            nonlocal draws
+            draws += 1
+            return FIXED_RANDOM
+
         if isinstance(me, NodeState):
-            me.draw = lambda: DRAWN + 0 * next(draws)
-        returned = None
+            me.draw = draw
+        return_value = None
         failure = None
         try:
-            returned = self._solution.rule(*arguments)
+            return_value = self._solution.rule(*arguments)
         except RuleError as error:
             sentence = str(error).replace(self._solution.title, self._title)
             failure = RuleErrorData(
@@ -71,10 +76,10 @@ class ExerciseWorker:
                 error.timed_out,
             )
         if not isinstance(me, NodeState):
-            return SandboxAnswer(returned, None, failure)
+            return SandboxAnswer(return_value, None, failure)
         if failure:
-            return SandboxAnswer(None, _valid_state(me, next(draws)), failure)
-        return SandboxAnswer(returned, WritableState.of(me, next(draws)))
+            return SandboxAnswer(None, _valid_state(me, draws), failure)
+        return SandboxAnswer(return_value, WritableState.of(me, draws))
 
     def uses_own_rule(self, call: RecordedCall) -> SandboxAnswer[bool]:
         return SandboxAnswer(self._solution.uses_own_rule(call))
@@ -84,7 +89,7 @@ class ExerciseWorker:
 
 
 def _valid_state(me: NodeState, draws: int) -> WritableState | None:
-    """What a function has done before its error; None if it has written values of other types."""
+    """The state that a function left when it failed, or None if it has values of the wrong type."""
     try:
         return decoder(None).decode(encode(SandboxAnswer(state=WritableState.of(me, draws)))).state
     except Exception:  # noqa: BLE001  the error that is sent names the mistake
@@ -93,26 +98,26 @@ def _valid_state(me: NodeState, draws: int) -> WritableState | None:
 
 def main() -> None:
     """Answer one request per line, on streams that the student's prints can't disturb."""
-    questions = os.fdopen(os.dup(0), "rb")
+    requests = os.fdopen(os.dup(0), "rb")
     answers = os.fdopen(os.dup(1), "wb")
-    nothing = os.open(os.devnull, os.O_RDWR)
+    null_device = os.open(os.devnull, os.O_RDWR)
     for stream in (0, 1, 2):
-        os.dup2(nothing, stream)
-    sys.stdout = sys.stderr = os.fdopen(nothing, "w", encoding="utf-8", errors="replace")
+        os.dup2(null_device, stream)
+    sys.stdout = sys.stderr = os.fdopen(null_device, "w", encoding="utf-8", errors="replace")
     disable_breakpoints()
     timeout.WAITING = inf  # a busy machine is not the function's fault; the grader limits real time
     worker = ExerciseWorker()
     used_s = 0.0
-    answers.write(b"\n")  # the greeting; nothing of the submission is here before it
+    answers.write(b"\n")  # tells the grader that we started, before any submitted code runs
     answers.flush()
-    for line in questions:
+    for line in requests:
         name, arguments = pickle.loads(b64decode(line))  # noqa: S301  it comes from the grader
-        began_s = processor_seconds()
+        start_s = processor_seconds()
         try:
             answer = getattr(worker, name)(*arguments)
         except Ungradable as error:
             answer = SandboxAnswer(failure=RuleErrorData(str(error)))
-        used_s += processor_seconds() - began_s
+        used_s += processor_seconds() - start_s
         answers.write(b64encode(encode(replace(answer, used_s=used_s))) + b"\n")
         answers.flush()
 

@@ -42,14 +42,20 @@ def grade(seed: int | None = None, **solution: Callable[..., Any]) -> grading.Re
 
 
 def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) -> None:
+    """Raise NotFound if the teacher's grading would miss the function, or refuse its imports."""
     shell: Any = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
-    texts = shell.history_manager.input_hist_raw if shell else []
-    if not texts or exercise.rule not in texts[-1]:  # the call does not come from a cell
+    cell_texts = shell.history_manager.input_hist_raw if shell else []
+    if not cell_texts or exercise.rule not in cell_texts[-1]:  # the call does not come from a cell
         return
     code = code_of(function)
     cells = read_submission([Path(code.co_filename).absolute()] if code else [])
-    cells += [parsed(SourceCell(Path.cwd() / "notebook", "the notebook", text)) for text in texts]
-    found = find_definition([cell for cell in cells if cell.tree], exercise)
-    if shell.user_ns.get(found.name, function) is function:  # and not an earlier attempt
-        own = [name for name, module in sys.modules.copy().items() if is_user_module(module)]
-        check_imports(found, [*own, *(file.stem for file in Path().glob("*.py"))])
+    cells += [
+        parsed(SourceCell(Path.cwd() / "notebook", "the notebook", text)) for text in cell_texts
+    ]
+    definition = find_definition([cell for cell in cells if cell.tree], exercise)
+    is_latest_version = shell.user_ns.get(definition.name, function) is function
+    if is_latest_version:
+        user_modules = [
+            name for name, module in sys.modules.copy().items() if is_user_module(module)
+        ]
+        check_imports(definition, [*user_modules, *(file.stem for file in Path().glob("*.py"))])

@@ -1,4 +1,4 @@
-"""What grading a submission yields."""
+"""The outcome of grading one task, and the error for a failure of the grader itself."""
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -15,13 +15,14 @@ class GraderError(RaftLabError, RuntimeError):
 
 
 class Outcome(Struct, frozen=True):
-    """The result of one student for one exercise, or for one part of the project.
+    """The result of one student for one task.
 
-    counted: which file or definition was graded, such as "cell 3 of 01.ipynb, and not a.py".
-    sources: the text of the code that was graded, by its path in the submission.
-    remarks: what the teacher should know, such as that the code is a copy of the lab's.
-    replay: a page that plays the first mistake; empty if there is none.
-    is_refused: whether the code was found, but could not be loaded.
+    Attributes:
+        counted: The file or definition that was graded, such as "cell 3 of 01.ipynb, and not a.py".
+        sources: The text of the graded code, by its path in the submission.
+        remarks: Notes for the teacher, such as that the code is a copy of the lab's.
+        replay: A page that plays the first mistake; empty if there is none.
+        is_refused: Whether the code was found, but could not be loaded.
     """
 
     grade: Grade

@@ -21,16 +21,19 @@ BUILD_DISK_BYTES = 256 << 20
 
 GO_ENVIRONMENT = GO_SETTINGS | {"GOMAXPROCS": "1"}  # each thread counts as a process
 
-REFUSED = 3
+COMPILE_ERROR_CODE = 3
 BUILD_SCRIPT = f"""
 export GOCACHE="$TMPDIR/cache"
 cp -Rs "$1" "$GOCACHE" && cd "$2" || exit 1
 "$GOROOT/bin/go" build -o "$TMPDIR/raft" ./*.go 2>"$TMPDIR/said" && exec cat "$TMPDIR/raft"
 [ $? = 137 ] && echo "signal: killed" >&2
 head -c 2000 "$TMPDIR/said" >&2
-exit {REFUSED}
+exit {COMPILE_ERROR_CODE}
 """
-"""Arguments: the compiled standard library, and the folder with the sources."""
+"""Builds a Go program and writes it to standard output. Exit code 137 means that Go was killed.
+
+The script's arguments are the compiled standard library and the folder with the sources.
+"""
 
 
 def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> list[str]:
@@ -38,20 +41,26 @@ def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> list[
 
     Raises RuleError if the submission does not compile, and GraderError.
     """
-    own = folder / "submission"
+    source_folder = folder / "submission"
     for name, text in raft.sources.items():
-        _write(own / name, text)
+        _write(source_folder / name, text)
     if raft.main.endswith(".py"):
-        lab = _copy_interface(folder / "raftcore")
-        start = "from raftcore.course.submissions.project_runner import main; main()"
-        return sandbox.interpreter(["-c", start, own / raft.main, "--greet"], [own], [lab])
+        interface = _copy_interface(folder / "raftcore")
+        start_code = "from raftcore.course.submissions.project_runner import main; main()"
+        return sandbox.interpreter(
+            ["-c", start_code, source_folder / raft.main, "--greet"], [source_folder], [interface]
+        )
     program = folder / "raft"
-    if said := _build_go(own, program, sandbox):
+    compiler_error = _build_go(source_folder, program, sandbox)
+    if compiler_error:
+        # Blame the submission only if the starter compiles.
         for name in ("raft.go", "protocol.go"):
             _write(folder / "starter" / name, (STARTERS / name).read_bytes())
-        if problem := _build_go(folder / "starter", program, sandbox):
-            raise GraderError(f"Go can't build the starter either: {problem}")
-        raise go_error(raft.main, said)
+        starter_error = _build_go(folder / "starter", program, sandbox)
+        if starter_error:
+            raise GraderError(f"Go can't build the starter either: {starter_error}")
+        raise go_error(raft.main, compiler_error)
+    # The shell greets the grader as project_runner.py does for Python, and then starts the program.
     words = ["sh", "-c", 'echo; read _ && echo {} && exec "$0"', str(program)]
     return sandbox.command(words, [program], {"GOMAXPROCS": "1"})
 
@@ -74,19 +83,19 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
     """Write the program, or return Go's error message."""
     root, library = _go_installation()
     # Debian keeps parts of Go in /usr/share
-    linked = [
+    link_targets = [
         file.resolve() for file in (*root.iterdir(), *root.glob("pkg/*")) if file.is_symlink()
     ]
-    readable = [root, *filter(Path.exists, linked), library, sources]
-    roomy = sandbox.with_limits(processor_s=BUILD_S, disk_bytes=BUILD_DISK_BYTES)
+    readable_paths = [root, *filter(Path.exists, link_targets), library, sources]
+    build_sandbox = sandbox.with_limits(processor_s=BUILD_S, disk_bytes=BUILD_DISK_BYTES)
     with tempfile.TemporaryDirectory() as scratch, program.open("wb") as output:
-        temporary = "/tmp" if sandbox.bwrap else scratch  # noqa: S108  the sandbox's own
-        environment = GO_ENVIRONMENT | {"GOROOT": str(root), "TMPDIR": temporary}
-        command = roomy.command(
-            ["sh", "-c", BUILD_SCRIPT, "sh", library, sources], readable, environment
+        temporary_folder = "/tmp" if sandbox.bwrap else scratch  # noqa: S108  the sandbox's own
+        environment = GO_ENVIRONMENT | {"GOROOT": str(root), "TMPDIR": temporary_folder}
+        command = build_sandbox.command(
+            ["sh", "-c", BUILD_SCRIPT, "sh", library, sources], readable_paths, environment
         )
         try:
-            done = subprocess.run(  # noqa: S603  in the sandbox
+            build = subprocess.run(  # noqa: S603  in the sandbox
                 command,
                 input=b"",
                 stdout=output,
@@ -97,12 +106,12 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
         except subprocess.TimeoutExpired:
             raise GraderError(f"while Go was compiling, {OUT_OF_TIME}") from None
     program.chmod(0o700)
-    said = done.stderr.decode(errors="replace")
-    if "signal: killed" in said:
+    error_output = build.stderr.decode(errors="replace")
+    if "signal: killed" in error_output:
         raise GraderError(f"while Go was compiling, {WAS_KILLED}")
-    if done.returncode not in (0, REFUSED):
-        raise GraderError(f"the sandbox for Go exited with code {done.returncode}: {said}")
-    return (said.strip() or "the compiler gave up") if done.returncode else ""
+    if build.returncode not in (0, COMPILE_ERROR_CODE):
+        raise GraderError(f"the sandbox for Go exited with code {build.returncode}: {error_output}")
+    return (error_output.strip() or "the compiler gave up") if build.returncode else ""
 
 
 @cache
@@ -113,9 +122,9 @@ def _go_installation() -> tuple[Path, Path]:
     library = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "raft-lab" / "go"
     environment = os.environ | GO_ENVIRONMENT | {"GOCACHE": str(library.absolute())}
     script = '"$0" build bufio encoding/json log math/rand sort && "$0" env GOROOT'
-    done = subprocess.run(  # noqa: S603  only Go's own source
+    build = subprocess.run(  # noqa: S603  only Go's own source
         ["/bin/sh", "-c", script, go], cwd="/", env=environment, capture_output=True, check=False
     )
-    if done.returncode:
-        raise GraderError(f"Go does not work: {shortened(done.stderr.decode(errors='replace'))}")
-    return Path(os.fsdecode(done.stdout.strip())).resolve(), library.resolve()
+    if build.returncode:
+        raise GraderError(f"Go does not work: {shortened(build.stderr.decode(errors='replace'))}")
+    return Path(os.fsdecode(build.stdout.strip())).resolve(), library.resolve()

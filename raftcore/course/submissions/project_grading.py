@@ -23,8 +23,9 @@ from raftcore.fuzz.failure import has_timed_out
 from raftcore.vocabulary.errors import RuleError
 
 SERVER_S = 20
-"""Processor time of a server from its start to its crash. It is more than that of one step in
-Python, so that a loop there is reported with its line.
+"""The limit on a server's processor time, from its start to its crash.
+
+It exceeds the limit for one step in Python, so that an endless loop is reported with its line.
 """
 
 
@@ -39,32 +40,35 @@ def grade_project_part(
 ) -> Outcome:
     """Grade the Raft among these files. Raises GraderError if the submission is not to blame.
 
-    replay: whether to make a page of the reported failure. points: as for `grade_part`.
+    With `replay`, the outcome includes a page that plays the reported failure. `points` is passed
+    on to `grade_part`.
     """
     raft = find_raft(files)
     if not raft:
         return Outcome(no_points(part, NO_RAFT, points))
     sandbox = sandbox.with_limits(processor_s=SERVER_S)
-    attempt = SandboxGroup(SERVER_S)
+    sandboxes = SandboxGroup(SERVER_S)
     with tempfile.TemporaryDirectory(prefix="raft-lab-") as name:
         folder = Path(name).resolve()
         try:
             command = server_command(raft, folder, sandbox)
-            program = SubmittedProgram(command, printable(raft.main), attempt)
+            program = SubmittedProgram(command, printable(raft.main), sandboxes)
             with closing(program()) as server:
-                loaded = server.loaded
+                node_details = server.loaded
         except RuleError as error:
             outcome = Outcome(no_points(part, str(error), points), is_refused=True)
             report = None
         else:
-            program.has_pre_vote = loaded.has_pre_vote
+            program.has_pre_vote = node_details.has_pre_vote
             # shrinking starts so many sandboxes that it would take longer than the grading
             report = grade_part(program, part, seed, cores=1, points=points, shrink=False)
-            outcome = Outcome(report.grade, f"class {loaded.name} of " if loaded.name else "")
-        if attempt.failure:
-            raise GraderError(attempt.failure)
+            outcome = Outcome(
+                report.grade, f"class {node_details.name} of " if node_details.name else ""
+            )
+        if sandboxes.failure:
+            raise GraderError(sandboxes.failure)
         if replay and report is not None:
-            outcome = _with_replay(outcome, report, folder / "replay.html", attempt)
+            outcome = _with_replay(outcome, report, folder / "replay.html", sandboxes)
     outcome = _with_files(_with_not_reached(outcome), raft)
     return outcome.with_rivals_flagged() if raft.ignored else outcome
 
@@ -79,26 +83,28 @@ def _with_not_reached(outcome: Outcome) -> Outcome:
     return replace(outcome, remarks=(*outcome.remarks, remark))
 
 
-def _with_replay(outcome: Outcome, report: Report, page: Path, attempt: SandboxGroup) -> Outcome:
+def _with_replay(outcome: Outcome, report: Report, page: Path, sandboxes: SandboxGroup) -> Outcome:
     try:
         if not report.counterexample:
             return outcome
         if has_timed_out(report.counterexample.violation):
             return replace(outcome, remarks=("There is no replay, since it would hang too.",))
         report.to_html(page)
-        attempt.check()  # otherwise the page could show the grader's failure as the student's
-    except RuleError as error:  # it has answered differently this time, or too slowly
+        sandboxes.check()  # otherwise the page could show the grader's failure as the student's
+    except RuleError as error:  # the Raft answered differently in the replay, or too slowly
         return replace(outcome, remarks=(f"There is no replay: {error}",))
     return replace(outcome, replay=page.read_bytes())
 
 
 def _with_files(outcome: Outcome, raft: SubmittedRaft) -> Outcome:
-    others = f", and not {', '.join(raft.ignored)}" if raft.ignored else ""
+    ignored_note = f", and not {', '.join(raft.ignored)}" if raft.ignored else ""
     sources = {
         name: text.decode(errors="replace")
         for name, text in raft.sources.items()
         if name != "protocol.go" or text != GO_PROTOCOL.read_bytes()
     }
-    counted = f"{outcome.counted}{raft.counted}{others}"
-    copies = remarks(raft.sources)
-    return replace(outcome, counted=counted, sources=sources, remarks=copies + outcome.remarks)
+    counted = f"{outcome.counted}{raft.counted}{ignored_note}"
+    copy_remarks = remarks(raft.sources)
+    return replace(
+        outcome, counted=counted, sources=sources, remarks=copy_remarks + outcome.remarks
+    )

@@ -1,7 +1,7 @@
 """A submitted Raft as a Program: each server runs in a sandbox of its own.
 
-Every command greets with an empty line and waits for one, before it runs submitted code. What goes
-wrong before that is the grader's failure, and what goes wrong after it the submission's.
+Before it runs submitted code, each server writes an empty line and waits for one in return. An
+error before this greeting is the grader's failure. An error after it is the submission's.
 """
 
 import re
@@ -20,7 +20,7 @@ from raftcore.nodes.python_node import PythonNode
 from raftcore.vocabulary.errors import UNREADABLE, RuleError
 
 OUTPUT_BYTES = 32 << 20
-"""All answers of a server from its start to its crash. The trace keeps what they say."""
+"""The limit on a server's answers from its start to its crash, since the trace keeps them all."""
 
 _Line = TypeVar("_Line", Loaded, Mistake)
 
@@ -28,28 +28,28 @@ _Line = TypeVar("_Line", Loaded, Mistake)
 class SubmittedProgram(Program):
     """A submission as a Program, usable only in this process. `title` is the file's name."""
 
-    attempt: SandboxGroup
+    sandboxes: SandboxGroup
 
-    def __init__(self, command: list[str], title: str, attempt: SandboxGroup) -> None:
+    def __init__(self, command: list[str], title: str, sandboxes: SandboxGroup) -> None:
         super().__init__(command)
         self.title = title
-        self.attempt = attempt
+        self.sandboxes = sandboxes
 
     def __repr__(self) -> str:
         return self.title
 
     def __call__(self) -> "SubmittedProcess":
         """Start one server. Raises RuleError."""
-        process = SubmittedProcess(self.command, self.title, self.attempt)
+        process = SubmittedProcess(self.command, self.title, self.sandboxes)
         process.load()
         return process
 
 
 class SubmittedProcess(SandboxProcess):
-    """One server in a sandbox that has started. Its printed output is discarded."""
+    """One running server in its sandbox. Its printed output is discarded."""
 
-    def __init__(self, command: list[str], title: str, attempt: SandboxGroup) -> None:
-        super().__init__(command, title, attempt)
+    def __init__(self, command: list[str], title: str, sandboxes: SandboxGroup) -> None:
+        super().__init__(command, title, sandboxes)
         self._answered_bytes = 0
         self.loaded = Loaded()
 
@@ -71,7 +71,7 @@ class SubmittedProcess(SandboxProcess):
             )
         if answer.startswith(b'{"type":"Mistake"'):
             mistake = self._decode(answer, Mistake)
-            # it may name only an exception, since the checks excuse some violations
+            # Accept only an exception's name, or a submission could claim an excused violation.
             if re.fullmatch(r"\w{0,50}(Error|Exception) in [\w<>]{1,100}", mistake.finding):
                 raise node_error(mistake.sentence, mistake.finding)
             if mistake.is_endless:

@@ -1,8 +1,8 @@
 """Runs the Node in a Python file as a program: `python -P project_runner.py FILE [--greet]`.
 
-It runs in a sandbox, once for each server. So it imports little, and nothing of the lab's Raft. A
-mistake of the node is answered by a `Mistake`, which is the last line. With --greet it first writes
-an empty line and waits for one; only then does it run the file and write `Loaded`.
+It runs in a sandbox, once for each server, so it imports little, and none of the lab's own Raft.
+If the node fails, the program writes a `Mistake` and exits. With --greet, it first writes an empty
+line and waits for one. Only then does it run the file and write `Loaded`.
 """
 
 import os
@@ -27,14 +27,14 @@ MAX_SENTENCE = 2_000
 
 
 class Loaded(msgspec.Struct, frozen=True):
-    """What the lab must know of the node's class."""
+    """The message that the file was loaded, with the properties of the node's class."""
 
     name: Annotated[str, msgspec.Meta(max_length=MAX_SENTENCE)] = ""
     has_pre_vote: bool = False
 
 
 class Mistake(msgspec.Struct, frozen=True, tag=True):
-    """An error of the node, with its line."""
+    """The message that the node has failed. `sentence` describes the error and names its line."""
 
     sentence: Annotated[str, msgspec.Meta(max_length=MAX_SENTENCE)]
     is_endless: bool
@@ -42,7 +42,7 @@ class Mistake(msgspec.Struct, frozen=True, tag=True):
 
 
 class Runner:
-    """One server. title: what errors call it; the file's name until the class is known."""
+    """Runs one server. `title` names it in errors: first the file's name, then the class's."""
 
     def __init__(self, file: Path, inputs: BinaryIO, answers: BinaryIO) -> None:
         self.file = file
@@ -51,8 +51,8 @@ class Runner:
         self._answers = answers
 
     @rule_wrapper
-    def run(self, greets: bool) -> None:
-        if greets:
+    def run(self, should_greet: bool) -> None:
+        if should_greet:
             self._answers.write(b"\n")
             self._answers.flush()
             if not self._inputs.readline():
@@ -65,15 +65,16 @@ class Runner:
             for file in folder.rglob("*.py")
             if file.is_file()
         }
-        kind = load_node(self.file.name, sources)
-        self.title = kind.__name__
-        if greets:
-            self._answer(Loaded(self.title, bool(kind.has_pre_vote)))
+        node_class = load_node(self.file.name, sources)
+        self.title = node_class.__name__
+        if should_greet:
+            self._answer(Loaded(self.title, bool(node_class.has_pre_vote)))
         node = None
         for line in self._inputs:
             signal.setitimer(signal.ITIMER_PROF, STEP_S)
-            node = new_node(kind) if node is None else node
-            self._answer(checked_output(kind, step_node(node, input_from_json(line))))
+            if node is None:
+                node = new_node(node_class)
+            self._answer(checked_output(node_class, step_node(node, input_from_json(line))))
 
     def _answer(self, value: object) -> None:
         self._answers.write(to_json(value) + b"\n")
@@ -81,7 +82,9 @@ class Runner:
 
     def _stop_loop(self, _signal: int, innermost: FrameType | None) -> None:
         place = running_place((frame for frame, _ in walk_stack(innermost)), None)
-        self.fail(error_at(f"{self.title} has not returned for {STEP_S:g} s", place), True)
+        self.fail(
+            error_at(f"{self.title} has not returned for {STEP_S:g} s", place), is_endless=True
+        )
 
     def fail(self, error: RuleError, is_endless: bool = False) -> NoReturn:
         """Answer with the error, and end."""

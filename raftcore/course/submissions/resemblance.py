@@ -16,14 +16,23 @@ from raftcore.course.submissions.source_text import MAX_CODE_LENGTH, parse_quiet
 
 FINGERPRINTS = Path(__file__).with_name("fingerprints.json")
 
-PYTHON_PASSAGE, GO_PASSAGE = 14, 18
-"""So many syntax nodes or tokens in a row, about two lines, are compared at a time."""
+PYTHON_PASSAGE = 14
+"""The number of consecutive syntax nodes that are compared at a time, about two lines."""
+
+GO_PASSAGE = 18
+"""The number of consecutive Go tokens that are compared at a time, about two lines."""
 
 FLAGGED_SHARE = 0.25
-"""Of a published Raft's passages. test_resemblance.py has copies above it and own work below."""
+"""A submission is flagged if it has more than this share of a published Raft's passages.
+
+test_resemblance.py checks that copies are above this share, and independent work below it.
+"""
 
 MIN_PASSAGES = 160
-"""Independent Rafts share dozens of passages, which would be much of a short solution."""
+"""A flagged submission must also share more than this many passages.
+
+Independent Rafts share dozens, which would be a large share of a short solution.
+"""
 
 _GO_TOKEN = re.compile(
     r"(?P<ignored>//.*|/\*(?s:.*?)(?:\*/|\Z)|[;,])"
@@ -37,25 +46,26 @@ def remarks(sources: Mapping[str, bytes]) -> tuple[str, ...]:
     python_sources = [source for name, source in sources.items() if name.endswith(".py")]
     if sum(map(len, python_sources)) > MAX_CODE_LENGTH:
         return ("too long to be compared with the published Rafts",)
-    submitted = passages(sources)
-    shares = [
-        (common / len(public), name)
-        for name, public in published("rafts").items()
-        if (common := len(public & submitted)) > max(FLAGGED_SHARE * len(public), MIN_PASSAGES)
-    ]
-    return tuple(f"resembles {name}: has {share:.0%} of its code" for share, name in shares)
+    submitted_passages = passages(sources)
+    flags = []
+    for name, published_passages in published("rafts").items():
+        shared_count = len(published_passages & submitted_passages)
+        if shared_count > max(FLAGGED_SHARE * len(published_passages), MIN_PASSAGES):
+            share = shared_count / len(published_passages)
+            flags.append(f"resembles {name}: has {share:.0%} of its code")
+    return tuple(flags)
 
 
 @cache
 def published(kind: str) -> dict[str, set[str]]:
-    """The hashes of the "rafts" by their names, or of the "answers" to exercises by their rules."""
+    """The hashes of published solutions: by name for "rafts", and by rule for "answers"."""
     table = json.loads(FINGERPRINTS.read_bytes())[kind]
     return {name: set(hashes.split()) for name, hashes in table.items()}
 
 
 def passages(sources: Mapping[str, bytes]) -> set[str]:
     """The hashes of all passages in these Python and Go files, which are given by name."""
-    found = set[str]()
+    hashes = set[str]()
     for name, source in sources.items():
         text = source.decode("utf-8-sig", errors="replace")
         if name.endswith(".go"):
@@ -63,23 +73,24 @@ def passages(sources: Mapping[str, bytes]) -> set[str]:
             tokens = _GO_TOKEN.finditer(text)
             shape = [token["kept"] or "x" for token in tokens if not token["ignored"]]
         else:
+            size = PYTHON_PASSAGE
             try:
-                size, shape = PYTHON_PASSAGE, list(python_shape(parse_quietly(text)))
+                shape = list(python_shape(parse_quietly(text)))
             except (SyntaxError, ValueError, RecursionError, MemoryError):
-                continue  # it can't run either
-        found.update(
+                continue  # a file that does not parse can't run either
+        hashes.update(
             _hash(" ".join(shape[end - size : end])) for end in range(size, len(shape) + 1)
         )
-    return found
+    return hashes
 
 
 def function_fingerprint(function: ast.FunctionDef) -> str:
     """Hash a function's structure and attributes, so that renaming variables changes nothing."""
-    numbers: dict[str, int] = {}
+    variable_numbers: dict[str, int] = {}
     words = list(python_shape(function))  # ast.dump differs between versions of Python
     for node in ast.walk(ast.Module(function.body, [])):
         if isinstance(node, ast.Name):
-            words.append(str(numbers.setdefault(node.id, len(numbers))))
+            words.append(str(variable_numbers.setdefault(node.id, len(variable_numbers))))
         elif isinstance(node, ast.Attribute):
             words.append(node.attr)
     return _hash(" ".join(words))
@@ -91,15 +102,16 @@ def _hash(text: str) -> str:
 
 def python_shape(tree: ast.AST) -> Iterator[str]:
     """The syntax tree's node types, depth first, without parameters, type hints and docstrings."""
-    waiting = [tree]
-    while waiting:
-        match node := waiting.pop():
+    stack = [tree]
+    while stack:
+        node = stack.pop()
+        match node:
             case ast.FunctionDef():
-                waiting += reversed(node.body)
+                stack += reversed(node.body)
             case ast.AnnAssign(value=ast.expr() as value):
-                waiting.append(ast.Assign([node.target], value))
+                stack.append(ast.Assign([node.target], value))
             case ast.Expr(ast.Constant()) | ast.expr_context() | ast.alias():
                 pass
             case _:
                 yield type(node).__name__
-                waiting += reversed(list(ast.iter_child_nodes(node)))
+                stack += reversed(list(ast.iter_child_nodes(node)))

@@ -1,8 +1,8 @@
 """Runs submitted code under bubblewrap, with its own processes, network and files.
 
-docs/teach/reference/grading.md says what that protects, and what it does not. A caller limits the
-real time and what it reads from the pipes. It lets the command greet it before any submitted code
-runs: a command that does not is a failure of the grader.
+docs/teach/reference/grading.md says what that protects, and what it does not. The caller must limit
+the real time, and how much it reads from the pipes. The command should write a greeting before it
+runs submitted code, so that the caller can tell a broken sandbox from a broken submission.
 """
 
 import os
@@ -25,7 +25,10 @@ from raftcore.course.submissions.system_calls import filter_descriptor
 LAB = Path(__file__).resolve().parents[2]
 
 SYSTEM = ("/usr/bin", "/usr/lib", "/usr/lib64", "/bin", "/lib", "/lib64", "/etc/ld.so.cache")
-"""Not all of /usr: courses and submissions are often kept in /usr/local or /usr/src."""
+"""The system's paths that a sandbox can read.
+
+This is not all of /usr, since courses and submissions are often kept in /usr/local or /usr/src.
+"""
 
 ISOLATION = (
     *("--unshare-user", "--unshare-pid", "--unshare-net", "--unshare-ipc", "--unshare-uts"),
@@ -38,9 +41,11 @@ FIRST_PROCESS = (
     *("sh", "-c", '"$@"; exit', "sh"),
     *("setpriv", "--inh-caps=-all", "--ambient-caps=-all"),
 )
-"""The sandbox ends with its first process, so submitted code must not take that one over with
-ptrace, as it could with bubblewrap's own. Linux refuses that, since this shell alone keeps a
-capability, one that has no effect in a user namespace.
+"""The sandbox's first process: a shell that runs the command without any capabilities.
+
+The sandbox ends when this process does, so submitted code must not take it over with ptrace, as it
+could with bubblewrap's own first process. Linux refuses ptrace here because the shell keeps a
+capability that its children lack. That capability has no effect in a user namespace.
 """
 
 UNPROTECTED = (
@@ -66,9 +71,13 @@ ON_WINDOWS = (
 
 
 class Limits(Struct, frozen=True):
-    """Processor time and memory are for each process, processes and disk for the whole sandbox.
+    """The resources that submitted code may use.
 
-    memory_bytes: address space, of which Go reserves half. processes: threads count too.
+    Attributes:
+        processor_s: The processor time of each process.
+        memory_bytes: The address space of each process. Go reserves half of it.
+        processes: The number of processes and threads in the whole sandbox.
+        disk_bytes: The disk space of the whole sandbox.
     """
 
     processor_s: int = 120
@@ -78,7 +87,7 @@ class Limits(Struct, frozen=True):
 
 
 class Sandbox(Struct, frozen=True):
-    """How submitted code is started. bwrap: the path of bubblewrap; None for no isolation."""
+    """Builds commands that run submitted code. `bwrap` is bubblewrap's path, or None if unused."""
 
     bwrap: str | None
     limits: Limits = Limits()
@@ -109,14 +118,18 @@ class Sandbox(Struct, frozen=True):
     def _problem(self) -> str:
         """Why Python does not run in the sandbox, or "". Many containers forbid namespaces."""
         try:
-            trial = self.interpreter(["-c", "import os, msgspec; os.fork() and os.wait()"])
+            trial_command = self.interpreter(["-c", "import os, msgspec; os.fork() and os.wait()"])
         except OSError as error:
             return f"needs a filter from libseccomp ({error})"
-        done = subprocess.run(  # noqa: S603  our own code
-            trial, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", check=False
+        trial = subprocess.run(  # noqa: S603  our own code
+            trial_command,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            encoding="utf-8",
+            check=False,
         )
-        said = done.stderr.strip() or f"exit code {done.returncode}"
-        return f"does not work here ({said})" if done.returncode else ""
+        error_output = trial.stderr.strip() or f"exit code {trial.returncode}"
+        return f"does not work here ({error_output})" if trial.returncode else ""
 
     def command(
         self,
@@ -126,9 +139,13 @@ class Sandbox(Struct, frozen=True):
     ) -> list[str]:
         """A command that runs `words` with limits, an empty environment and an empty folder.
 
-        readable: files and folders that it may read under their own paths, beside the system's.
-        environment: the variables that it gets. Without isolation it has yours too, and only its
+        Without isolation, the command also inherits this process's environment, and only its
         processor time is limited.
+
+        Args:
+            words: The program and its arguments.
+            readable: The files and folders that it may read, besides those of the system.
+            environment: The variables that it gets.
         """
         variables = [f"{name}={value}" for name, value in (environment or {}).items()]
         warn_s = self.limits.processor_s  # with SIGXCPU, which tells why the process ended
@@ -137,15 +154,15 @@ class Sandbox(Struct, frozen=True):
             limit = f'ulimit -c 0; ulimit -S -t {warn_s}; ulimit -H -t {kill_s}; exec "$@"'
             return ["sh", "-c", limit, "sh", "env", *variables, *map(str, words)]
         limits = self.limits
-        hidden = _hidden_folders()
+        hidden_folders = _hidden_folders()
         return [
             *("sh", "-c", 'exec "$@" 3<"$0"', f"/proc/{os.getpid()}/fd/{filter_descriptor()}"),
             *("env", "-i", self.bwrap, *ISOLATION, "--seccomp", "3", "--dev", "/dev"),
             *("--size", str(limits.disk_bytes), "--tmpfs", "/tmp", "--chdir", "/tmp"),  # noqa: S108
-            *(word for path in _shown_paths() for word in _show(path)),
-            *(word for path in hidden for word in ("--tmpfs", path)),
-            *(word for place in readable for word in ("--ro-bind", *[str(place.absolute())] * 2)),
-            *(word for path in (*hidden, "/dev", "/") for word in ("--remount-ro", path)),
+            *(word for path in _shown_paths() for word in _mount_arguments(path)),
+            *(word for path in hidden_folders for word in ("--tmpfs", path)),
+            *(word for path in readable for word in ("--ro-bind", *[str(path.absolute())] * 2)),
+            *(word for path in (*hidden_folders, "/dev", "/") for word in ("--remount-ro", path)),
             *(*FIRST_PROCESS, "prlimit", "--core=0"),
             f"--cpu={warn_s}:{kill_s}",
             *(f"--as={limits.memory_bytes}", f"--nproc={limits.processes}", "--nofile=256"),
@@ -182,35 +199,45 @@ _PYTHON = Path(getattr(sys, "_base_executable", sys.executable)).resolve()
 
 
 def _package(name: str) -> Path:
-    found = find_spec(name)
-    if not found or not found.origin:
+    spec = find_spec(name)
+    if not spec or not spec.origin:
         raise GraderError(f"the package {name} is missing; install the lab again")
-    return Path(found.origin).resolve().parent
+    return Path(spec.origin).resolve().parent
 
 
 @cache
 def _shown_paths() -> list[Path]:
     """The system's programs and libraries, and those of Python."""
     libraries = Path(sysconfig.get_path("stdlib")).resolve().parent
-    system = [path for path in map(Path, SYSTEM) if path.exists()]
-    return system + [place for place in (libraries, _PYTHON) if not _is_within(place, system)]
+    system_paths = [path for path in map(Path, SYSTEM) if path.exists()]
+    python_paths = [path for path in (libraries, _PYTHON) if not _is_within(path, system_paths)]
+    return system_paths + python_paths
 
 
 def _hidden_folders() -> list[str]:
     """The subfolders to hide, since they may hold the lab's Raft or the teacher's files."""
-    shown = [path.resolve() for path in _shown_paths()]
-    installed = [place for path in shown for place in path.glob("python*/*-packages")]
-    private = {place.resolve() for place in (*installed, LAB.parent, Path.cwd(), Path.home())}
-    hidden = {place for place in private if _is_within(place, shown) and place.is_dir()}
-    return sorted(str(place) for place in hidden if not _is_within(place, hidden))
+    shown_paths = [path.resolve() for path in _shown_paths()]
+    package_folders = [folder for path in shown_paths for folder in path.glob("python*/*-packages")]
+    private_folders = {
+        folder.resolve() for folder in (*package_folders, LAB.parent, Path.cwd(), Path.home())
+    }
+    hidden_folders = {
+        folder for folder in private_folders if _is_within(folder, shown_paths) and folder.is_dir()
+    }
+    return sorted(
+        str(folder) for folder in hidden_folders if not _is_within(folder, hidden_folders)
+    )
 
 
 def _is_within(path: Path, folders: Iterable[Path]) -> bool:
     return any(folder in path.parents for folder in folders)
 
 
-def _show(path: Path) -> tuple[str, str, str]:
-    """Expose a path. Links stay links, or /lib would reveal what is hidden in /usr/lib."""
+def _mount_arguments(path: Path) -> tuple[str, str, str]:
+    """The arguments that make bubblewrap expose a path.
+
+    Links stay links, or /lib would reveal what is hidden in /usr/lib.
+    """
     if path.is_symlink():
         return "--symlink", str(path.resolve()), str(path)
     return "--ro-bind", str(path), str(path)

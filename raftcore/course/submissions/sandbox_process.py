@@ -13,17 +13,19 @@ from raftcore.nodes.program import ProgramProcess
 from raftcore.vocabulary.errors import RuleError
 
 WHOLE_S = 600.0
-"""Real time for one exercise or one part of the project, with its replay."""
+"""The limit on real time for one exercise or one part of the project, including its replay."""
 
 WAITING = 3.0
-"""An answer may take this many times the processor time of its sandbox, in real time."""
+"""The real time that one answer may take, as a multiple of the sandbox's processor time limit."""
 
 KILLED = (-9, 128 + 9)
 """The exit codes after SIGKILL: of a process itself, and of a shell that has waited for it."""
 
 OVER_LIMIT = (-24, 128 + 24)
-"""Likewise after SIGXCPU. Linux samples the time for that limit at clock ticks, so on a busy
-machine the measured time can be well below it. Go ignores the signal, and is killed later.
+"""The exit codes after SIGXCPU, which Linux sends when the processor time is used up.
+
+Linux samples that time at clock ticks, so on a busy machine the measured time can be well below the
+limit. Go ignores the signal, and is killed later.
 """
 
 OUT_OF_TIME = (
@@ -49,7 +51,7 @@ class SandboxGroup:
         self._watch = Stopwatch()
 
     def check(self) -> None:
-        """Raise RuleError if the attempt has failed or is out of time."""
+        """Raise RuleError if the grader has failed or is out of time."""
         if not self.failure and self._watch.seconds > WHOLE_S:
             self.failure = OUT_OF_TIME
         if self.failure:
@@ -57,26 +59,27 @@ class SandboxGroup:
 
 
 class SandboxProcess(ProgramProcess):
-    """A sandboxed process that has confirmed its start. Otherwise it raises RuleError."""
+    """A process in a sandbox. Creating one raises RuleError unless it greets with an empty line."""
 
-    def __init__(self, command: list[str], title: str, attempt: SandboxGroup) -> None:
-        attempt.check()
-        self._attempt = attempt
+    def __init__(self, command: list[str], title: str, sandboxes: SandboxGroup) -> None:
+        sandboxes.check()
+        self._sandboxes = sandboxes
         try:
-            super().__init__(command, Path.cwd(), title, WAITING * attempt.processor_s)
-            if (first := super().exchange(b"")) != b"\n":
-                attempt.failure = f"the sandbox began with {first[:100]!r}"
+            super().__init__(command, Path.cwd(), title, WAITING * sandboxes.processor_s)
+            greeting = super().exchange(b"")
+            if greeting != b"\n":
+                sandboxes.failure = f"the sandbox began with {greeting[:100]!r}"
         except RuleError as error:
-            attempt.failure = f"the sandbox did not start: {error}"
-        attempt.check()
+            sandboxes.failure = f"the sandbox did not start: {error}"
+        sandboxes.check()
 
     def exchange(self, line: bytes) -> bytes:
-        self._attempt.check()
+        self._sandboxes.check()
         before_s = _ended_children_s()
         try:
             return super().exchange(line)
         except RuleError as error:
-            limit_s = self._attempt.processor_s
+            limit_s = self._sandboxes.processor_s
             used_s = _ended_children_s() - before_s
             if self._process.returncode in OVER_LIMIT or used_s > 0.9 * limit_s:
                 raise timeout_error(
@@ -89,9 +92,9 @@ class SandboxProcess(ProgramProcess):
                     self.title,
                 ) from None
             if error.timed_out:
-                self._attempt.failure = OUT_OF_TIME
+                self._sandboxes.failure = OUT_OF_TIME
             elif self._process.returncode in KILLED:
-                self._attempt.failure = WAS_KILLED
+                self._sandboxes.failure = WAS_KILLED
             raise
 
 

@@ -1,6 +1,6 @@
 """Reads the source text of a submission, cell by cell.
 
-It does not matter whether a cell was split, or became Markdown by a wrong key.
+It also finds code in cells that a student has split, or turned into Markdown, by accident.
 """
 
 import ast
@@ -21,8 +21,9 @@ MAGIC = re.compile(r"^[ \t]*([%!].*|\w+ *= *[%!].*|[\w.]*\?\??[\w.]*[ \t]*)$", r
 """A line for IPython, such as `%time`, `!ls`, `files = !ls` or `grade?`."""
 
 MAX_PARTS = 20
-"""How many earlier cells a split cell is joined with. Without a limit, a long text that is not
-Python would take hours.
+"""The maximum number of earlier cells that the rest of a split cell is joined with.
+
+Without a limit, a long text that is not Python would take hours.
 """
 
 MAX_CODE_LENGTH = 200_000
@@ -48,8 +49,9 @@ class Priority(IntEnum):
 class SourceCell(Struct, frozen=True):
     """A cell of a notebook, or a whole Python file.
 
-    place: its name in messages, such as "cell 3 of old/01.ipynb". tree: its parsed text; None for
-    a syntax error, which `error` describes.
+    Attributes:
+        place: The cell's name in messages, such as "cell 3 of old/01.ipynb".
+        tree: The parsed text. It is None if there is a syntax error, which `error` describes.
     """
 
     file: Path
@@ -74,10 +76,10 @@ class SourceCell(Struct, frozen=True):
 def read_submission(files: Iterable[Path]) -> list[SourceCell]:
     """The parsed cells of all files. A file that can't be read is one cell with an error."""
     files = list(files)
-    top = commonpath([file.parent for file in files]) if files else ""
+    root = commonpath([file.parent for file in files]) if files else ""
     cells: list[SourceCell] = []
     for file in files:
-        name = file.relative_to(top).as_posix()
+        name = file.relative_to(root).as_posix()
         try:
             for cell in _cells_of(file, name):
                 _add(cells, cell)
@@ -90,30 +92,30 @@ def read_submission(files: Iterable[Path]) -> list[SourceCell]:
 
 
 def _cells_of(file: Path, name: str) -> Iterator[SourceCell]:
-    with file.open("rb") as begin:
-        is_wide = begin.read(2) in (BOM_UTF16_LE, BOM_UTF16_BE)  # as PowerShell writes files
-    # an é in a comment may have another encoding
-    text = file.read_text(encoding="utf-16" if is_wide else "utf-8-sig", errors="replace")
+    with file.open("rb") as binary_file:
+        is_utf16 = binary_file.read(2) in (BOM_UTF16_LE, BOM_UTF16_BE)  # as PowerShell writes files
+    # Replace invalid bytes, since an é in a comment may have another encoding.
+    text = file.read_text(encoding="utf-16" if is_utf16 else "utf-8-sig", errors="replace")
     if file.suffix == ".py":
         yield SourceCell(file, name, text)
         return
     notebook: dict[str, Any] = json.loads(text)
-    section = Priority.ORDINARY
+    section_priority = Priority.ORDINARY
     for number, cell in enumerate(notebook["cells"], start=1):
         source = re.sub(r"\r\n?", "\n", "".join(cell["source"]))
         is_code = cell["cell_type"] == "code"
         if not is_code and BEFORE_EXPERIMENTS.search(source):
-            section = Priority.EXPERIMENT
-        priority = Priority.ANSWER if cell.get("id") == ANSWER_CELL_ID else section
+            section_priority = Priority.EXPERIMENT
+        priority = Priority.ANSWER if cell.get("id") == ANSWER_CELL_ID else section_priority
         yield SourceCell(file, f"cell {number} of {name}", source, is_code, priority=priority)
 
 
-def _add(cells: list[SourceCell], new: SourceCell) -> None:
+def _add(cells: list[SourceCell], new_cell: SourceCell) -> None:
     """Add a cell, or join it with the parts before it if it is the rest of a split cell.
 
     Non-code cells may come between them.
     """
-    cell = parsed(new)
+    cell = parsed(new_cell)
     if not _is_code(cell):
         return
     follows_unfinished_cell = bool(cells) and not cells[-1].tree
@@ -148,8 +150,8 @@ def _is_code(cell: SourceCell) -> bool:
     """Whether a cell has real code, and not just comments or a word such as "Answer"."""
     if not cell.tree:
         return cell.is_code
-    prose = () if cell.is_code else (ast.Expr, ast.AnnAssign)
-    return not all(isinstance(node, prose) for node in cell.tree.body)
+    prose_nodes = () if cell.is_code else (ast.Expr, ast.AnnAssign)
+    return not all(isinstance(node, prose_nodes) for node in cell.tree.body)
 
 
 def parsed(cell: SourceCell) -> SourceCell:
@@ -175,18 +177,18 @@ def describe_error(problem: Exception, place: str, first_line: int = 1) -> str:
 
 
 def _parse_indented(text: str) -> ast.Module | None:
-    """Functions that were pasted with their whole text indented.
+    """Parse functions that were pasted with all their lines indented.
 
-    None for other text, such as the rest of a split function.
+    Returns None for any other text, such as the rest of a split function.
     """
     try:
         block = parse_quietly(f"if True:\n{text}").body
     except PARSE_ERRORS:
         return None
     body = block[0].body if len(block) == 1 and isinstance(block[0], ast.If) else []
-    if not any(isinstance(node, ast.FunctionDef) for node in body) or any(
-        isinstance(node, ast.Return) for node in body
-    ):
+    has_function = any(isinstance(node, ast.FunctionDef) for node in body)
+    has_return = any(isinstance(node, ast.Return) for node in body)
+    if not has_function or has_return:
         return None
     return ast.increment_lineno(ast.Module(body, []), -1)
 

@@ -17,11 +17,11 @@ from raftcore.course.submissions.source_text import SourceCell
 
 
 class SubmittedModules(MetaPathFinder, Loader):
-    """Finds a file in any folder of the submission, since the student may have changed `sys.path`,
-    and first beside `importer`.
+    """An import hook for the Python files of a submission.
 
-    execute: runs the text of a file in its new module.
-    package: where the relative imports of `importer` begin.
+    It looks beside `importer` first, and then in every other folder, since the student may have
+    changed `sys.path`. `execute` runs a file's text in its new module. The attribute `package` is
+    the package against which the relative imports of `importer` are resolved.
     """
 
     def __init__(
@@ -34,10 +34,10 @@ class SubmittedModules(MetaPathFinder, Loader):
         self._files: dict[str, SourceCell] = {}
         self._packages: set[str] = set()
         files = [cell for cell in cells if cell.file.suffix == ".py"]
-        for top in _import_roots((cell.file for cell in cells), importer):
+        for root in _import_roots((cell.file for cell in cells), importer):
             for cell in files:
-                if cell.file.is_relative_to(top):
-                    self._add(cell, cell.file.relative_to(top).with_suffix("").parts)
+                if cell.file.is_relative_to(root):
+                    self._add(cell, cell.file.relative_to(root).with_suffix("").parts)
         self.package = self._package_of(importer)
 
     def _add(self, cell: SourceCell, parts: tuple[str, ...]) -> None:
@@ -56,15 +56,15 @@ class SubmittedModules(MetaPathFinder, Loader):
         words = {
             word for statement in statements for word in _module_words(statement, self.package)
         }
-        reachable: dict[str, SourceCell] = {}
+        reachable_files: dict[str, SourceCell] = {}
         while names := [name for name in self._files if words.issuperset(name.split("."))]:
             for name in names:
                 cell = self._files.pop(name)
-                reachable[name] = cell
+                reachable_files[name] = cell
                 if cell.tree:
                     words.update(_module_words(cell.tree, name))
-        self._files = reachable
-        return list({cell.file: cell for cell in reachable.values()}.values())
+        self._files = reachable_files
+        return list({cell.file: cell for cell in reachable_files.values()}.values())
 
     def _package_of(self, file: Path) -> str:
         """The package at which the relative imports of a file begin; "" if there is none."""
@@ -98,13 +98,7 @@ def _module_words(tree: ast.AST, package: str) -> Iterator[str]:
 def _import_roots(files: Iterable[Path], importer: Path) -> Iterator[Path]:
     """The importer's folder, and then all folders of the submission."""
     folders = {file.parent for file in files}
-    top = Path(os.path.commonpath(folders))
+    root = Path(os.path.commonpath(folders))
     yield importer.parent
-    yield from sorted(
-        {
-            above
-            for folder in folders
-            for above in (folder, *folder.parents)
-            if above.is_relative_to(top)
-        }
-    )
+    all_folders = folders.union(*(folder.parents for folder in folders))
+    yield from sorted(folder for folder in all_folders if folder.is_relative_to(root))

@@ -22,14 +22,16 @@ from raftcore.course.submissions.source_text import (
 BLOCK_START = re.compile(r"""^(?!(?:else|elif|except|finally)\b)(?=[\w@"'])""", re.MULTILINE)
 """The start of a line that may begin a statement outside of functions."""
 
-DEFINED = re.compile(r"\s*(?:(?:async\s+)?def|class)\s+(\w+)|(\w+)\s*(?::.*)?=")
-IMPORTED = re.compile(r"(?:from\s+\S+\s+)?import\b(.*)", re.DOTALL)
+DEFINITION = re.compile(r"\s*(?:(?:async\s+)?def|class)\s+(\w+)|(\w+)\s*(?::.*)?=")
+IMPORT = re.compile(r"(?:from\s+\S+\s+)?import\b(.*)", re.DOTALL)
 
 
 class BrokenBlock(Struct, frozen=True):
     """Lines with a syntax error.
 
-    line: the number of the first one. names: what they were meant to define.
+    Attributes:
+        line: The number of the first of these lines.
+        names: The names that the lines were meant to define.
     """
 
     line: int
@@ -75,12 +77,12 @@ def _add_block(parts: list[ast.stmt | BrokenBlock], text: str, line: int, place:
         parts += tree.body
         return
     try:
-        _compile("\n" * (line - 1) + text.rstrip())  # Python's messages may name other lines
+        _compile("\n" * (line - 1) + text.rstrip())  # padded so that line numbers are right
     except PARSE_ERRORS as problem:
-        broken = BrokenBlock(line, _names_in(text), describe_error(problem, place, line))
+        broken_block = BrokenBlock(line, _names_in(text), describe_error(problem, place, line))
         if _has_lost_indentation(text, problem):
-            _break_last_function(parts, broken.error)
-        parts.append(broken)
+            _break_last_function(parts, broken_block.error)
+        parts.append(broken_block)
 
 
 def _has_lost_indentation(text: str, problem: Exception) -> bool:
@@ -101,14 +103,14 @@ def _break_last_function(parts: list[ast.stmt | BrokenBlock], error: str) -> Non
 
 
 def _names_in(text: str) -> frozenset[str]:
-    if defined := DEFINED.match(text):
-        return frozenset({defined[1] or defined[2]})
-    imported = IMPORTED.match(text)
-    return frozenset(re.findall(r"\w+", imported[1]) if imported else ())
+    if definition_match := DEFINITION.match(text):
+        return frozenset({definition_match[1] or definition_match[2]})
+    import_match = IMPORT.match(text)
+    return frozenset(re.findall(r"\w+", import_match[1]) if import_match else ())
 
 
 def _compiles(tree: ast.Module) -> bool:
-    """Only the compiler finds some syntax errors, such as `break` outside of a loop."""
+    """Whether the tree compiles. The parser misses some errors, such as `break` outside a loop."""
     try:
         _compile(tree)
     except PARSE_ERRORS:

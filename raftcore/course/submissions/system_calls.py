@@ -1,7 +1,7 @@
-"""A seccomp filter for bubblewrap, against the state of Linux that no namespace separates.
+"""A seccomp filter for bubblewrap, which blocks access to state that namespaces don't isolate.
 
-libseccomp knows each processor's numbers for the calls. Its filter also ends a program that uses
-another set of them, such as the 32-bit calls of x86_64.
+libseccomp knows the numbers of the system calls on each architecture. Its filter also kills a
+program that uses another architecture's calls, such as the 32-bit calls of x86_64.
 """
 
 import ctypes
@@ -11,16 +11,17 @@ from functools import cache
 from tempfile import TemporaryFile
 
 REFUSED_CALLS = (
-    *("add_key", "keyctl", "request_key"),  # the teacher's keyrings
-    *("inotify_init", "inotify_init1", "fanotify_init"),  # who else reads a shared file
-    *("utime", "utimes", "futimesat", "utimensat"),  # anybody may touch /dev/null
+    *("add_key", "keyctl", "request_key"),  # these reach the teacher's keyrings
+    *("inotify_init", "inotify_init1", "fanotify_init"),  # these reveal who reads a shared file
+    *("utime", "utimes", "futimesat", "utimensat"),  # these could change /dev/null's times
     *("socket", "io_uring_setup"),  # some kinds of sockets ignore network namespaces
-    *("syslog", "bpf", "perf_event_open"),  # the whole machine
+    *("syslog", "bpf", "perf_event_open"),  # these observe the whole machine
 )
 
 REFUSED_FCNTL = (5, 6, 7, 36, 37, 38, 1024, 1026)
 """F_GETLK, F_SETLK and F_SETLKW, the same with F_OFD_, F_SETLEASE and F_NOTIFY."""
 
+# The values of SCMP_ACT_ALLOW, SCMP_ACT_ERRNO and SCMP_CMP_MASKED_EQ in seccomp.h.
 ALLOW = 0x7FFF0000
 RETURN_ERRNO = 0x50000
 MASKED_EQUAL = 7
@@ -42,17 +43,18 @@ def filter_descriptor() -> int:
     library.seccomp_init.restype = ctypes.c_void_p
     rules = ctypes.c_void_p(library.seccomp_init(ALLOW))
 
-    def answer(call: str, error: int, *conditions: _Comparison) -> None:
+    def intercept(call: str, error: int, *conditions: _Comparison) -> None:
         number = library.seccomp_syscall_resolve_name(call.encode())
         array = (_Comparison * len(conditions))(*conditions)
         if library.seccomp_rule_add_array(rules, RETURN_ERRNO | error, number, len(array), array):
             raise OSError(f"libseccomp can't filter {call}")
 
     for call in REFUSED_CALLS:
-        answer(call, errno.EPERM)
+        intercept(call, errno.EPERM)
     for command in REFUSED_FCNTL:  # Linux ignores the upper half of this argument
-        answer("fcntl", errno.EPERM, _Comparison(1, MASKED_EQUAL, 0xFFFFFFFF, command))
-    answer("flock", 0)  # it succeeds and locks nothing, since Go's compiler stops at an error
+        intercept("fcntl", errno.EPERM, _Comparison(1, MASKED_EQUAL, 0xFFFFFFFF, command))
+    # flock reports success but locks nothing, since Go's compiler would stop at an error.
+    intercept("flock", 0)
     with TemporaryFile() as file:
         if library.seccomp_export_bpf(rules, file.fileno()):
             raise OSError("libseccomp can't write its filter")

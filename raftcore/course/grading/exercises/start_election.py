@@ -24,7 +24,7 @@ def has_only_voters(call: RecordedCall) -> bool:
 def requests(_call: RecordedCall, effects: Effects) -> list[tuple[ServerId, object]]:
     """The sent messages. Terms are relative to the sender's, which another criterion judges."""
     own_term = effects["left me.current_term ="]
-    messages = []
+    messages: list[tuple[ServerId, object]] = []
     for target, message in effects["sent"]:
         if isinstance(message, RequestVote):
             messages.append((target, replace(message, term=message.term - own_term)))

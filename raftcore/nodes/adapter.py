@@ -83,11 +83,11 @@ class Attachment(NamedTuple):
 class NodeAdapter:
     """Lets a server run another Raft (see `Raft` in server.py). Its steps raise RuleError.
 
-    emit: receives the node's printed output immediately, so that a step that fails does not lose
-    it.
+    The constructor's `emit` receives what the node prints at once, rather than through the `Ready`,
+    so that the output is not lost if the step fails.
     """
 
-    emits_timers = True  # a node may have several, so the mirror emits the one that counts
+    emits_timers = True  # a node may have several timers, so the mirror picks the one to emit
     is_opaque = False
 
     def __init__(
@@ -116,7 +116,7 @@ class NodeAdapter:
         """The store's snapshots that were offered to the node, oldest first."""
         self._reported_commit = self.state.commit_index
         """The node's own commit index. The mirror's lags behind it during `_waits_for_own_disk`."""
-        self._given_to_store = self.state.commit_index
+        self._store_index = self.state.commit_index
         """The last index that a `Ready` has passed to the store, as an entry or in a snapshot."""
         self._names_leader = False
         """Whether the node's latest report had a leader_id, which the protocol leaves optional."""
@@ -161,7 +161,7 @@ class NodeAdapter:
 
     @property
     def hard_state(self) -> HardState:
-        """The term and the vote that the node has saved. It may report others."""
+        """The term and the vote that the node has saved, which may differ from those it reports."""
         return self.state.hard_state
 
     def _dispatch(self, stimulus: Stimulus) -> None:
@@ -190,26 +190,29 @@ class NodeAdapter:
     # ---- inputs
 
     def _saved(self) -> protocol.Saved:
+        """Describe the contents of the disk in the protocol's form."""
         me = self.state
         log = self.state.log
-        on_disk = (
-            Snapshot(log.base_index, log.base_term, data=me.snapshot.data) if me.snapshot else None
+        snapshot = None
+        if me.snapshot:
+            snapshot = Snapshot(log.base_index, log.base_term, data=me.snapshot.data)
+        return protocol.Saved(
+            me.current_term, me.voted_for, snapshot, entries_for_node(log.entries)
         )
-        return protocol.Saved(me.current_term, me.voted_for, on_disk, entries_for_node(log.entries))
 
     def _command(self, request: lab.ClientRequest) -> ClientCommand:
         sender = request.client_id, request.sequence_num, request.session_id
         return ClientCommand(*sender, self.state.now_ms, request.command)
 
     def _receive(self, message: lab.Rpc) -> None:
-        if received := message_for_node(message):
+        if node_message := message_for_node(message):
             now_ms = self.state.own_ms(self.state.now_ms)
-            self._call(protocol.OnMessage(now_ms, sender_of(received), received), message)
+            self._call(protocol.OnMessage(now_ms, sender_of(node_message), node_message), message)
 
     def _fire_timer(self, forced: bool) -> None:
         """Fire the earliest timer, or the election timer if a TimeOut action has `forced` it."""
         me = self.state
-        if forced and me.role is LEADER:  # it has won while the action waited for the disk
+        if forced and me.role is LEADER:  # the node was elected while the action waited for a sync
             return
         name = ELECTION if forced else min(me.timers, key=me.timers.__getitem__)
         me.timers.pop(name, None)
@@ -223,7 +226,7 @@ class NodeAdapter:
             elif me.role is LEADER:
                 self._call(protocol.OnCommand(me.own_ms(me.now_ms), self._command(request)))
             else:
-                # without a name, the client tries the next server
+                # If the refusal names no leader, the client tries the next server.
                 names_leader = self._names_leader and me.leader_id != me.id
                 leader = me.leader_id if names_leader else None
                 me.send(request.client_id, refuse(me, request, Reason.NOT_LEADER, leader))
@@ -252,40 +255,44 @@ class NodeAdapter:
             me.pre_votes.add(voter)
             me.emit(ev.VoteCounted(me.now_ms, me.id, voter, term, pre_vote=True))
 
-    def _call(self, given: Input, request: lab.Rpc | None = None) -> None:
-        """Step the node, and process its output. request: the message in the input."""
+    def _call(self, node_input: Input, request: lab.Rpc | None = None) -> None:
+        """Step the node, and process its output. `request` is the input's message, if any."""
         me = self.state
         node = self._node
         steps = self._attachment.steps
         assert node
         try:
             if self._attachment.max_steps:
-                self._budget.spend(given, me.now_ms)
+                self._budget.spend(node_input, me.now_ms)
             try:
-                output = node.step(given)
+                output = node.step(node_input)
             finally:
                 if printed := node.take_printed():
                     self._emit_printed(printed)
             if self._attachment.filter and type(output) is Output:
-                output = self._attachment.filter(me, given, output)
+                output = self._attachment.filter(me, node_input, output)
             if steps is not None:
-                steps.append(NodeStep(me.id, me.title, node.describe(given), node.describe(output)))
-            self._process(given, output, request)
+                steps.append(
+                    NodeStep(me.id, me.title, node.describe(node_input), node.describe(output))
+                )
+            self._process(node_input, output, request)
         except RuleError as error:
             node.close()
             error.problem = str(error)
             sentence = f"{me.id}: {error}"
-            if self._may_explain(given, error):
-                sentence += f". Its input was {short_repr(node.describe(given), MAX_QUOTED, str)}"
+            if self._may_explain(node_input, error):
+                sentence += (
+                    f". Its input was {short_repr(node.describe(node_input), MAX_QUOTED, str)}"
+                )
             error.args = (sentence,)
             error.servers = (me.id,)
             self._error = error
             raise
 
-    def _may_explain(self, given: Input, error: RuleError) -> bool:
+    def _may_explain(self, node_input: Input, error: RuleError) -> bool:
         """Whether the step's input may explain the error, so that the message should quote it."""
-        # the clock timer belongs to go/lockstep, and would mean nothing to the student
-        is_clock = type(given) is protocol.OnTimer and given.name == CLOCK
+        # The clock timer belongs to go/lockstep, and would mean nothing to the student.
+        is_clock = type(node_input) is protocol.OnTimer and node_input.name == CLOCK
         return not is_clock and error.finding not in (RUNAWAY, EMPTY_SNAPSHOT)
 
     def _emit_printed(self, printed: str) -> None:
@@ -295,19 +302,21 @@ class NodeAdapter:
 
     # ---- outputs
 
-    def _process(self, given: Input, output: protocol.AnyOutput, request: lab.Rpc | None) -> None:
+    def _process(
+        self, node_input: Input, output: protocol.AnyOutput, request: lab.Rpc | None
+    ) -> None:
         assert isinstance(output, Output)
-        self._check.begin(given, request)
-        self._mirror_output(given, output, request)
+        self._check.begin(node_input, request)
+        self._mirror_output(node_input, output, request)
         self._check.finish(output)
 
-    def _mirror_output(self, given: Input, output: Output, request: lab.Rpc | None) -> None:
+    def _mirror_output(self, node_input: Input, output: Output, request: lab.Rpc | None) -> None:
         """Copy one step's output into the mirror, in the order in which Raft makes the changes."""
         me = self.state
         state = output.state
         steps_down = me.role is LEADER and state.role is not LEADER
         if steps_down and me.current_term == state.current_term:
-            me.note_commit(state.commit_index)  # it has committed before it stepped down
+            me.note_commit(state.commit_index)  # the node committed this while it was still leader
         leader = state.leader_id or self._unnamed_leader(output, request)
         self._names_leader = bool(state.leader_id)
         me.note_role(state if leader == state.leader_id else replace(state, leader_id=leader))
@@ -321,16 +330,16 @@ class NodeAdapter:
                 is_offered = self._is_offered(record.snapshot, request)
                 applies = me.note_applied_before(record.snapshot, applies)
                 me.save_snapshot(record, is_offered)
-        me.check_log_end(state, is_start=type(given) is protocol.OnStart)
+        me.check_log_end(state, is_start=type(node_input) is protocol.OnStart)
         if me.role is LEADER:
             me.note_progress(state)
         self._reported_commit = state.commit_index
         if not self._waits_for_own_disk():
             me.note_commit(state.commit_index)
-        for applied in applies:
-            me.note_applied(applied.index, entry_of_node(applied.entry))
+        for apply in applies:
+            me.note_applied(apply.index, entry_of_node(apply.entry))
         me.note_timers(output.timers)
-        source = given.source if type(given) is protocol.OnMessage else None
+        source = node_input.source if type(node_input) is protocol.OnMessage else None
         for send in output.send:
             self._send(send.target, send.message, request if send.target == source else None)
 
@@ -353,33 +362,35 @@ class NodeAdapter:
         has_withdrawn_name = self._names_leader
         return me.leader_id if is_unchanged and not has_withdrawn_name else None
 
-    def _is_offered(self, saved: Snapshot, request: lab.Rpc | None) -> bool:
+    def _is_offered(self, snapshot: Snapshot, request: lab.Rpc | None) -> bool:
         """Whether the node saves a snapshot of its own store, and not one from the leader.
 
         The two may be equal, so this also looks at the message that the node has just received.
         """
-        index = saved.last_included_index
+        index = snapshot.last_included_index
         is_received = type(request) is ext.InstallSnapshot and request.last_included_index == index
-        return saved in self._offers and not is_received
+        return snapshot in self._offers and not is_received
 
-    def _send(self, target: ServerId, given: protocol.Message, request: lab.Rpc | None) -> None:
+    def _send(
+        self, target: ServerId, node_message: protocol.Message, request: lab.Rpc | None
+    ) -> None:
         me = self.state
-        if not isinstance(given, ext.PreVote) and given.term < me.current_term:
+        if not isinstance(node_message, ext.PreVote) and node_message.term < me.current_term:
             request = None  # a late reply must not tell a deposed leader that it still leads
-        sender = sender_of(given)
-        message = message_of_node(given, request, me.configuration)
+        sender = sender_of(node_message)
+        message = message_of_node(node_message, request, me.configuration)
         if sender != me.id or target == me.id or target not in me.configuration.voters:
             raise node_error(
-                f"{me.title} sent {type(given).__name__} to {target!r} on behalf of {sender!r}; "
-                "expected its own name as the sender, and one of its peers as the target: "
-                f"{', '.join(me.peers)}"
+                f"{me.title} sent {type(node_message).__name__} to {target!r} on behalf of "
+                f"{sender!r}; expected its own name as the sender, and one of its peers as the "
+                f"target: {', '.join(me.peers)}"
             )
         me.send(target, message)
         if type(message) is not lab.AppendEntries and not getattr(message, "success", False):
             self._note_sent(target, message, request)
 
     def _note_sent(self, target: ServerId, message: lab.Rpc, request: lab.Rpc | None) -> None:
-        """Emit what only a message shows: a refusal, or the start of a pre-vote."""
+        """Emit the events that only a sent message reveals: a refusal, or a new pre-vote."""
         me = self.state
         now_ms = self.state.now_ms
         unknown = Reason.UNKNOWN
@@ -410,16 +421,16 @@ class NodeAdapter:
         )
 
     def _ready(self) -> Ready:
-        """Take what the mirror has collected, and the applied entries that the store lacks."""
+        """Build the step's Ready from the mirror's output and the newly applied entries."""
         me = self.state
         if me.installed_snapshot:
-            self._given_to_store = me.snapshot_index
-        first_index = self._given_to_store + 1
+            self._store_index = me.snapshot_index
+        first_index = self._store_index + 1
         entries: tuple[lab.Entry, ...] = ()
         if first_index <= me.last_applied and not self._waits_for_own_disk():
             me.note_commit(self._reported_commit)
-            entries = me.log.after(first_index - 1, me.last_applied - self._given_to_store)
-            self._given_to_store += len(entries)
+            entries = me.log.after(first_index - 1, me.last_applied - self._store_index)
+            self._store_index += len(entries)
         ready = Ready(
             me.records,
             me.outbox,

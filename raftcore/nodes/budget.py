@@ -12,52 +12,52 @@ from raftcore.nodes.protocol import Input, OnMessage, OnTimer
 from raftcore.vocabulary.errors import RUNAWAY
 
 CLOCK = "clock"
-"""The timer of go/lockstep. It stands for all sleeps of a Raft, so it often runs out in any run."""
+"""The timer of go/lockstep. It stands for every sleep of a Raft, so it always expires often."""
 
 
 class StepBudget:
-    """Counts the steps of one server in each simulated second, and allows `most` of them."""
+    """Counts the steps of one server in each simulated second, and allows `max_steps` of them."""
 
-    def __init__(self, title: str, most: int) -> None:
+    def __init__(self, title: str, max_steps: int) -> None:
         self._title = title
-        self._most = most
+        self._max_steps = max_steps
         self._second = 0.0
         self._inputs: list[Input] = []
 
-    def spend(self, given: Input, now_ms: float) -> None:
+    def spend(self, node_input: Input, now_ms: float) -> None:
         """Count one step. Raises RuleError if it is one too many."""
         if now_ms // 1_000 != self._second:
             self._second = now_ms // 1_000
             self._inputs = []
-        self._inputs.append(given)
-        if len(self._inputs) > self._most:
+        self._inputs.append(node_input)
+        if len(self._inputs) > self._max_steps:
             raise node_error(
-                f"{self._title} took more than {self._most:,} steps in one simulated second: "
+                f"{self._title} took more than {self._max_steps:,} steps in one simulated second: "
                 f"{self._reason()}",
                 RUNAWAY,
             )
 
     def _reason(self) -> str:
-        """The timers that ran out very often, and the most frequent message."""
+        """Describe the likely cause: timers that expired too often, and the commonest message."""
         expiries: defaultdict[str, list[float]] = defaultdict(list)
-        for given in self._inputs:
-            if type(given) is OnTimer and given.name != CLOCK:
-                expiries[given.name].append(given.now_ms)
+        for node_input in self._inputs:
+            if type(node_input) is OnTimer and node_input.name != CLOCK:
+                expiries[node_input.name].append(node_input.now_ms)
         clauses = []
         for name, times_ms in expiries.items():
             # each timeout leads to many messages, so even a small share of the steps matters
-            if len(times_ms) <= max(self._most / 20, 1):
+            if len(times_ms) <= max(self._max_steps / 20, 1):
                 continue
             gap_ms = median(later - earlier for earlier, later in pairwise(times_ms))
             clause = f"its timer {name!r} ran out {len(times_ms):,} times, every {gap_ms:.2g} ms"
             if gap_ms <= 1:
                 return f"{clause}; the lengths of timers are in milliseconds"
             clauses.append(clause)
-        messages = Counter(
-            f"{getattr(given.message, 'label', type(given.message).__name__)} from {given.source}"
-            for given in self._inputs
-            if type(given) is OnMessage
-        )
+        messages: Counter[str] = Counter()
+        for node_input in self._inputs:
+            if type(node_input) is OnMessage:
+                label = getattr(node_input.message, "label", type(node_input.message).__name__)
+                messages[f"{label} from {node_input.source}"] += 1
         for message, count in messages.most_common(1):
             clauses.append(f"it got {message} {count:,} times")
         return ", and ".join(clauses) or "none of them was for a message"

@@ -8,10 +8,10 @@ from raftcore.nodes.wire import validated_copy
 from raftcore.vocabulary.errors import NEVER_RETURNS, RuleError
 
 INVALID_OUTPUT = "Invalid output"
-"""The name of this problem in hunts."""
+"""The name under which a hunt reports output that breaks the protocol."""
 
 EMPTY_SNAPSHOT = "Empty snapshot"
-"""The name of the problem that an MIT Raft applies a snapshot without data."""
+"""The name under which a hunt reports that an MIT Raft applied a snapshot without data."""
 
 
 def node_error(sentence: str, finding: str = INVALID_OUTPUT) -> RuleError:
@@ -29,10 +29,11 @@ def timeout_error(sentence: str, title: str) -> RuleError:
 
 
 def checked_output(kind: type, output: AnyOutput) -> AnyOutput:
-    """A validated copy of the output of a Python node of this class. Raises RuleError."""
+    """Return a validated copy of the output of a Python node of class `kind`. Raises RuleError."""
     try:
         return validated_copy(output)
     except (msgspec.MsgspecError, TypeError, ValueError, OverflowError, RecursionError) as error:
+        # nextIndex and matchIndex are optional, so if they are the problem, drop them and retry.
         if type(output) is Output and type(output.state) is State:
             state = output.state
             if state.next_index is not None or state.match_index is not None:

@@ -1,7 +1,7 @@
 """Nodes in Go: builds them into the user's cache, with a runtime that can run in lock step.
 
-A program's file is named after its source, so one that was built from another source is never
-started. docs/decisions/other_rafts.md explains the changes to the runtime.
+An executable is named after a hash of its source, so a stale one is never started.
+docs/decisions/other_rafts.md explains the changes to the runtime.
 """
 
 import hashlib
@@ -47,7 +47,7 @@ RUNTIME_CHANGES = (
         waitReasonSyncRWMutexRLock: true, waitReasonSyncWaitGroupWait: true,
         waitReasonChanReceive: true, waitReasonChanSend: true, waitReasonSelect: true,""",
     ),
-    # Mutexes record where they were taken. An RWMutex goes by the address of its inner mutex.
+    # Mutexes record where they were taken. An RWMutex is identified by its inner mutex's address.
     ("../sync/mutex.go", "import (", 'import ("runtime"'),
     ("../sync/mutex.go", "m.mu.Lock()", _RECORD_LOCK.format("m") + "m.mu.Lock()"),
     ("../sync/mutex.go", "m.mu.Unlock()", "runtime.LabUnlocking(m); m.mu.Unlock()"),
@@ -56,7 +56,7 @@ RUNTIME_CHANGES = (
     ("../sync/rwmutex.go", ") RLock() {", ") RLock() {" + _RECORD_LOCK.format("&rw.w")),
     ("../sync/rwmutex.go", ") RUnlock() {", ") RUnlock() { runtime.LabUnlocking(&rw.w)"),
 )
-"""A path from Go's package runtime, a text that occurs exactly once there, and its replacement."""
+"""Patches to Go: a path relative to its package runtime, a unique text there, and the new text."""
 
 # All nodes have the same flags, so that Go compiles its standard library only once.
 _BUILD = (
@@ -79,14 +79,14 @@ _INSTALL_GO = (
 
 
 class GoProgram(Program):
-    """A node that the lab builds. main: the folder of package main among its sources."""
+    """A node that the lab compiles. `main` is the folder of package main among its sources."""
 
     __all__: tuple[str, ...] = (*Program.__all__, "build", "why_missing")
 
     main: str
 
     def __init__(self, title: str, main: str) -> None:
-        # Program's constructor needs the command, and an import must not read files to find it
+        # Program's constructor is skipped: it needs `command`, which would read files on import.
         self.title = title
         self.main = main
         self.has_pre_vote = False
@@ -138,10 +138,10 @@ class GoProgram(Program):
             return
         if problem := self._why_no_build():
             raise RuleError(f"{self.title} can't be built. {problem}")
-        # Another process may build or start it at the same time, so it is renamed when complete.
-        unfinished = program.with_suffix(f".{os.getpid()}")
-        self.run_go(*_BUILD, "-o", str(unfinished))
-        unfinished.replace(program)
+        # Another process may build or start the program meanwhile, so rename it once complete.
+        partial_file = program.with_suffix(f".{os.getpid()}")
+        self.run_go(*_BUILD, "-o", str(partial_file))
+        partial_file.replace(program)
 
     def run_go(self, verb: str, *flags: str) -> None:
         """Run Go on a copy of the sources.
@@ -154,15 +154,15 @@ class GoProgram(Program):
             for path, content in self._files.items():
                 (root / path).parent.mkdir(parents=True, exist_ok=True)
                 (root / path).write_bytes(content)
-            top = self.main.partition("/")[0]
-            done = _go(
+            top_folder = self.main.partition("/")[0]
+            process = _go(
                 [verb, f"-overlay={_write_overlay(root / 'overlay')}", *flags, self.main],
-                root / top,
-                GO111MODULE="on" if f"{top}/go.mod" in self._files else "off",
+                root / top_folder,
+                GO111MODULE="on" if f"{top_folder}/go.mod" in self._files else "off",
                 GOPATH=f"{root.parent}{os.pathsep}{DEBIAN_GO_PATH}",
             )
-        if done.returncode:
-            raise RuleError(f"{self.title} can't be built. Go reported:\n{done.stderr.strip()}")
+        if process.returncode:
+            raise RuleError(f"{self.title} can't be built. Go reported:\n{process.stderr.strip()}")
 
     def __call__(self) -> ProgramProcess:
         """Start one process. Raises RuleError if the program is missing."""
@@ -228,10 +228,10 @@ def why_no_go() -> str:
 def _write_overlay(folder: Path) -> Path:
     """Add changed copies of the runtime's files to the folder, and return the file for -overlay."""
     runtime = Path(_go(["env", "GOROOT"]).stdout.strip(), "src", "runtime")
-    replaced = {str(runtime / file.name): str(file) for file in folder.iterdir()}
+    replacements = {str(runtime / file.name): str(file) for file in folder.iterdir()}
     for name, old, new in RUNTIME_CHANGES:
         copy = folder / name.replace("../", "").replace("/", "_")
-        replaced[os.path.normpath(runtime / name)] = str(copy)
+        replacements[os.path.normpath(runtime / name)] = str(copy)
         text = (copy if copy.exists() else runtime / name).read_text(encoding="utf-8")
         if text.count(old) != 1:
             raise RuleError(
@@ -240,14 +240,14 @@ def _write_overlay(folder: Path) -> Path:
             )
         copy.write_text(text.replace(old, new), encoding="utf-8")
     overlay = folder / "overlay.json"
-    overlay.write_text(json.dumps({"Replace": replaced}), encoding="utf-8")
+    overlay.write_text(json.dumps({"Replace": replacements}), encoding="utf-8")
     return overlay
 
 
 def _go(
     arguments: list[str], folder: Path = SOURCE, **environment: str
 ) -> "subprocess.CompletedProcess[str]":
-    return subprocess.run(  # noqa: S603  the user has asked for it
+    return subprocess.run(  # noqa: S603  the user has asked for the build
         ["go", *arguments],  # noqa: S607  the user's Go
         cwd=folder,
         env=os.environ | _ENVIRONMENT | environment,

@@ -1,4 +1,7 @@
-"""Messages as a node sees them: with fewer fields than those of the built-in Raft."""
+"""Lists the fields of each message that a node sees, and formats messages with only those fields.
+
+The built-in Raft uses the same classes, but has additional fields.
+"""
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.extension_messages import (
@@ -57,18 +60,18 @@ _OPTIONAL_FIELDS = ("conflict_term", "conflict_index", "round", "extra")
 
 
 def quoted(message: Message) -> str:
-    """A message with the fields that a node sees, leaving out optional ones that are 0."""
+    """Format a message with the fields that a node sees, leaving out optional ones that are 0."""
     if type(message) is Opaque:
         term = {"term": message.term} if message.term else {}
         pairs = (f"{name}={short_repr(value)}" for name, value in (term | message.fields).items())
         return f"{message.label}({', '.join(pairs)})"
-    shown = []
+    field_texts = []
     for name in NODE_FIELDS[type(message)]:
         if name == "data" or name.endswith("_id"):
             continue
         value = getattr(message, name)
         if name == "entries":
-            shown.append(f"{len(value)} {'entry' if len(value) == 1 else 'entries'}")
+            field_texts.append(f"{len(value)} {'entry' if len(value) == 1 else 'entries'}")
         elif value or name not in _OPTIONAL_FIELDS:
-            shown.append(f"{name}={value}")
-    return f"{type(message).__name__}({', '.join(shown)})"
+            field_texts.append(f"{name}={value}")
+    return f"{type(message).__name__}({', '.join(field_texts)})"

@@ -36,15 +36,18 @@ from raftcore.vocabulary.persistent_state import (
 
 WRONG_SAVE = "Log is saved wrongly"
 WRONG_APPLY = "Entry is applied wrongly"
-"""The names of these problems in hunts."""
+"""The names under which a hunt reports these two problems."""
 
 
 class Mirror(NodeState):
     """A node's state in the form that a server reads. `begin` must be called first.
 
-    hard_state: the term and the vote that it has saved; the others are those that it reports.
-    log: the one that it has saved. records: what the disk must write after this step.
-    timers: when each runs out, in simulated milliseconds.
+    Attributes:
+        hard_state: The term and the vote that the node has saved. `current_term` and `voted_for`
+            are the ones that it reports.
+        log: The log that the node has saved.
+        records: What the disk must write after this step.
+        timers: When each timer expires, in simulated milliseconds.
     """
 
     __slots__ = (
@@ -82,6 +85,7 @@ class Mirror(NodeState):
     # ---- role, term and vote
 
     def note_role(self, state: State) -> None:
+        """Record the role, term, vote and leader that the node reports."""
         role = state.role
         term = state.current_term
         vote = state.voted_for or None
@@ -129,11 +133,11 @@ class Mirror(NodeState):
         for peer in self.configuration.voters:
             if peer == self.id or peer not in next_index or peer not in match_index:
                 continue
-            known = next_index[peer], match_index[peer]
-            if known != self._progress.get(peer):
-                self._progress[peer] = known
+            progress = next_index[peer], match_index[peer]
+            if progress != self._progress.get(peer):
+                self._progress[peer] = progress
                 unknown = FollowerState.UNKNOWN
-                self.emit(ev.ProgressChanged(self.now_ms, self.id, peer, *known, unknown))
+                self.emit(ev.ProgressChanged(self.now_ms, self.id, peer, *progress, unknown))
 
     # ---- disk
 
@@ -144,8 +148,8 @@ class Mirror(NodeState):
             self.hard_state = saved
             self.records.append(saved)
 
-    def save_entries(self, first_index: Index, saved: list[Entry]) -> None:
-        """Replace the log from that index onward. Entries that it already has cause no event."""
+    def save_entries(self, first_index: Index, node_entries: list[Entry]) -> None:
+        """Replace the log from `first_index` onward. Unchanged entries cause no event."""
         log = self.log
         if not log.base_index < first_index <= log.last_index + 1:
             raise node_error(
@@ -154,14 +158,14 @@ class Mirror(NodeState):
                 f"begins after index {log.base_index} and ends at index {log.last_index}",
                 WRONG_SAVE,
             )
-        entries = tuple(map(entry_of_node, saved))
-        same = 0
+        entries = tuple(map(entry_of_node, node_entries))
+        unchanged_count = 0
         for old, new in zip(log.after(first_index - 1, len(entries)), entries, strict=False):
             if old != new:
                 break
-            same += 1
-        first_index = first_index + same
-        entries = entries[same:]
+            unchanged_count += 1
+        first_index = first_index + unchanged_count
+        entries = entries[unchanged_count:]
         if first_index <= log.last_index:
             self.synced_index = min(self.synced_index, first_index - 1)
             self.emit(ev.LogTruncated(self.now_ms, self.id, first_index - 1))
@@ -180,11 +184,11 @@ class Mirror(NodeState):
             is_offered: Whether the data came from this server's own store, so that the node only
                 compacts its log. Otherwise it came from a leader, and replaces the store.
         """
-        given = record.snapshot
+        snapshot = record.snapshot
         log = self.log
-        index = given.last_included_index
-        term = given.last_included_term
-        data = given.data
+        index = snapshot.last_included_index
+        term = snapshot.last_included_term
+        data = snapshot.data
         if index < max(self.snapshot_index, 1):
             raise node_error(
                 f"{self.title} saved a snapshot up to index {index}, but already has one up to "
@@ -218,11 +222,12 @@ class Mirror(NodeState):
         self.records = [Checkpoint(self.hard_state, self.snapshot, tuple(log.entries))]
 
     def check_log_end(self, state: State, is_start: bool) -> None:
-        """Raise RuleError if the node's log ends elsewhere than the saved one, which views show."""
+        """Raise RuleError if the node's log and its saved log end at different indexes."""
         if state.last_log_index != self.log.last_index:
-            duty = (
-                "start from what it has saved" if is_start else "save each change in the same step"
-            )
+            if is_start:
+                duty = "start from what it has saved"
+            else:
+                duty = "save each change in the same step"
             raise node_error(
                 f"{self.title} has a log that ends at index {state.last_log_index}, but its saved "
                 f"log ends at index {self.log.last_index}; it must {duty}",
@@ -239,7 +244,7 @@ class Mirror(NodeState):
             self.emit(ev.Committed(self.now_ms, self.id, commit_index))
 
     def note_applied(self, index: Index, entry: Entry) -> None:
-        """Check that the node applies exactly the saved entries in order, as the store does."""
+        """Record an applied entry. Raises RuleError unless it is the next one of the saved log."""
         if index != self.last_applied + 1:
             problem = f"applied index {index}; expected index {self.last_applied + 1} next"
             if 0 < self.snapshot_index == self.last_applied:
@@ -249,8 +254,8 @@ class Mirror(NodeState):
         elif self.log.after(index - 1, 1) != (entry,):
             problem = f"applied an entry at index {index} that its saved log does not have there"
             if entry in self.log.entries:
-                saved_at = self.log.base_index + 1 + self.log.entries.index(entry)
-                problem += f", but at index {saved_at}"
+                saved_index = self.log.base_index + 1 + self.log.entries.index(entry)
+                problem += f", but at index {saved_index}"
         else:
             self.last_applied = index
             return
@@ -260,10 +265,10 @@ class Mirror(NodeState):
         self, snapshot: Snapshot, applies: list[protocol.Apply]
     ) -> list[protocol.Apply]:
         """Record the entries applied before this snapshot was saved, and return the rest."""
-        for done, apply in enumerate(applies):
+        for position, apply in enumerate(applies):
             is_next = apply.index == self.last_applied + 1 <= snapshot.last_included_index
             if not is_next or self.log.after(apply.index - 1, 1) != (entry_of_node(apply.entry),):
-                return applies[done:]
+                return applies[position:]
             self.last_applied = apply.index
         return []
 

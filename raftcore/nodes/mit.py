@@ -1,6 +1,7 @@
 """A solution of the Raft lab of MIT's course 6.5840 (formerly 6.824) as a node.
 
-A copy of the student's package is built with the stand-ins in go/mit. Only its imports change.
+A copy of the student's package is built with stand-ins for the course's packages, which are in
+go/mit. Only the imports of the copy are changed.
 """
 
 import os
@@ -26,11 +27,11 @@ from raftcore.vocabulary.messages import Opaque
 from raftcore.vocabulary.public import public_class
 
 STAND_INS = ("labrpc", "labgob", "tester1")
-PLACES = ("", "raft1", "raft", "src/raft1", "src/raft")
+RAFT_FOLDERS = ("", "raft1", "raft", "src/raft1", "src/raft")
 """Where raft.go may be, below the given folder."""
 
 OLDEST_GO = 21
-"""The minor version that the stand-ins need. Loops share their variables in it, as before it."""
+"""The oldest minor version of Go for the stand-ins. Its loop variables work as in older ones."""
 
 _PERSISTER = b'package raft\n\nimport "mit/tester1"\n\ntype Persister = tester.Persister\n'
 _NOT_IN_COURSE_PERSISTER = re.compile(
@@ -38,10 +39,10 @@ _NOT_IN_COURSE_PERSISTER = re.compile(
     rb"|(RaftState|Snapshot)Size|Save(RaftState|StateAndSnapshot)?)\()",
     re.MULTILINE,
 )
-"""A branch, a loop or an added method. The course's file differs by year, but only copies bytes."""
+"""Matches a branch, a loop or an added method. In no year does the course's persister have one."""
 
 _SERVICE_PANICS = "applyCh has ", "the persister has "
-"""How the panics begin with which go/mit/node/main.go rejects what the Raft gives it."""
+"""The prefixes of the panics with which go/mit/node/main.go rejects the Raft's output."""
 
 _IMPORTS = re.compile(rb"^import\s*\((?s:.*?)^\)|^import\b.*", re.MULTILINE)
 _GO_FILE = re.compile(r"(?<!\S)\S+\.go(?=:)")
@@ -83,7 +84,7 @@ class MitRaft(GoProgram):
         """The student's files, by their paths in the module that is built."""
         self.folder = Path(tempfile.mkdtemp(prefix="raft-lab-"))
         weakref.finalize(self, shutil.rmtree, self.folder, ignore_errors=True)
-        self.command = [str(self.folder / "node")]  # not in the cache, which each edit would grow
+        self.command = [str(self.folder / "node")]  # the cache would grow with every edit
         try:
             self.build()
         except RuleError as error:
@@ -105,34 +106,37 @@ class MitRaft(GoProgram):
         if not (labrpc := _LABRPC.search(code)):
             raise ConfigError(f"{self.package} is not the course's Raft: it does not import labrpc")
         if b'tester1"' in code:
-            testers = ["server.go", "test.go", "proxy.go"]
+            tester_files = ["server.go", "test.go", "proxy.go"]
         else:
-            testers = ["config.go", "persister.go"]
+            tester_files = ["config.go", "persister.go"]
             files["mit/raft/persister.go"] = _PERSISTER
-        own = self._read_package("raft", self.package, labrpc[1].decode(), testers)
-        if not any(b'"crypto/rand"' in text for text in own.values()):
+        student_files = self._read_package("raft", self.package, labrpc[1].decode(), tester_files)
+        if not any(b'"crypto/rand"' in text for text in student_files.values()):
             del files["mit/labrpc/crypto.go"]
-        return files | own
+        return files | student_files
 
     def _read_package(
-        self, name: str, folder: Path, prefix: str, left_out: list[str]
+        self, name: str, folder: Path, prefix: str, excluded_files: list[str]
     ) -> dict[str, bytes]:
-        """The files of a package and of those it imports. prefix: as in "6.824/labrpc"."""
+        """Read a package and the student's packages that it imports, with rewritten imports.
+
+        `prefix` starts the import paths of the student's module: "6.824/" in "6.824/labrpc".
+        """
         files: dict[str, bytes] = {}
 
         def redirect(literal: re.Match[bytes]) -> bytes:
             path = os.fsdecode(literal[1])
-            imported = path.removeprefix(prefix)
-            if imported not in STAND_INS:
-                helper = self.package.parent / imported
+            package_name = path.removeprefix(prefix)
+            if package_name not in STAND_INS:
+                helper = self.package.parent / package_name
                 if not path.startswith(prefix) or not helper.is_dir():
                     return literal[0]
                 if all(file.parent != helper for file in self.own_paths.values()):
-                    files.update(self._read_package(imported, helper, prefix, []))
-            return f'"mit/{imported}"'.encode()
+                    files.update(self._read_package(package_name, helper, prefix, []))
+            return f'"mit/{package_name}"'.encode()
 
         for file in _go_files(folder):
-            if file.name not in left_out:
+            if file.name not in excluded_files:
                 self.own_paths[f"{name}/{file.name}"] = file
                 files[f"mit/{name}/{file.name}"] = _IMPORTS.sub(
                     lambda imports: re.sub(rb'"([^"\n]+)"', redirect, imports[0]), file.read_bytes()
@@ -145,31 +149,31 @@ class _MitProcess(ProgramProcess):
 
     def __init__(self, raft: MitRaft) -> None:
         super().__init__(raft.command, raft.folder, raft.title, raft.timeout_s, is_opaque=True)
-        self._raft = raft  # its folder must outlive the process
+        self._raft = raft  # keeps the temporary folder alive for as long as the process
         self._last_without_data: OnMessage | None = None
         """The last message with an empty byte slice. A snapshot may be applied many steps later."""
 
-    def step(self, given: Input) -> AnyOutput:
-        if isinstance(given, OnMessage) and _has_empty_bytes(given.message):
-            self._last_without_data = given
-        return super().step(given)
+    def step(self, node_input: Input) -> AnyOutput:
+        if isinstance(node_input, OnMessage) and _has_empty_bytes(node_input.message):
+            self._last_without_data = node_input
+        return super().step(node_input)
 
     def describe(self, value: Input | AnyOutput) -> str:
-        """A snapshot by its index; any other value as JSON, without what the stand-ins add."""
+        """Format a snapshot as its index, and other values as JSON without the stand-ins' keys."""
         if isinstance(value, OnSnapshot):
             index = value.snapshot.last_included_index
             return f"the service's snapshot for the call Snapshot({index}, …)"
         if isinstance(value, OnMessage) and isinstance(value.message, Opaque):
-            value = replace(value, message=_shown(value.message))
+            value = replace(value, message=_without_lab_keys(value.message))
         elif isinstance(value, OpaqueOutput) and value.send:
-            sent = [replace(send, message=_shown(send.message)) for send in value.send]
-            value = replace(value, send=sent)
+            sends = [replace(send, message=_without_lab_keys(send.message)) for send in value.send]
+            value = replace(value, send=sends)
         return super().describe(value)
 
     def _timeout_error(self, answer: bytearray) -> RuleError:
         self._process.send_signal(signal.SIGQUIT)  # Go prints its stacks, and exits
         stacks = self._stacks(self._last_printed())
-        place = _calls(stacks[0]) if stacks else "an unknown line"
+        place = _innermost_calls(stacks[0]) if stacks else "an unknown line"
         self._drop_printed_from("SIGQUIT: quit")
         return timeout_error(
             f"{self.title} has run for {self._timeout_s:g} s without waiting, at {place}. "
@@ -191,13 +195,13 @@ class _MitProcess(ProgramProcess):
             if panic[1].startswith("deadlock: "):
                 problem = f"is in a {_with_own_paths(panic[1], self._raft)}"
                 if stacks:
-                    places = sorted({_calls(stack) for stack in stacks})
+                    places = sorted({_innermost_calls(stack) for stack in stacks})
                     problem += f". Goroutines wait at {'; at '.join(places)}"
-                # it names many lines, which full paths would make hard to read
+                # A deadlock names many lines, and full paths would make it hard to read.
                 problem = problem.replace(f" {self._raft.package.parent}{os.sep}", " ")
                 self._drop_printed_from(panic[0])
             elif stacks:
-                place = _calls(stacks[0])
+                place = _innermost_calls(stacks[0])
                 line = stacks[0][0]
                 problem += f", at {place}"
         else:  # as after log.Fatal
@@ -213,8 +217,8 @@ class _MitProcess(ProgramProcess):
         if not problem.startswith("applyCh has a snapshot of 0 bytes"):
             return node_error(f"{self.title}: {problem}")
         sentence = f"{self.title} put a snapshot of 0 bytes on applyCh"
-        if given := self._last_without_data:
-            sentence += f", after {given.source} had sent it {quoted(given.message)}"
+        if arrival := self._last_without_data:
+            sentence += f", after {arrival.source} had sent it {quoted(arrival.message)}"
         advice = "Check that Make calls ReadSnapshot, and that each Save includes the snapshot"
         return node_error(f"{sentence}. {advice}", EMPTY_SNAPSHOT)
 
@@ -227,26 +231,27 @@ class _MitProcess(ProgramProcess):
         self._printed, _, _ = self._printed.partition(start.encode())
 
     def _stacks(self, printed: str) -> list[list[str]]:
-        """For each goroutine in the student's code, its innermost files and lines there."""
+        """Parse a stack dump into one list of "file:line" for each goroutine, innermost first.
+
+        Only the student's lines are kept, and goroutines without any are left out.
+        """
         paths = self._raft.own_paths
-        stacks = [
-            [
-                f"{paths[file]}:{line}"
-                for file, line in re.findall(r"\tmit/(.+\.go):(\d+)", stack)
-                if file in paths
-            ]
-            for stack in printed.split("\n\n")
-        ]
-        return [stack for stack in stacks if stack]
+        stacks = []
+        for goroutine in printed.split("\n\n"):
+            frames = re.findall(r"\tmit/(.+\.go):(\d+)", goroutine)
+            stack = [f"{paths[file]}:{line}" for file, line in frames if file in paths]
+            if stack:
+                stacks.append(stack)
+        return stacks
 
 
-def _calls(stack: list[str]) -> str:
+def _innermost_calls(stack: list[str]) -> str:
     """The innermost line of a goroutine, and its caller."""
     return ", called from ".join(stack[:2])
 
 
 def _with_own_paths(text: str, raft: MitRaft) -> str:
-    """The text with the paths of the student's files in place of those that were built."""
+    """Replace the paths of the built copies in this text with those of the student's files."""
     return _GO_FILE.sub(lambda file: str(raft.own_paths.get(file[0], file[0])), text)
 
 
@@ -254,21 +259,21 @@ def _has_empty_bytes(message: object) -> bool:
     return isinstance(message, Opaque) and "0 bytes" in message.body.values()
 
 
-def _shown(message: Opaque) -> Opaque:
+def _without_lab_keys(message: Opaque) -> Opaque:
     return replace(message, body=message.fields)
 
 
 def _find_package(path: object) -> Path:
     if not isinstance(path, str | Path):
         raise ConfigError(f"{short_repr(path)} must be the path of your repository or of raft.go")
-    given = Path(path).expanduser().resolve()
-    folder = given.parent if given.suffix == ".go" and given.is_file() else given
-    for place in PLACES:
+    location = Path(path).expanduser().resolve()
+    folder = location.parent if location.suffix == ".go" and location.is_file() else location
+    for place in RAFT_FOLDERS:
         if (folder / place / "raft.go").is_file():
             return folder / place
-    problem = "has no raft.go" if given.is_dir() else "is neither a folder nor a Go file"
+    problem = "has no raft.go" if location.is_dir() else "is neither a folder nor a Go file"
     raise ConfigError(
-        f"{given} {problem}; give your repository, its folder src, the folder raft or raft1, or "
+        f"{location} {problem}; give your repository, its folder src, the folder raft or raft1, or "
         "raft.go"
     )
 
@@ -285,13 +290,14 @@ def _warn_of_changed_persister(package: Path) -> None:
 
 
 def _go_files(folder: Path) -> list[Path]:
-    """Like Go, this skips tests and hidden files, such as an editor's locks."""
+    """List a package's files. Like Go, skip tests and hidden files, such as an editor's locks."""
     return sorted(file for file in folder.glob("[!._]*.go") if not file.stem.endswith("_test"))
 
 
 def _go_mod(package: Path) -> bytes:
     """A go.mod with the student's Go version, which determines the scope of loop variables."""
-    own = next((file for folder in package.parents if (file := folder / "go.mod").is_file()), None)
-    found = own and re.search(rb"(?m)^go 1\.(\d+)", own.read_bytes())
-    version = max(int(found[1]) if found else 0, OLDEST_GO)
+    candidates = (folder / "go.mod" for folder in package.parents)
+    go_mod = next((file for file in candidates if file.is_file()), None)
+    directive = go_mod and re.search(rb"(?m)^go 1\.(\d+)", go_mod.read_bytes())
+    version = max(int(directive[1]) if directive else 0, OLDEST_GO)
     return f"module mit\ngo 1.{version}\nrequire lab v0.0.0\nreplace lab => ../lab\n".encode()

@@ -75,7 +75,7 @@ class Node(ABC):
     _effects: "_Effects"
 
     def __repr__(self) -> str:
-        return summary(self, id=getattr(self, "id", None))  # it has none until a server starts it
+        return summary(self, id=getattr(self, "id", None))  # `id` is not set until the node starts
 
     # ---- what a subclass defines
 
@@ -96,7 +96,7 @@ class Node(ABC):
     def on_timer(self, name: str) -> None:
         """Handle a timer that has run out. The action TimeOut makes "election" run out early."""
 
-    def on_command(self, command: Any) -> None:  # noqa: B027  elections come first
+    def on_command(self, command: Any) -> None:  # noqa: B027  not needed for elections alone
         """As the leader, append a client's command. The lab answers when it is applied."""
 
     def on_snapshot(self, snapshot: Snapshot) -> None:  # noqa: B027  snapshots are optional
@@ -212,42 +212,46 @@ class _Effects:
 
 
 def new_node(kind: type[Node]) -> Node:
-    """An object of this class. Raises RuleError if the class lacks a method that it needs."""
-    if missing := sorted(kind.__abstractmethods__):
+    """Create an instance of this class. Raises RuleError if it lacks a required method."""
+    if missing_methods := sorted(kind.__abstractmethods__):
         raise node_error(
-            f"{kind.__name__} does not define {', '.join(missing)}; a node needs on_start, "
+            f"{kind.__name__} does not define {', '.join(missing_methods)}; a node needs on_start, "
             "on_message, on_timer and report"
         )
     return kind()
 
 
-def step_node(node: Node, given: Input) -> AnyOutput:
+def step_node(node: Node, node_input: Input) -> AnyOutput:
     """Pass one input to a node, and collect its output, which is not validated."""
-    node._effects = effects = _Effects()  # noqa: SLF001  no method, which a subclass might replace
-    node.now_ms = given.now_ms
-    match given:
+    effects = _Effects()
+    node._effects = effects  # noqa: SLF001  a subclass might override a setter by accident
+    node.now_ms = node_input.now_ms
+    match node_input:
         case OnMessage():
-            returned: object = node.on_message(given.source, cast(Message, given.message))
-            if type(returned) in _MESSAGES and not effects.send:  # a habit from writing rules
+            return_value: object = node.on_message(
+                node_input.source, cast(Message, node_input.message)
+            )
+            # Custom rules return their reply, so students often do the same in a node.
+            if type(return_value) in _MESSAGES and not effects.send:
                 raise node_error(
-                    f"{type(node).__name__} returned its {type(returned).__name__} instead of "
+                    f"{type(node).__name__} returned its {type(return_value).__name__} instead of "
                     "sending it; call self.send(source, reply) (defined in "
                     f"{definition_place(type(node).on_message)})"
                 )
         case OnTimer():
-            node.on_timer(given.name)
+            node.on_timer(node_input.name)
         case OnCommand():
-            node.on_command(given.command)
+            node.on_command(node_input.command)
         case OnSnapshot():
-            node.on_snapshot(given.snapshot)
+            node.on_snapshot(node_input.snapshot)
         case OnStart():
-            node.id = given.id
-            node.peers = given.peers
-            node.config = given.config
-            node.random = Random(given.seed)
-            node.on_start(given.saved)
+            node.id = node_input.id
+            node.peers = node_input.peers
+            node.config = node_input.config
+            node.random = Random(node_input.seed)
+            node.on_start(node_input.saved)
         case _:
-            assert_never(given)
+            assert_never(node_input)
     kind = OpaqueOutput if node.is_opaque else Output
     state: Any = node.report()
     return kind(state, effects.save, effects.send, effects.apply, effects.timers)

@@ -38,15 +38,16 @@ class OpaqueAdapter(NodeAdapter):
         super().__init__(*arguments)
         saved = self.state.hard_state
         self._disk = saved if isinstance(saved, OpaqueDisk) else None
-        self._is_synced = self._disk is None  # recovery writes the bytes again
-        # Until the sync, a crash can undo what it applies. So that does not count yet.
-        self._waiting: list[OpaqueApply] = []
+        self._is_synced = self._disk is None  # recovery rewrites the bytes, which needs a sync
+        self._unsynced_applies: list[OpaqueApply] = []
+        """What the node has applied, held back until the sync because a crash could undo it."""
         self._has_restarted = self._disk is not None
         self._next_index = 1
-        self._before_snapshot: Index | None = None
-        """If a snapshot is the last thing that it has applied, its last index before that."""
+        self._index_before_snapshot: Index | None = None
+        """If the node last applied a snapshot, the index that it had reached before; else None."""
         self._stall_noted_ms = -inf
-        recognition = getattr(self._attachment.launch, "recognition", None)  # of a MitRaft
+        # Only a MitRaft has a recognition.
+        recognition = getattr(self._attachment.launch, "recognition", None)
         self._observer = Observer(self.state, recognition) if recognition else None
 
     # ---- inputs
@@ -56,8 +57,8 @@ class OpaqueAdapter(NodeAdapter):
         return protocol.Saved(self.state.current_term, None, None, [], saved)
 
     def _command(self, request: ClientRequest) -> ClientCommand:
-        plain = msgspec.structs.astuple(super()._command(request))
-        return CommandWithTerm(*plain, self.state.current_term)  # type: ignore[call-arg]
+        field_values = msgspec.structs.astuple(super()._command(request))
+        return CommandWithTerm(*field_values, self.state.current_term)  # type: ignore[call-arg]
 
     def _dispatch(self, stimulus: Stimulus) -> None:
         me = self.state
@@ -73,12 +74,12 @@ class OpaqueAdapter(NodeAdapter):
 
     # ---- outputs
 
-    def _process(self, given: Input, output: protocol.AnyOutput, request: Rpc | None) -> None:
+    def _process(self, node_input: Input, output: protocol.AnyOutput, request: Rpc | None) -> None:
         assert isinstance(output, OpaqueOutput)
         me = self.state
         state = output.state
         if self._observer:
-            self._observer.observe(given, output)
+            self._observer.observe(node_input, output)
         me.note_role(
             protocol.State(
                 role=LEADER if state.leads else FOLLOWER,
@@ -92,10 +93,10 @@ class OpaqueAdapter(NodeAdapter):
         if state.mit and state.mit.stall:
             self._note_stall(state.mit.stall)
         if output.save:
-            self._save(given, output.save)
-        for applied in output.apply or ():
-            self._check_order(applied)
-            self._waiting.append(applied)
+            self._save(node_input, output.save)
+        for apply in output.apply or ():
+            self._check_order(apply)
+            self._unsynced_applies.append(apply)
         me.note_timers(output.timers or [])
         for send in output.send or ():
             if send.target not in me.peers:
@@ -112,46 +113,49 @@ class OpaqueAdapter(NodeAdapter):
             rule = ProgressRule.RELEASE_LOCK
             me.emit(ev.Departed(me.now_ms, me.id, rule, f"{me.id} {text}", me.current_term, None))
 
-    def _save(self, given: Input, records: list[protocol.SaveBytes]) -> None:
+    def _save(self, node_input: Input, records: list[protocol.SaveBytes]) -> None:
         """Write the bytes as a checkpoint, which replaces all that the disk had."""
         me = self.state
-        before = snapshot = self._disk.snapshot if self._disk else b""
+        old_snapshot = self._disk.snapshot if self._disk else b""
+        snapshot = old_snapshot
         for record in records:
-            snapshot = snapshot if record.snapshot is None else record.snapshot
-        me.hard_state = self._disk = OpaqueDisk(me.current_term, None, records[-1].state, snapshot)
+            if record.snapshot is not None:
+                snapshot = record.snapshot
+        self._disk = OpaqueDisk(me.current_term, None, records[-1].state, snapshot)
+        me.hard_state = self._disk
         me.records = [Checkpoint(self._disk, None, ())]
         self._is_synced = False
-        if snapshot != before and (taken := self._saved_offer(given, snapshot)):
-            me.snapshot = taken
-            index = taken.last_included_index
-            term = taken.last_included_term
+        if snapshot != old_snapshot and (offer := self._saved_offer(node_input, snapshot)):
+            me.snapshot = offer
+            index = offer.last_included_index
+            term = offer.last_included_term
             me.log.compact(index)
-            me.emit(ev.SnapshotTaken(me.now_ms, me.id, index, term, len(taken.data)))
+            me.emit(ev.SnapshotTaken(me.now_ms, me.id, index, term, len(offer.data)))
 
-    def _saved_offer(self, given: Input, saved: bytes) -> Snapshot | None:
-        """The store's snapshot that these new bytes hold, if the lab can tell."""
-        if type(given) is protocol.OnSnapshot:
-            return given.snapshot
+    def _saved_offer(self, node_input: Input, saved_bytes: bytes) -> Snapshot | None:
+        """Find which of the store's snapshots the saved bytes contain; None if that is unclear."""
+        if type(node_input) is protocol.OnSnapshot:
+            return node_input.snapshot
         log = self.state.log
         for offer in reversed(self._offers):
             is_in_log = log.base_index < offer.last_included_index <= log.last_index
-            if is_in_log and (offer.data in saved or b64encode(offer.data) in saved):
+            if is_in_log and (offer.data in saved_bytes or b64encode(offer.data) in saved_bytes):
                 return offer
         return None
 
-    def _check_order(self, applied: OpaqueApply) -> None:
+    def _check_order(self, apply: OpaqueApply) -> None:
         """Raise RuleError if a command or snapshot is applied out of order."""
-        index = applied.index
-        snapshot = applied.snapshot
+        index = apply.index
+        snapshot = apply.snapshot
         if snapshot is None and index != self._next_index:
             problem = f"applied index {index}; expected index {self._next_index} next"
             problem += self._what_came_before(index)
-        elif snapshot and (index or applied.command):
+        elif snapshot and (index or apply.command):
             problem = "applied a snapshot and a command in one item; give each an item of its own"
         elif snapshot and not is_snapshot_data(snapshot.data):
             problem = "applied a snapshot whose data did not come from a store; don't change it"
         else:
-            self._before_snapshot = self._next_index - 1 if snapshot else None
+            self._index_before_snapshot = self._next_index - 1 if snapshot else None
             self._next_index = (snapshot.last_included_index if snapshot else index) + 1
             return
         raise node_error(f"{self.state.title} {problem}", WRONG_APPLY)
@@ -159,32 +163,34 @@ class OpaqueAdapter(NodeAdapter):
     def _what_came_before(self, index: Index) -> str:
         """Sentences to append if a snapshot or a restart preceded this wrong index, or ""."""
         last_index = self._next_index - 1
-        if self._before_snapshot is None:
+        if self._index_before_snapshot is None:
             if last_index or not self._has_restarted:
                 return ""
-            saved = "a" if self._disk and self._disk.snapshot else "no"
-            return f". It has applied nothing since its restart, and its disk has {saved} snapshot"
-        loaded = f". The last thing that its store got was a snapshot up to index {last_index}"
-        if last_index < self._before_snapshot:
+            article = "a" if self._disk and self._disk.snapshot else "no"
             return (
-                f"{loaded}, which took the store back from index {self._before_snapshot}. Do not "
-                "apply a snapshot that is older than what has been applied"
+                f". It has applied nothing since its restart, and its disk has {article} snapshot"
             )
-        return f"{loaded}, which covers this entry" if index <= last_index else loaded
+        sentence = f". The last thing that its store got was a snapshot up to index {last_index}"
+        if last_index < self._index_before_snapshot:
+            return (
+                f"{sentence}, which took the store back from index {self._index_before_snapshot}. "
+                "Do not apply a snapshot that is older than what has been applied"
+            )
+        return f"{sentence}, which covers this entry" if index <= last_index else sentence
 
-    def _may_explain(self, given: Input, error: RuleError) -> bool:
+    def _may_explain(self, node_input: Input, error: RuleError) -> bool:
         # an MIT Raft's entries wait on applyCh, so the step that delivers one is a matter of chance
         is_from_channel = self._observer is not None and error.finding == WRONG_APPLY
-        return not is_from_channel and super()._may_explain(given, error)
+        return not is_from_channel and super()._may_explain(node_input, error)
 
     def _ready(self) -> Ready:
         if self._is_synced:
-            for applied in self._waiting:
-                if applied.snapshot:
-                    self._load(applied.snapshot)
+            for apply in self._unsynced_applies:
+                if apply.snapshot:
+                    self._load(apply.snapshot)
                 else:
-                    self._append(applied.command)
-            self._waiting.clear()
+                    self._append(apply.command)
+            self._unsynced_applies.clear()
         return super()._ready()
 
     def _load(self, snapshot: Snapshot) -> None:
@@ -192,17 +198,22 @@ class OpaqueAdapter(NodeAdapter):
         index = snapshot.last_included_index
         term = snapshot.last_included_term
         me.log.reset(index, term, me.configuration)
-        me.snapshot = me.installed_snapshot = snapshot
-        self._reported_commit = me.commit_index = me.last_applied = index
+        me.snapshot = snapshot
+        me.installed_snapshot = snapshot
+        me.commit_index = index
+        me.last_applied = index
+        self._reported_commit = index
         me.emit(ev.SnapshotInstalled(me.now_ms, me.id, index, term, False, snapshot.data))
 
     def _append(self, command: CommandWithTerm | None) -> None:
         me = self.state
         packed = cast(Any, command)
         entry = entry_of_node(Entry(command.term if command else 0, packed))
-        self._reported_commit = me.last_applied = index = me.log.append(entry)
+        index = me.log.append(entry)
+        me.last_applied = index
+        self._reported_commit = index
         me.emit(ev.EntriesAppended(me.now_ms, me.id, index, (entry,)))
         me.note_commit(index)
 
     def _waits_for_own_disk(self) -> bool:
-        return False  # `_waiting` has done that
+        return False  # `_unsynced_applies` already holds entries back until the sync

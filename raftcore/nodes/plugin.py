@@ -25,6 +25,8 @@ def plugin_for(value: object) -> NodePlugin | None:
 
 
 class _Plugin:
+    """The `NodePlugin` for one Node class or one Program."""
+
     def __init__(self, node: type[Node] | Program, title: str) -> None:
         self._node = node
         self.title = title

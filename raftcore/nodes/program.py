@@ -36,16 +36,17 @@ MAX_LINE_BYTES = 1 << 28
 """The longest answer. A program that prints endlessly must not fill the memory."""
 
 COLLECT_EVERY = 64
-"""Once this many processes are running, those of unreferenced clusters are ended."""
+"""Garbage is collected each time this many processes run, which ends those of unused clusters."""
 
 GRACE_S = 1.0
 """How long a process may take to exit after the end of its input."""
 
 _IGNORE_END_OF_INPUT: set[str] = set()
-"""The titles of programs that took longer. A test must not wait for them in each of its runs."""
+"""The titles of programs that outlasted GRACE_S once. Later runs do not wait for them again."""
 
 _LAST_BYTES = 4_000
-_NULL_LIST = re.compile(rb'("(?:save|send|apply|timers|entries)"\s*:\s*)null')  # as Go writes it
+_NULL_LIST = re.compile(rb'("(?:save|send|apply|timers|entries)"\s*:\s*)null')
+"""Matches null in place of a list, which is how Go encodes a nil slice."""
 _CHUNK_BYTES = 1 << 16
 
 
@@ -89,10 +90,12 @@ class Program:
         is_opaque: bool = False,
     ) -> None:
         try:
-            given: object = shlex.split(command) if isinstance(command, str) else command
+            parsed_command: object = shlex.split(command) if isinstance(command, str) else command
         except ValueError:  # a quote is not closed
-            given = None
-        words = list(given) if isinstance(given, list | tuple) else [given]
+            parsed_command = None
+        words = (
+            list(parsed_command) if isinstance(parsed_command, list | tuple) else [parsed_command]
+        )
         if not words or not all(isinstance(word, str | Path) for word in words):
             raise ConfigError(
                 f"{short_repr(command)} is not a command; pass a list of arguments: "
@@ -146,45 +149,45 @@ class ProgramProcess:
         if not hasattr(select, "poll") or not hasattr(os, "killpg"):
             raise RuleError(f"{title} can't be started: programs need Linux or macOS, or WSL")
         if len(self._running) % COLLECT_EVERY == COLLECT_EVERY - 1:
-            gc.collect()  # a cluster refers to itself
+            gc.collect()  # a cluster has reference cycles, so only the collector frees it
         pipe = subprocess.PIPE
-        watched, held = os.pipe()
+        read_end, write_end = os.pipe()
         try:
-            # in a session of its own, so that an interrupt of the kernel does not end it
-            process = subprocess.Popen(  # noqa: S603  the user has asked for it
+            # The program gets its own session, so that interrupting the kernel does not end it.
+            process = subprocess.Popen(  # noqa: S603  the user has chosen this command
                 command,
-                0,
+                bufsize=0,
                 stdin=pipe,
                 stdout=pipe,
                 stderr=pipe,
                 cwd=folder,
                 start_new_session=True,
-                pass_fds=[watched],
+                pass_fds=[read_end],
             )
         except (OSError, ValueError) as error:
-            os.close(held)
+            os.close(write_end)
             cause = _why_not_started(command[0], folder, error)
             raise RuleError(f"{title} can't be started in {folder}: {cause}") from None
         else:
-            _kill_when_pipe_closes(process.pid, watched)
+            _kill_when_pipe_closes(process.pid, read_end)
         finally:
-            os.close(watched)
+            os.close(read_end)
         assert process.stdin and process.stdout and process.stderr  # noqa: PT018
         self._process = process
-        self._end = weakref.finalize(self, _end_process, process, held, title)
+        self._end = weakref.finalize(self, _end_process, process, write_end, title)
         self._running.add(self)
         pipes = process.stdin.fileno(), process.stdout.fileno(), process.stderr.fileno()
         self._input, self._output, self._errors = pipes
-        for number in pipes:
-            os.set_blocking(number, False)
+        for descriptor in pipes:
+            os.set_blocking(descriptor, False)
         self._poll = select.poll()
         self._poll.register(self._output, select.POLLIN)
         self._poll.register(self._errors, select.POLLIN)
         self._printed = b""
 
-    def step(self, given: Input) -> AnyOutput:
+    def step(self, node_input: Input) -> AnyOutput:
         """Send one line and read the answer. Raises RuleError."""
-        line, _, rest = self.exchange(to_json(given) + b"\n").partition(b"\n")
+        line, _, rest = self.exchange(to_json(node_input) + b"\n").partition(b"\n")
         try:
             # the body of an opaque message must stay as it is
             with_lists = line if self._is_opaque else _NULL_LIST.sub(rb"\1[]", line)
@@ -212,15 +215,15 @@ class ProgramProcess:
         unsent = memoryview(line)
         answer = bytearray()
         watch = Stopwatch()
-        while (left_s := self._timeout_s - watch.seconds) > 0:
+        while (remaining_s := self._timeout_s - watch.seconds) > 0:
             if unsent:
                 with suppress(BlockingIOError, BrokenPipeError):
                     unsent = unsent[os.write(self._input, unsent) :]
-            for number, _ in self._poll.poll(1 if unsent else left_s * 1_000):
-                if number == self._errors:
+            for descriptor, _ in self._poll.poll(1 if unsent else remaining_s * 1_000):
+                if descriptor == self._errors:
                     self._read_printed()
                     continue
-                chunk = os.read(number, _CHUNK_BYTES)
+                chunk = os.read(descriptor, _CHUNK_BYTES)
                 if not chunk:
                     raise self._exit_error()
                 answer += chunk
@@ -229,10 +232,10 @@ class ProgramProcess:
         raise self._timeout_error(answer)
 
     def _timeout_error(self, answer: bytearray) -> RuleError:
-        wrote = f"wrote {_quoted(answer)} without a newline" if answer else "wrote nothing"
+        output_text = f"wrote {_quoted(answer)} without a newline" if answer else "wrote nothing"
         return timeout_error(
-            f"{self.title} {wrote} in {self._timeout_s:g} s, where one line was expected; it must "
-            "not wait or loop, and must flush its standard output",
+            f"{self.title} {output_text} in {self._timeout_s:g} s, where one line was "
+            "expected; it must not wait or loop, and must flush its standard output",
             self.title,
         )
 
@@ -241,13 +244,13 @@ class ProgramProcess:
             chunk = os.read(self._errors, _CHUNK_BYTES)
         except BlockingIOError:
             return
-        if not chunk:  # it is closed
+        if not chunk:  # the program has closed its standard error
             with suppress(KeyError):
                 self._poll.unregister(self._errors)
-        # the beginning becomes events, and the end says why it has died
+        # Keep the beginning, which becomes events, and the end, which says why a program died.
         printed = self._printed + chunk
-        first = 4 * MAX_PRINTED
-        self._printed = printed[:first] + printed[first:][-_LAST_BYTES:]
+        head_size = 4 * MAX_PRINTED  # a character takes up to 4 bytes
+        self._printed = printed[:head_size] + printed[head_size:][-_LAST_BYTES:]
 
     def _wait_for_exit(self) -> None:
         with suppress(subprocess.TimeoutExpired):
@@ -258,15 +261,15 @@ class ProgramProcess:
         self._wait_for_exit()
         code = self._process.returncode
         if code is None:
-            ended = "closed its standard output"
+            ending = "closed its standard output"
         elif code >= 0:
-            ended = f"exited with code {code}"
+            ending = f"exited with code {code}"
         else:
-            ended = f"was killed by signal {-code}"
-        said = f" and printed {_last_words(self._printed)}" if self._printed.strip() else ""
+            ending = f"was killed by signal {-code}"
+        last_output = f" and printed {_last_words(self._printed)}" if self._printed.strip() else ""
         return node_error(
-            f"{self.title} {ended}{said}, where one line was expected; it must run until its "
-            "standard input ends",
+            f"{self.title} {ending}{last_output}, where one line was expected; it must run "
+            "until its standard input ends",
             f"{self.title} exits",
         )
 
@@ -296,26 +299,26 @@ class ProgramProcess:
 def _why_not_started(name: str, folder: Path, error: OSError | ValueError) -> str:
     """Explain a failed start: "No such file" may mean the folder, program or interpreter."""
     file = folder / name
-    number = getattr(error, "errno", None)
-    if number == errno.ENOEXEC:
+    error_number = getattr(error, "errno", None)
+    if error_number == errno.ENOEXEC:
         return (
             "it is not a program for this system; build it here, or start a script with its "
             f'interpreter, as in "python3 {name}"'
         )
-    if number == errno.EACCES and os.path.isdir(file):  # noqa: PTH112  Path.is_dir may raise
+    if error_number == errno.EACCES and os.path.isdir(file):  # noqa: PTH112  Path.is_dir may raise
         return f"{name} is a folder; give the path of the program in it"
-    if number == errno.EACCES:
+    if error_number == errno.EACCES:
         return f"it is not executable; run `chmod +x {name}`, or start it with its interpreter"
-    if number != errno.ENOENT:
+    if error_number != errno.ENOENT:
         return str(error)
     if not folder.is_dir():
         return "that folder no longer exists"
-    found = file if os.sep in name else Path(shutil.which(name) or "")
-    if found.is_file():
-        with suppress(OSError), found.open("rb") as script:
+    program = file if os.sep in name else Path(shutil.which(name) or "")
+    if program.is_file():
+        with suppress(OSError), program.open("rb") as script:
             if (line := script.readline(200)).startswith(b"#!"):
-                first = line.removesuffix(b"\n").decode(errors="replace")
-                return f"the interpreter in its first line, {first!r}, does not exist"
+                shebang = line.removesuffix(b"\n").decode(errors="replace")
+                return f"the interpreter in its first line, {shebang!r}, does not exist"
         return "the loader that it needs does not exist; build it on this system"
     if os.sep in name:
         return "there is no such file; build it first"
@@ -324,7 +327,7 @@ def _why_not_started(name: str, folder: Path, error: OSError | ValueError) -> st
     return f"{name} is not on the PATH; install it, or give its path"
 
 
-def _kill_when_pipe_closes(group: int, watched: int) -> None:
+def _kill_when_pipe_closes(group: int, read_end: int) -> None:
     """Have Linux kill a program when this process ends, which closes the pipe's other end.
 
     A hunt kills its workers, and a program in an endless loop never sees the end of its input.
@@ -332,9 +335,9 @@ def _kill_when_pipe_closes(group: int, watched: int) -> None:
     if sys.platform == "linux":
         import fcntl  # noqa: PLC0415  Windows has no such module
 
-        fcntl.fcntl(watched, fcntl.F_SETOWN, -group)
-        fcntl.fcntl(watched, fcntl.F_SETSIG, signal.SIGKILL)
-        fcntl.fcntl(watched, fcntl.F_SETFL, os.O_ASYNC)
+        fcntl.fcntl(read_end, fcntl.F_SETOWN, -group)
+        fcntl.fcntl(read_end, fcntl.F_SETSIG, signal.SIGKILL)
+        fcntl.fcntl(read_end, fcntl.F_SETFL, os.O_ASYNC)
 
 
 def _kill_group(process: "subprocess.Popen[bytes]") -> None:
@@ -343,7 +346,7 @@ def _kill_group(process: "subprocess.Popen[bytes]") -> None:
     process.wait()
 
 
-def _end_process(process: "subprocess.Popen[bytes]", held: int, title: str) -> None:
+def _end_process(process: "subprocess.Popen[bytes]", write_end: int, title: str) -> None:
     assert process.stdin
     with process:  # closes the pipes
         try:
@@ -353,13 +356,13 @@ def _end_process(process: "subprocess.Popen[bytes]", held: int, title: str) -> N
             _IGNORE_END_OF_INPUT.add(title)
         finally:
             _kill_group(process)
-            os.close(held)
+            os.close(write_end)
 
 
 def _last_words(printed: bytes) -> str:
     """What a program printed before it died, on one line.
 
-    Python ends with the exception, while Go and Java begin with it. So the middle is left out.
+    Python prints the exception last, while Go and Java print it first, so the middle is left out.
     """
     line = " ".join(printed.decode(errors="replace").split())
     return f"`{line[:400]} … {line[-800:]}`" if len(line) > 1_200 else f"`{line}`"

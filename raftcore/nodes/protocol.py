@@ -1,4 +1,4 @@
-"""What the lab and a node say to each other: one input, then exactly one output.
+"""The protocol between the lab and a node: the node answers each input with exactly one output.
 
 A Python node gets these values, and a program gets them as lines of JSON.
 See docs/your_raft/reference/protocol.md.
@@ -89,7 +89,7 @@ UNUSED_FIELDS: dict[type, dict[str, object]] = {
     kind: {field.name: field.default for field in fields(kind) if field.name not in names}
     for kind, names in NODE_FIELDS.items()
 }
-"""The other fields with their defaults, which they keep for a node."""
+"""For each class, the fields that are not in NODE_FIELDS, with the defaults that a node leaves."""
 
 
 # ---- inputs
@@ -318,13 +318,13 @@ AnyOutput: TypeAlias = Output | OpaqueOutput
 class RunningNode(Protocol):
     """A node from its start to its crash: a Python object or a process.
 
-    title: what errors and views call it.
+    `title` is the node's name in errors and views.
     """
 
     title: str
 
-    def step(self, given: Input) -> AnyOutput:
-        """The validated answer. Raises RuleError, whose message begins with the title."""
+    def step(self, node_input: Input) -> AnyOutput:
+        """Return the node's validated output. Raises RuleError, which starts with the title."""
 
     def take_printed(self) -> str:
         """What the node has printed since the last call."""

@@ -29,16 +29,16 @@ from raftcore.vocabulary.messages import (
 from raftcore.vocabulary.node_format import ClientCommand
 
 _ROLES = FOLLOWER, CANDIDATE, LEADER
-"""By the library's numbers."""
+"""The roles, indexed by the numbers that the library uses for them."""
 
 _DEADLINES = {
     ELECTION: "_SyncObj__raftElectionDeadline",
     HEARTBEAT: "_SyncObj__newAppendEntriesTime",
 }
-"""The lab's timers take these over, so that the library needs no ticks while it is idle."""
+"""The library's deadline for each timer. The lab keeps the time, so an idle node needs no ticks."""
 
 _NO_OP = b"\x01"
-"""The library replicates what follows this byte, and leaves it to the lab's store."""
+"""The library's prefix for a no-op. It replicates the bytes after it without interpreting them."""
 
 _DECODER: msgspec.msgpack.Decoder[Any] = msgspec.msgpack.Decoder(ClientCommand)
 
@@ -53,14 +53,14 @@ class _WhyMissing:
         advice = f"Run `pip install pysyncobj=={VERSION}` (in a notebook: `%pip`)"
         if not find_spec("pysyncobj"):
             return f"The package pysyncobj is not installed. {advice}."
-        if (found := import_module("pysyncobj.version").VERSION) != VERSION:
-            return f"The lab can't run pysyncobj {found}. {advice}, and restart the kernel."
+        if (version := import_module("pysyncobj.version").VERSION) != VERSION:
+            return f"The lab can't run pysyncobj {version}. {advice}, and restart the kernel."
         return ""
 
 
 @cache
 def _library() -> Any:
-    """A copy of the library's main module, so that other users of it keep the real clock."""
+    """Load a private copy of the library's main module, whose clock the lab can replace."""
     if problem := PySyncObj.why_missing:
         raise RuleError(problem.removesuffix("."))  # the cluster adds a sentence
     spec = find_spec("pysyncobj.syncobj")
@@ -100,20 +100,23 @@ class PySyncObj(Node):
     def on_start(self, saved: Saved) -> None:
         """Create a SyncObj whose journal has what the disk holds."""
         library = self._lend_clock()
-        self._journal = journal = import_module("pysyncobj.journal").MemoryJournal()
+        journal = import_module("pysyncobj.journal").MemoryJournal()
+        self._journal = journal
         for index, entry in enumerate([Entry(0), *saved.entries]):
             journal.add(*_record(index, entry))
         journal.setCurrentTerm(saved.current_term, saved.voted_for)
         library.createJournal = lambda _file: journal
         self._saved_log = journal[:]
         self._saved_vote = (saved.current_term, saved.voted_for)
-        self._applied = 0
-        self._is_overdue = False  # its election timeout has passed while it led
+        self._last_applied = 0
+        self._is_overdue = False  # whether the election timeout expired while the node was leader
         self._outbox: list[tuple[ServerId, Message]] = []
         self._nodes = {name: library.Node(name) for name in self.peers}
         me = library.Node(self.id)
         self._transport = library.Transport(None, me, [])
-        self._transport.send = lambda node, sent: self._outbox.append((node.id, self._read(sent)))
+        self._transport.send = lambda node, payload: self._outbox.append(
+            (node.id, self._lab_message(payload))
+        )
         shortest, longest = self.config.election_timeout_ms
         options = library.SyncObjConf(
             autoTick=False,
@@ -136,12 +139,12 @@ class PySyncObj(Node):
     def on_message(self, source: ServerId, message: Message) -> None:
         """Pass the message on, if the library has one like it."""
         self._lend_clock()
-        if written := _write(message):
-            self._transport._onMessageReceived(self._nodes[source], written)  # noqa: SLF001
+        if library_message := _library_message(message):
+            self._transport._onMessageReceived(self._nodes[source], library_message)  # noqa: SLF001
         self._tick()
 
     def on_timer(self, name: str) -> None:
-        """Let the library find that this deadline has passed."""
+        """Make the library's deadline for this timer expire."""
         self._lend_clock()
         if name == ELECTION and self._role == LEADER:
             self._is_overdue = True
@@ -197,11 +200,11 @@ class PySyncObj(Node):
             self._is_overdue = False
             self.set_timer(ELECTION, 0)  # in a step of its own, so that the lab sees the follower
         self._save()
-        while self._applied < self._raft.raftLastApplied - 1:
-            self._applied += 1
-            self.apply(self._applied, _entry(self._journal[self._applied]))
+        while self._last_applied < self._raft.raftLastApplied - 1:
+            self._last_applied += 1
+            self.apply(self._last_applied, _entry(self._journal[self._last_applied]))
         # the library goes through a set, whose order differs between processes
-        for target, message in sorted(self._outbox, key=lambda sent: sent[0]):
+        for target, message in sorted(self._outbox, key=lambda envelope: envelope[0]):
             self.send(target, message)
         self._outbox.clear()
         for name, field in _DEADLINES.items():
@@ -210,35 +213,45 @@ class PySyncObj(Node):
                 self._private[field] = inf
 
     def _save(self) -> None:
+        """Save the changes that the library has made to its journal."""
         journal = self._journal
         log = self._saved_log
         vote = journal.getCurrentTerm(), journal.getVotedForNodeId()
         if vote != self._saved_vote:
             self._saved_vote = vote
             self.save_term_and_vote(*vote)
-        kept = min(len(log), len(journal))
-        while log[kept - 1] is not journal[kept - 1]:  # each write makes a new tuple
-            kept -= 1
-        if kept < max(len(log), len(journal)):
-            log[kept:] = journal[kept:]
-            self.save_entries(kept, map(_entry, log[kept:]))
+        unchanged_count = min(len(log), len(journal))
+        while (
+            log[unchanged_count - 1] is not journal[unchanged_count - 1]
+        ):  # each write makes a new tuple
+            unchanged_count -= 1
+        if unchanged_count < max(len(log), len(journal)):
+            log[unchanged_count:] = journal[unchanged_count:]
+            self.save_entries(unchanged_count, map(_entry, log[unchanged_count:]))
 
-    def _read(self, sent: dict[str, Any]) -> Message:
-        match sent:
+    def _lab_message(self, payload: dict[str, Any]) -> Message:
+        """Convert one of the library's messages to the lab's form."""
+        match payload:
             case {"type": "request_vote", "last_log_index": index}:
-                return RequestVote(sent["term"], self.id, index - 1, sent["last_log_term"])
+                return RequestVote(payload["term"], self.id, index - 1, payload["last_log_term"])
             case {"type": "response_vote"}:
-                return RequestVoteReply(sent["term"], self.id, vote_granted=True)
+                return RequestVoteReply(payload["term"], self.id, vote_granted=True)
             case {"type": "append_entries", "entries": records, "prevLogIdx": index}:
-                # None if nextIndex is beyond its log; no entry has the term 0 that stands for it
-                at, term = (index - 1, sent["prevLogTerm"]) if index else (len(self._journal), 0)
+                # The index is None if nextIndex is beyond the leader's log. The lab expresses that
+                # with the term 0, which no entry has.
+                if index:
+                    prev_index = index - 1
+                    term = payload["prevLogTerm"]
+                else:
+                    prev_index = len(self._journal)
+                    term = 0
                 entries = tuple(map(_entry, records))
                 return AppendEntries(
-                    sent["term"], self.id, at, term, entries, sent["commit_index"] - 1
+                    payload["term"], self.id, prev_index, term, entries, payload["commit_index"] - 1
                 )
             case {"type": "next_node_idx", "next_node_idx": index}:
                 term = self._raft.raftCurrentTerm  # for the views: the library's reply has none
-                if sent["success"]:
+                if payload["success"]:
                     return AppendEntriesReply(term, self.id, success=True, match_index=index - 2)
                 return AppendEntriesReply(term, self.id, success=False, conflict_index=index - 1)
         raise ValueError(
@@ -247,7 +260,7 @@ class PySyncObj(Node):
         )
 
 
-def _write(message: Message) -> dict[str, Any] | None:
+def _library_message(message: Message) -> dict[str, Any] | None:
     """Convert a message to the library's form; None if the library would never send it."""
     match message:
         case RequestVote(term, _, index, last_term):
@@ -265,10 +278,10 @@ def _write(message: Message) -> dict[str, Any] | None:
                 "prevLogTerm": prev_term,
             }
         case AppendEntriesReply(success=success):
-            # another Raft may refuse without a hint; with neither index, it refuses an earlier term
-            refused = message.conflict_index or message.prev_log_index
-            if success or refused:
-                index = message.match_index + 2 if success else refused + 1
+            # Another Raft may refuse without a hint. With neither index, it refuses a stale term.
+            refused_index = message.conflict_index or message.prev_log_index
+            if success or refused_index:
+                index = message.match_index + 2 if success else refused_index + 1
                 outcome = {"success": success, "reset": not success}
                 return {"type": "next_node_idx", "next_node_idx": index, **outcome}
     return None

@@ -20,18 +20,20 @@ class PythonNode:
         self._kind = kind
         self._node: Node | None = None
         self._capture = Capture()
-        self._step: Callable[[Input], AnyOutput] = limited(self._unlimited, timeout_s, self.title)
+        self._step: Callable[[Input], AnyOutput] = limited(
+            self._step_without_timeout, timeout_s, self.title
+        )
 
     @rule_wrapper
-    def _unlimited(self, given: Input) -> AnyOutput:
+    def _step_without_timeout(self, node_input: Input) -> AnyOutput:
         if self._node is None:
             self._node = new_node(self._kind)
-        return step_node(self._node, given)
+        return step_node(self._node, node_input)
 
-    def step(self, given: Input) -> AnyOutput:
+    def step(self, node_input: Input) -> AnyOutput:
         """Call the node, and return a validated copy of its output. Raises RuleError."""
         try:
-            output = self._capture.call(self._step, given)
+            output = self._capture.call(self._step, node_input)
         except RuleError:
             raise
         except Exception as error:  # noqa: BLE001  it becomes a RuleError

@@ -30,7 +30,7 @@ def sender_of(message: Message) -> ServerId:
 
 
 def entries_for_node(entries: Iterable[Entry]) -> list[Entry]:
-    """The entries, each with everything but its term packed into its command."""
+    """Convert entries to a node's form, where everything but the term is inside the command."""
     return [Entry(entry.term, _packed_command(entry)) for entry in entries]
 
 
@@ -43,7 +43,7 @@ def _packed_command(entry: Entry) -> Any:
 
 
 def entry_of_node(entry: Entry) -> Entry:
-    """The entry with its command unpacked."""
+    """Convert an entry from a node's form to the lab's, by unpacking its command."""
     packed: Any = entry.command
     if packed is None:
         return entry
@@ -58,30 +58,30 @@ def entry_of_node(entry: Entry) -> Entry:
 
 
 def message_for_node(message: Rpc) -> Message | None:
-    """The message with only the fields that a program gets too; None if nodes don't know it."""
+    """Reset the fields that only the built-in Raft uses; None if nodes don't get this message."""
     if isinstance(message, TimeoutNow):
         return None
     if type(message) is InstallSnapshot and (message.offset or not message.done):
-        return None  # a live leader sends a very large one in chunks
+        return None  # a live leader sends very large snapshots in chunks, which nodes don't support
     if type(message) is AppendEntries and message.entries:
         message = replace(message, entries=tuple(entries_for_node(message.entries)))
     return replace(message, **UNUSED_FIELDS[type(message)])
 
 
 def message_of_node(message: Message, request: Rpc | None, configuration: Configuration) -> Message:
-    """The message with the fields that the built-in Raft needs.
+    """Fill in the fields of a node's message that the built-in Raft needs.
 
-    request: the message that the node received from the target in this step. A reply gets the
-    fields that identify it, unless the reply has a later term: the built-in Raft would then count
-    it as an answer in that term.
+    `request` is the message that the node received from the target in this step. A reply gets the
+    fields that identify that request, unless the reply has a later term: the built-in Raft would
+    then count it as an answer in that term.
     """
     match message, request:
         case AppendEntries(entries=entries), _:
             return replace(message, entries=tuple(map(entry_of_node, entries)))
-        case AppendEntriesReply() as reply, AppendEntries(term) as asked if term == reply.term:
-            # what the node has set may belong to an earlier request
-            index = reply.prev_log_index or asked.prev_log_index
-            return replace(reply, prev_log_index=index, round=reply.round or asked.round)
+        case AppendEntriesReply() as reply, AppendEntries(term) as append if term == reply.term:
+            # Keep the values that the node has set, since it may be answering an earlier request.
+            index = reply.prev_log_index or append.prev_log_index
+            return replace(reply, prev_log_index=index, round=reply.round or append.round)
         case AppendEntriesReply(own_term, success=False), AppendEntries(term) if term < own_term:
             return replace(message, prev_log_index=0, round=0)
         case PreVoteReply(), PreVote(asked_ms=asked_ms):
@@ -89,8 +89,8 @@ def message_of_node(message: Message, request: Rpc | None, configuration: Config
         case InstallSnapshot(), _:
             return replace(message, configuration=configuration)
         case InstallSnapshotReply(term, last_included_index=index), _:
-            heard = (
-                request.round if type(request) is InstallSnapshot and request.term == term else 0
-            )
-            return replace(message, installed=index > 0, round=heard)
+            request_round = 0
+            if type(request) is InstallSnapshot and request.term == term:
+                request_round = request.round
+            return replace(message, installed=index > 0, round=request_round)
     return message

@@ -1,8 +1,9 @@
-"""Inputs and outputs by field name: the lines of a program, and the check of a Python node.
+"""Encodes a program's inputs and outputs as JSON, and validates the output of a Python node.
 
-Messages, entries and snapshots are encoded as arrays everywhere else. So each class that is or
-contains one gets a layout here: a class with the fields that a node knows, which msgspec encodes as
-an object and validates. Layouts never leave this module.
+A node knows fields by name, but the rest of the lab encodes messages, entries and snapshots as
+arrays. So each class that is or contains one of them gets a "layout" here: a class with only the
+fields that a node knows, which msgspec encodes as an object and validates. Layouts never leave this
+module.
 """
 
 from functools import cache, reduce
@@ -23,7 +24,10 @@ from raftcore.vocabulary.node_format import ClientCommand, Number
 class _Conversion(NamedTuple):
     """How to copy a value into its layout, or back.
 
-    nested: the fields that need a conversion too. unused: the defaults of those that are left out.
+    Attributes:
+        target: The class of the copy.
+        nested: The fields whose values need a conversion too.
+        unused: The fields that the target lacks, with the defaults that they must have.
     """
 
     target: type[Struct]
@@ -37,7 +41,7 @@ _FROM_LAYOUT: dict[type, _Conversion] = {}
 
 @cache
 def _layout(kind: Any) -> Any:
-    """The type with a layout in place of each class that needs one."""
+    """Return this type with a layout in place of each class that needs one."""
     origin = get_origin(kind)
     if origin is UnionType:
         return reduce(or_, map(_layout, get_args(kind)))
@@ -45,14 +49,14 @@ def _layout(kind: Any) -> Any:
         return origin[tuple(map(_layout, get_args(kind)))]
     if not (isinstance(kind, type) and issubclass(kind, Struct)):
         return kind
-    declared = {field.name: field for field in fields(kind)}
-    nested = [name for name, field in declared.items() if _layout(field.type) != field.type]
+    declared_fields = {field.name: field for field in fields(kind)}
+    nested = [name for name, field in declared_fields.items() if _layout(field.type) != field.type]
     if kind not in NODE_FIELDS and not nested:
         return kind
-    names = NODE_FIELDS.get(kind, [*declared])
+    names = NODE_FIELDS.get(kind, [*declared_fields])
     layout = msgspec.defstruct(
         kind.__name__,
-        [_layout_field(kind, declared[name]) for name in names],
+        [_layout_field(kind, declared_fields[name]) for name in names],
         # the docstring of a shared class also describes fields that a node does not have
         namespace={"__doc__": None if kind in NODE_FIELDS else kind.__doc__},
         tag=kind.__struct_config__.tag,
@@ -66,16 +70,17 @@ def _layout(kind: Any) -> Any:
 
 
 def _layout_field(kind: type, field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
+    """The name, type and default of a field in the layout of `kind`."""
     if kind is Entry and field.name == "command":
         return field.name, ClientCommand | None, None
     field_type = Number if kind in NODE_FIELDS and field.type is int else _layout(field.type)
-    if field.name == "data":  # it has a default only because it follows fields that have one
+    if field.name == "data":  # nodes must give it; its default only satisfies the order of fields
         return field.name, field_type, msgspec.NODEFAULT
     default = [] if field.default_factory is list else field.default
     return field.name, field_type, default
 
 
-def _converted(value: Any, conversions: dict[type, _Conversion]) -> Any:
+def _convert(value: Any, conversions: dict[type, _Conversion]) -> Any:
     conversion = conversions.get(type(value))
     if conversion is None:
         return value
@@ -93,11 +98,11 @@ def _converted(value: Any, conversions: dict[type, _Conversion]) -> Any:
         if not (part := values[name]):
             continue
         if isinstance(part, list):
-            values[name] = [_converted(item, conversions) for item in part]
+            values[name] = [_convert(element, conversions) for element in part]
         elif isinstance(part, tuple):
-            values[name] = tuple([_converted(item, conversions) for item in part])
+            values[name] = tuple([_convert(element, conversions) for element in part])
         else:
-            values[name] = _converted(part, conversions)
+            values[name] = _convert(part, conversions)
     return target(**values)
 
 
@@ -114,13 +119,13 @@ _PACKED_OUTPUT = {kind: msgspec.msgpack.Decoder(_layout(kind)) for kind in get_a
 
 def to_json(value: object) -> bytes:
     """The value as JSON, without a newline."""
-    return msgspec.json.encode(_converted(value, _TO_LAYOUT))
+    return msgspec.json.encode(_convert(value, _TO_LAYOUT))
 
 
 def input_from_json(line: bytes | str) -> Input:
     """Decode one input. Raises msgspec's errors."""
-    given: Input = _converted(_JSON_INPUT.decode(line), _FROM_LAYOUT)
-    return given
+    node_input: Input = _convert(_JSON_INPUT.decode(line), _FROM_LAYOUT)
+    return node_input
 
 
 def output_from_json(line: bytes | str, is_opaque: bool = False) -> AnyOutput:
@@ -128,23 +133,25 @@ def output_from_json(line: bytes | str, is_opaque: bool = False) -> AnyOutput:
     decoder = _JSON_OUTPUT[OpaqueOutput if is_opaque else Output]
     try:
         decoded = decoder.decode(line)
-    except msgspec.ValidationError:  # for JSON Schema 1.0 is an integer, but not for msgspec
+    except msgspec.ValidationError:
+        # JSON Schema accepts 1.0 as an integer and msgspec does not, so convert such numbers.
         content = _ANY_JSON.decode(line)
         try:
             decoded = decoder.decode(msgspec.json.encode(content))
         except msgspec.ValidationError:
             match content:
-                case {"state": dict(state)} if not is_opaque:  # these two are only for display
+                # nextIndex and matchIndex are optional, so drop them in case they are the problem.
+                case {"state": dict(state)} if not is_opaque:
                     state.update(next_index=None, match_index=None)
             decoded = decoder.decode(msgspec.json.encode(content))
-    output: AnyOutput = _converted(decoded, _FROM_LAYOUT)
+    output: AnyOutput = _convert(decoded, _FROM_LAYOUT)
     return output
 
 
 def validated_copy(output: AnyOutput) -> AnyOutput:
     """Check a Python node's output like a program's. Raises ValueError and msgspec's errors."""
-    packed = msgspec.msgpack.encode(_converted(output, _TO_LAYOUT))
-    copy: AnyOutput = _converted(_PACKED_OUTPUT[type(output)].decode(packed), _FROM_LAYOUT)
+    packed = msgspec.msgpack.encode(_convert(output, _TO_LAYOUT))
+    copy: AnyOutput = _convert(_PACKED_OUTPUT[type(output)].decode(packed), _FROM_LAYOUT)
     return copy
 
 

@@ -1,4 +1,4 @@
-"""Explains failed runs with nodes, as `NodeDiagnosis` in user_code/node_plugin.py says.
+"""Explains why a run with nodes failed. This implements `NodeDiagnosis` (node_plugin.py).
 
 - last_message.py adds to a violation the message that led up to it.
 - causes.py finds the step to blame when a run is stuck, or sends too much.

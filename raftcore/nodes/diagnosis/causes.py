@@ -56,36 +56,36 @@ RECENT_MS = 3_000.0
 """The cause of a stuck run repeats, so it must also occur within this time before the failure."""
 
 HELD_LOCK_MS = 1_500.0
-"""A lock that still blocks its server is noted again within this time."""
+"""While a lock blocks its server, the departure is reported again within this time."""
 
 
-# ---- what makes up for a departure
+# ---- remedies
 
 Remedy = Callable[[ev.Departed, Any], bool]
-"""Whether this later event shows that the server follows the rule after all."""
+"""Says whether a later event shows that the server of a departure follows the rule after all."""
 
 
-def _emits(kind: type[ev.ServerEvent], holds: Callable[[Any], object] = bool) -> Remedy:
-    """The remedy that the server emits an event of this kind, for which `holds` is true."""
-    return lambda step, event: (
-        type(event) is kind and event.server == step.server and bool(holds(event))
+def _emits(kind: type[ev.ServerEvent], condition: Callable[[Any], object] = bool) -> Remedy:
+    """Build the remedy "the server emits an event of this kind that meets the condition"."""
+    return lambda departure, event: (
+        type(event) is kind and event.server == departure.server and bool(condition(event))
     )
 
 
 def _sends(*kinds: type, flag: str = "") -> Remedy:
-    """The remedy that the server sends such a message, in which the field `flag` is true."""
-    return lambda step, event: (
+    """Build the remedy "the server sends such a message, with the field `flag` true if given"."""
+    return lambda departure, event: (
         type(event) is ev.MessageSent
-        and event.source == step.server
+        and event.source == departure.server
         and isinstance(event.message, kinds)
         and (not flag or getattr(event.message, flag))
     )
 
 
-def _changes_progress(step: ev.Departed, event: ev.Event) -> bool:
+def _changes_progress(departure: ev.Departed, event: ev.Event) -> bool:
     return (
         type(event) is ev.ProgressChanged
-        and (event.server, event.follower) == (step.server, step.peer)
+        and (event.server, event.follower) == (departure.server, departure.peer)
         and event.next_index > event.match_index
     )
 
@@ -100,10 +100,12 @@ FOLLOWING: Mapping[Rule, Remedy] = {
     Rule.SEND_HEARTBEATS: _sends(AppendEntries),
 }
 ELECTING: Mapping[Rule, Remedy] = {
-    Rule.GRANT_VOTE: lambda step, event: _grants_vote(step, event) and event.target == step.peer,
+    Rule.GRANT_VOTE: lambda departure, event: (
+        _grants_vote(departure, event) and event.target == departure.peer
+    ),
     Rule.RANDOM_TIMEOUT: _grants_vote,
-    Rule.KEEP_ELECTION_TIMER: lambda step, event: (
-        _requests_vote(step, event) or _emits(ev.TimerSet)(step, event)
+    Rule.KEEP_ELECTION_TIMER: lambda departure, event: (
+        _requests_vote(departure, event) or _emits(ev.TimerSet)(departure, event)
     ),
     Rule.LEAVE_ELECTION_TIMER: _requests_vote,
     Rule.START_ELECTION: _requests_vote,
@@ -112,8 +114,8 @@ ELECTING: Mapping[Rule, Remedy] = {
 REPLICATING: Mapping[Rule, Remedy] = {
     Rule.ANSWER_LEADER: _sends(AppendEntriesReply, InstallSnapshotReply),
     Rule.ACCEPT_ENTRIES: _sends(AppendEntriesReply, flag="success"),
-    Rule.REPORT_MATCH: lambda step, event: (
-        type(event) is ev.Committed and event.server == step.peer
+    Rule.REPORT_MATCH: lambda departure, event: (
+        type(event) is ev.Committed and event.server == departure.peer
     ),
     Rule.LOWER_NEXT_INDEX: _changes_progress,
     Rule.RAISE_NEXT_INDEX: _changes_progress,
@@ -128,7 +130,7 @@ COMMITTING: Mapping[Rule, Remedy] = {
     Rule.FOLLOWER_COMMIT: _emits(ev.Committed),
     Rule.APPLY: _emits(ev.Applied),
 }
-STAYING: Mapping[Rule, Remedy] = {
+KEEPING_LEADER: Mapping[Rule, Remedy] = {
     Rule.SEND_HEARTBEATS: FOLLOWING[Rule.SEND_HEARTBEATS],
     Rule.RESET_ELECTION_TIMER: _emits(ev.TimerSet),
 }
@@ -137,7 +139,7 @@ RECOGNISED: Mapping[Rule, Remedy] = {
     Rule.ACCEPT_ENTRIES: _emits(ev.Applied),
     Rule.INSTALL_SNAPSHOT: _emits(ev.LogSaved),
 }
-"""For an opaque node in which the lab has recognised Figure 2."""
+"""The remedies for an opaque node in which the lab has recognised Figure 2."""
 
 LASTING = (
     Rule.KEEP_ELECTION_TIMER,
@@ -145,11 +147,11 @@ LASTING = (
     Rule.SEND_HEARTBEATS,
     Rule.RESET_MATCH_INDEX,
 )
-"""One such departure does harm until it is made up for. The others must keep happening."""
+"""One departure from these rules does harm until it is remedied. Others must recur to do harm."""
 
 
 def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
-    """The cause of a failure at the end of this trace; None without nodes, or if none is found."""
+    """Find the cause of the failure that ends this trace; None without nodes, or if unknown."""
     kind = failure.property
     at_ms = failure.at_ms
     if kind not in (*STUCK, DEPOSED, TOO_MANY_MESSAGES, TOO_MANY_BYTES, RUNAWAY):
@@ -159,35 +161,39 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         return None
     events = trace[: trace.position_at(at_ms)]
     group = _largest_group(view)
-    # Each branch finds `step`, the departure to blame, and `traffic`, what the messages show.
+    # Each branch sets `departure`, the step to blame, and `traffic`, a summary of the messages.
     can_read_messages = view.known >= Facts.FIGURE_2
     if kind == DEPOSED:
-        step = _held_lock(view, group) or _why_deposed(trace, events)
-        if step is None:
+        departure = _held_lock(view, group) or _why_deposed(trace, events)
+        if departure is None:
             return _first_to_leave(events)
         traffic = ""
     elif not can_read_messages:  # the lab can still count them
         traffic = _opaque_traffic(trace, events, view, group, kind)
-        step = None
+        departure = None
         if kind in STUCK:
-            step = _held_lock(view, group) or _first_departure(events, view, RECOGNISED, group)
+            departure = _held_lock(view, group) or _first_departure(events, view, RECOGNISED, group)
     elif kind in STUCK:
-        step = _why_stuck(events, view, group)
+        departure = _why_stuck(events, view, group)
         traffic = _recent_stall(trace, events, view, group)
     else:
         # messages that multiply end a run within a few round trips
         grace_ms = GRACE_MS / 3 if kind == RUNAWAY else GRACE_MS
-        step = _first_departure(events, view, REPLICATING, group, grace_ms)
+        departure = _first_departure(events, view, REPLICATING, group, grace_ms)
         entry = repeated_entry(events, view.servers) if kind == TOO_MANY_BYTES else ""
         traffic = entry or repeated_exchange(events, view.servers)
-    if step:
-        step = _kept_match_index(step, view) or step
-        sentence = f"{step.sentence}. {traffic}" if traffic and kind not in STUCK else step.sentence
-        return Cause(step.at_ms, sentence, (step.server,), str(step.rule), is_likely=True)
+    if departure:
+        departure = _stale_match_index(departure, view) or departure
+        sentence = departure.sentence
+        if traffic and kind not in STUCK:
+            sentence += f". {traffic}"
+        return Cause(
+            departure.at_ms, sentence, (departure.server,), str(departure.rule), is_likely=True
+        )
     progress = _last_progress(events, view, group, kind) if kind in STUCK else None
     if progress:
         return replace(progress, sentence=join_sentences(traffic, progress.sentence))
-    if kind == RUNAWAY and can_read_messages:  # its own sentence names the timer or the message
+    if kind == RUNAWAY and can_read_messages:  # the failure already names the timer or the message
         return None
     return Cause(at_ms, traffic) if traffic else None
 
@@ -195,58 +201,59 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
 def _opaque_traffic(
     trace: Trace, events: Sequence[ev.Event], view: ClusterView, group: list[ServerId], kind: str
 ) -> str:
-    """What opaque nodes have sent most; "" if they have sent nothing that bears on the failure."""
+    """Describe the most frequent opaque messages; "" if none is relevant to the failure."""
     if kind == TOO_MANY_BYTES:
         return opaque_entries(events, view.servers)
     recent = events[trace.position_at(max(view.at_ms - RECENT_MS, 0)) :]
     if not latest_leader_among(view, group):  # each election has a new term, so no message repeats
         return f"lately {opaque_tally(recent, group)}"
-    among = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
-    exchange = repeated_exchange(recent, among)
+    servers = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
+    exchange = repeated_exchange(recent, servers)
     return exchange and f"lately {exchange}"
 
 
 def _held_lock(view: ClusterView, group: list[ServerId]) -> ev.Departed | None:
-    """The note that a server of the group was blocked by its own lock just before the failure."""
+    """Find a recent report that a server of the group was blocked by its own lock."""
     for name in group:
-        for step in view.servers[name].departures:
-            if step.rule is Rule.RELEASE_LOCK and step.at_ms > view.at_ms - HELD_LOCK_MS:
-                return step
+        for departure in view.servers[name].departures:
+            if departure.rule is Rule.RELEASE_LOCK and departure.at_ms > view.at_ms - HELD_LOCK_MS:
+                return departure
     return None
 
 
 def _first_to_leave(events: Sequence[ev.Event]) -> Cause | None:
-    """Which server first left the last leader's term or role, and what it had last received."""
-    changes = [(at, one) for at, one in enumerate(events) if type(one) is ev.RoleChanged]
+    """Say which server first ended the last leader's reign, and what it had last received."""
+    changes = [(at, event) for at, event in enumerate(events) if type(event) is ev.RoleChanged]
     wins = [(at, change) for at, change in changes if change.role is LEADER]
     if not wins:
         return None
-    won_at, win = wins[-1]
+    win_position, win = wins[-1]
     for position, change in changes:
-        if position > won_at and (change.term > win.term or change.server == win.server):
+        if position > win_position and (change.term > win.term or change.server == win.server):
             action = f"entered term {change.term}" if change.term > win.term else "stepped down"
-            received = last_received(events[: position + 1], change.server)
-            return Cause(change.at_ms, join_sentences(f"{change.server} {action}", received))
+            last_input = last_received(events[: position + 1], change.server)
+            return Cause(change.at_ms, join_sentences(f"{change.server} {action}", last_input))
     return None
 
 
 def _last_progress(
     events: Sequence[ev.Event], view: ClusterView, group: list[ServerId], kind: str
 ) -> Cause | None:
-    """Since when the run has been stuck, counted from the last fault or repair at the earliest.
+    """Say since when the run has been stuck, going back no further than the last fault or repair.
 
-    None if there was progress until shortly before the failure.
+    Returns None if there was progress until shortly before the failure.
     """
     since_ms = _last_fault_or_repair_ms(events)
-    received = ""
+    last_input = ""
     if kind == NO_LEADER or not latest_leader_among(view, group):
         stall = "No server has become leader"
-        wins = (one.at_ms for one in events if type(one) is ev.RoleChanged and one.role is LEADER)
-        since_ms = max([since_ms, *wins])
+        role_changes = (event for event in events if type(event) is ev.RoleChanged)
+        win_times_ms = (change.at_ms for change in role_changes if change.role is LEADER)
+        since_ms = max([since_ms, *win_times_ms])
     else:
         server = furthest_behind(view, group)
         stall = f"{server} has applied nothing"
-        end = 0  # the position after the last event in which it applied something
+        end = 0  # the position after the last event in which this server applied something
         for position, event in enumerate(events):
             if not isinstance(event, ev.Applied | ev.SnapshotInstalled):
                 continue
@@ -254,21 +261,23 @@ def _last_progress(
                 end = position + 1
         if end:
             since_ms = events[end - 1].at_ms
-            received = _rollback(events[:end], server) or last_received(events[:end], server)
+            last_input = _rollback(events[:end], server) or last_received(events[:end], server)
     if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
         return None
-    when = f", when {received}" if received else ""
+    when = f", when {last_input}" if last_input else ""
     return Cause(since_ms, f"{stall} since {since_ms:,.1f} ms{when}")
 
 
 def _rollback(events: Sequence[ev.Event], server: ServerId) -> str:
-    """A clause if the last event is a snapshot that took this server's store back; otherwise ""."""
-    *earlier, last = events
-    if type(last) is not ev.SnapshotInstalled:
+    """Describe the last event if it is a snapshot that rolled the server's store back, or ""."""
+    *earlier_events, last_event = events
+    if type(last_event) is not ev.SnapshotInstalled:
         return ""
-    index = last.last_included_index
-    steps = (one for one in reversed(earlier) if isinstance(one, ev.Applied | ev.Restarted))
-    before = next((one for one in steps if one.server == server), None)
+    index = last_event.last_included_index
+    store_changes = (
+        event for event in reversed(earlier_events) if isinstance(event, ev.Applied | ev.Restarted)
+    )
+    before = next((event for event in store_changes if event.server == server), None)
     if type(before) is ev.Applied and before.index > index:
         return (
             f"it applied a snapshot that took its store back from index {before.index} to {index}"
@@ -289,10 +298,10 @@ def furthest_behind(view: ClusterView, group: Collection[ServerId]) -> ServerId:
 
 
 def _leader_and_behind(view: ClusterView, group: list[ServerId]) -> list[ServerId]:
-    """The leader and the server that is furthest behind; all of the group if they are not two."""
+    """The leader and the server that is furthest behind, or the whole group if there is no pair."""
     leader = latest_leader_among(view, group)
-    behind = furthest_behind(view, group)
-    return [leader.id, behind] if leader and leader.id != behind else group
+    lagging = furthest_behind(view, group)
+    return [leader.id, lagging] if leader and leader.id != lagging else group
 
 
 def _why_stuck(
@@ -302,13 +311,13 @@ def _why_stuck(
     leader = latest_leader_among(view, group)
     if leader is None:
         return _first_departure(events, view, {**FOLLOWING, **ELECTING}, group)
-    behind = [
+    lagging = [
         server.id
         for server in map(view.servers.__getitem__, group)
         if server.leader != leader.id or server.last_applied < leader.log.last_index
     ]
     rules = {**FOLLOWING, **REPLICATING, **COMMITTING}
-    return _first_departure(events, view, rules, {leader.id, *behind})
+    return _first_departure(events, view, rules, {leader.id, *lagging})
 
 
 def _why_deposed(trace: Trace, events: Sequence[ev.Event]) -> ev.Departed | None:
@@ -318,7 +327,7 @@ def _why_deposed(trace: Trace, events: Sequence[ev.Event]) -> ev.Departed | None
             end = trace.position_before(event.at_ms)
             view = trace.view_after(end)
             servers = [event.server, *(leader.id for leader in view.leaders)]
-            return _first_departure(events[:end], view, STAYING, servers, grace_ms=0)
+            return _first_departure(events[:end], view, KEEPING_LEADER, servers, grace_ms=0)
         if type(event) is ev.RoleChanged and event.role is LEADER:
             break
     return None
@@ -334,39 +343,45 @@ def _first_departure(
     """The first departure of these servers from these rules that is still in effect."""
     calm_ms = _last_fault_or_repair_ms(events)
     recent_ms = max(calm_ms, view.at_ms - RECENT_MS)
-    open_steps = []
+    open_departures = []
     for name in servers:
         server = view.servers[name]
-        for last in server.departures:
-            is_lasting = last.rule in LASTING
-            is_recent = is_lasting or last.at_ms >= recent_ms
-            fits_term = last.rule in ELECTING or last.term == server.current_term
+        for latest in server.departures:
+            is_lasting = latest.rule in LASTING
+            is_recent = is_lasting or latest.at_ms >= recent_ms
+            fits_term = latest.rule in ELECTING or latest.term == server.current_term
             # a deposed leader's heartbeats come from outside the group
-            fits_group = last.peer in (None, *servers) or last.rule is Rule.LEAVE_ELECTION_TIMER
-            if not (last.rule in remedies and is_recent and fits_term and fits_group):
+            fits_group = latest.peer in (None, *servers) or latest.rule is Rule.LEAVE_ELECTION_TIMER
+            if not (latest.rule in remedies and is_recent and fits_term and fits_group):
                 continue
-            for step in _unremedied(events, last, remedies[last.rule], view.config.sync_ms):
-                is_remedy_overdue = step.at_ms <= view.at_ms - grace_ms
-                if is_remedy_overdue and (is_lasting or step.at_ms >= calm_ms):
-                    open_steps.append(step)
-    return min(open_steps, key=lambda step: (step.at_ms, step.server), default=None)
+            for departure in _unremedied(
+                events, latest, remedies[latest.rule], view.config.sync_ms
+            ):
+                is_remedy_overdue = departure.at_ms <= view.at_ms - grace_ms
+                if is_remedy_overdue and (is_lasting or departure.at_ms >= calm_ms):
+                    open_departures.append(departure)
+    return min(
+        open_departures, key=lambda departure: (departure.at_ms, departure.server), default=None
+    )
 
 
-def _kept_match_index(step: ev.Departed, view: ClusterView) -> ev.Departed | None:
+def _stale_match_index(refusal: ev.Departed, view: ClusterView) -> ev.Departed | None:
     """Find the step that kept an old term's matchIndex, if that stops nextIndex from falling."""
-    leader = view.servers[step.server]
-    progress = leader.progress.get(step.peer or "")
+    leader = view.servers[refusal.server]
+    progress = leader.progress.get(refusal.peer or "")
     is_at_match = progress and progress.next_index == progress.match_index + 1
-    if step.rule is not Rule.LOWER_NEXT_INDEX or not is_at_match:
+    if refusal.rule is not Rule.LOWER_NEXT_INDEX or not is_at_match:
         return None
-    kept = (one for one in leader.departures if one.rule is Rule.RESET_MATCH_INDEX)
-    return next((one for one in kept if one.term == step.term), None)
+    for departure in leader.departures:
+        if departure.rule is Rule.RESET_MATCH_INDEX and departure.term == refusal.term:
+            return departure
+    return None
 
 
 def _unremedied(
-    events: Sequence[ev.Event], last: ev.Departed, remedy: Remedy, sync_ms: float
+    events: Sequence[ev.Event], latest: ev.Departed, remedy: Remedy, sync_ms: float
 ) -> Iterator[ev.Departed]:
-    """Yield the departures of the same kind as `last` since the server last remedied one.
+    """Yield the departures of the same kind as `latest` since the server last remedied one.
 
     A step's own events are not a remedy, and neither are its messages, which wait for the disk.
     """
@@ -375,12 +390,13 @@ def _unremedied(
         if remedy_ms is not None and event.at_ms < remedy_ms:
             return
         if type(event) is ev.Departed:
-            is_same = (event.server, event.rule, event.peer) == (last.server, last.rule, last.peer)
-            if is_same and (event.rule in ELECTING or event.term == last.term):
+            has_same_servers = event.server == latest.server and event.peer == latest.peer
+            fits_term = event.rule in ELECTING or event.term == latest.term
+            if event.rule == latest.rule and has_same_servers and fits_term:
                 yield event
-        elif type(event) is ev.Restarted and event.server == last.server:
+        elif type(event) is ev.Restarted and event.server == latest.server:
             return
-        elif remedy_ms is None and remedy(last, event):
+        elif remedy_ms is None and remedy(latest, event):
             remedy_ms = event.at_ms - (2 * sync_ms if type(event) is ev.MessageSent else 0)
 
 
@@ -393,7 +409,7 @@ def _last_fault_or_repair_ms(events: Sequence[ev.Event]) -> float:
 def _recent_stall(
     trace: Trace, events: Sequence[ev.Event], view: ClusterView, group: list[ServerId]
 ) -> str:
-    """Which server of the group has lately been silent or refused everything; "" if none has."""
+    """Say which server of the group has lately been silent or refused everything, or ""."""
     since_ms = max(_last_fault_or_repair_ms(events), view.at_ms - RECENT_MS)
     if view.at_ms - since_ms < 2 * view.config.election_timeout_ms[1]:
         return ""

@@ -1,4 +1,4 @@
-"""What the messages between servers show about a run that is stuck, or that sends too much."""
+"""Summarises the messages of a run that is stuck or sends too much, as sentences for a report."""
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -16,10 +16,10 @@ from raftcore.vocabulary.wording import counted, join_with_and
 REQUESTS = RequestVote, PreVote, AppendEntries, InstallSnapshot
 
 MIN_REQUESTS = 3
-"""Fewer requests without an answer, or refused in a row, may be a coincidence."""
+"""The fewest failed requests that count as a stall. Fewer may be a coincidence."""
 
 MAX_KINDS = 3
-"""Enough for a request, its acceptance and its refusal."""
+"""How many kinds of messages a summary lists: enough for a request, a success and a refusal."""
 
 
 def join_sentences(*sentences: str) -> str:
@@ -27,16 +27,16 @@ def join_sentences(*sentences: str) -> str:
     return ". ".join(filter(None, sentences))
 
 
-def _sent(events: Iterable[Event], servers: Collection[ServerId]) -> Iterator[MessageSent]:
-    """What these servers sent each other, without the copies that the network made."""
+def _sends_among(events: Iterable[Event], servers: Collection[ServerId]) -> Iterator[MessageSent]:
+    """Select the messages between these servers, without the duplicates that the network made."""
     originals = (event for event in events if type(event) is MessageSent and not event.copy_of)
-    return (sent for sent in originals if sent.source in servers and sent.target in servers)
+    return (send for send in originals if send.source in servers and send.target in servers)
 
 
 def repeated_exchange(events: Iterable[Event], servers: Collection[ServerId]) -> str:
-    """The most frequent message, and the most frequent one in the other direction."""
+    """Describe the most frequent message, and the most frequent one in the opposite direction."""
     counts = Counter(
-        (sent.source, sent.target, quoted(sent.message)) for sent in _sent(events, servers)
+        (send.source, send.target, quoted(send.message)) for send in _sends_among(events, servers)
     )
     clauses: dict[tuple[Address, Address], str] = {}
     for (source, target, message), count in counts.most_common():
@@ -47,7 +47,7 @@ def repeated_exchange(events: Iterable[Event], servers: Collection[ServerId]) ->
 
 
 def last_received(events: Sequence[Event], server: ServerId) -> str:
-    """The last message that reached this server before the last event; "" if none since its start.
+    """Describe the last message that reached this server; "" if none has since it started.
 
     The server may have put it aside, or acted on a timer, so the sentence claims only the arrival.
     """
@@ -55,24 +55,30 @@ def last_received(events: Sequence[Event], server: ServerId) -> str:
         if type(event) is Restarted and event.server == server:
             break
         if type(event) is MessageDelivered and event.target == server:
-            what = "a command" if type(event.message) is ClientRequest else quoted(event.message)
+            description = (
+                "a command" if type(event.message) is ClientRequest else quoted(event.message)
+            )
             if ago_ms := round(events[-1].at_ms - event.at_ms, 1):
-                return f"{server} had last received {what} from {event.source}, {ago_ms} ms earlier"
-            return f"{server} had just received {what} from {event.source}"
+                return (
+                    f"{server} had last received {description} from {event.source}, "
+                    f"{ago_ms} ms earlier"
+                )
+            return f"{server} had just received {description} from {event.source}"
     return ""
 
 
 def repeated_entry(events: Iterable[Event], servers: Collection[ServerId]) -> str:
-    """The entry that one server sent most often to another; "" if none was sent."""
+    """Describe the entry that one server sent most often to another; "" if none was sent."""
     carriers: dict[tuple[Address, Address, int], list[AppendEntries]] = defaultdict(list)
-    for sent in _sent(events, servers):
-        message = sent.message
+    for send in _sends_among(events, servers):
+        message = send.message
         if type(message) is AppendEntries:
-            for place in range(1, len(message.entries) + 1):
-                carriers[sent.source, sent.target, message.prev_log_index + place].append(message)
+            for offset in range(1, len(message.entries) + 1):
+                carriers[send.source, send.target, message.prev_log_index + offset].append(message)
     if not carriers:
         return ""
-    (source, target, index), messages = max(carriers.items(), key=lambda item: len(item[1]))
+    source, target, index = max(carriers, key=lambda key: len(carriers[key]))
+    messages = carriers[source, target, index]
     return (
         f"{source} sent {target} entry {index} in {counted(len(messages), 'message')}, most "
         f"recently in {quoted(messages[-1])}"
@@ -80,15 +86,16 @@ def repeated_entry(events: Iterable[Event], servers: Collection[ServerId]) -> st
 
 
 def opaque_entries(events: Iterable[Event], servers: Collection[ServerId]) -> str:
-    """How many entries the busiest link has carried in opaque messages; "" if that is unknown."""
+    """Say how many entries the busiest link carried in opaque messages; "" if that is unknown."""
     carriers: dict[tuple[Address, Address], list[Opaque]] = defaultdict(list)
-    for sent in _sent(events, servers):
-        if type(sent.message) is Opaque and entry_count(sent.message):
-            carriers[sent.source, sent.target].append(sent.message)
+    for send in _sends_among(events, servers):
+        if type(send.message) is Opaque and entry_count(send.message):
+            carriers[send.source, send.target].append(send.message)
     totals = {link: sum(map(entry_count, messages)) for link, messages in carriers.items()}
     if not totals:
         return ""
-    source, target = link = max(totals, key=totals.__getitem__)
+    link = max(totals, key=totals.__getitem__)
+    source, target = link
     return (
         f"{source} sent {target} {totals[link]:,} entries in "
         f"{counted(len(carriers[link]), 'message')}; the longest was "
@@ -97,14 +104,17 @@ def opaque_entries(events: Iterable[Event], servers: Collection[ServerId]) -> st
 
 
 def opaque_tally(events: Iterable[Event], servers: Collection[ServerId]) -> str:
-    """The most frequent kinds of opaque messages, by label and by flags such as VoteGranted."""
+    """Describe the commonest opaque messages, grouped by label and by flags like VoteGranted."""
     kinds: dict[tuple[str, ...], list[Opaque]] = defaultdict(list)
-    for sent in _sent(events, servers):
-        if type(sent.message) is Opaque:
-            flags = (name for name, value in sent.message.fields.items() if value is True)
-            kinds[sent.message.label, *flags].append(sent.message)
-    frequent = sorted(kinds.values(), key=len, reverse=True)[:MAX_KINDS]
-    clauses = [f"{counted(len(same), 'message')} like {quoted(same[-1])}" for same in frequent]
+    for send in _sends_among(events, servers):
+        if type(send.message) is Opaque:
+            flags = (name for name, value in send.message.fields.items() if value is True)
+            kinds[send.message.label, *flags].append(send.message)
+    commonest_kinds = sorted(kinds.values(), key=len, reverse=True)[:MAX_KINDS]
+    clauses = [
+        f"{counted(len(messages), 'message')} like {quoted(messages[-1])}"
+        for messages in commonest_kinds
+    ]
     names = ", ".join(sorted(servers))
     if not clauses:
         return f"there was no traffic among {names}"
@@ -114,38 +124,48 @@ def opaque_tally(events: Iterable[Event], servers: Collection[ServerId]) -> str:
 def who_stalls(
     events: Sequence[Event], view: ClusterView, group: Sequence[ServerId], leader: ServerView | None
 ) -> str:
-    """Which of these servers is silent in these events, or refuses everything; "" if none is.
+    """Say which server of the group is silent or refuses every request; "" if none does.
 
-    view: the cluster after the events. leader: that of the group.
+    Args:
+        events: The part of the run to examine.
+        view: The cluster after those events.
+        group: The servers that can reach each other.
+        leader: The group's leader, if it has one.
     """
     requests: dict[tuple[Address, Address], list[Message]] = defaultdict(list)
     for event in events:
         if type(event) is MessageDelivered and isinstance(event.message, REQUESTS):
             requests[event.source, event.target].append(event.message)
     replies: dict[tuple[Address, Address], list[Message]] = defaultdict(list)
-    asked: dict[Address, set[Address]] = defaultdict(set)
-    for sent in _sent(events, group):
-        if isinstance(sent.message, REQUESTS):
-            asked[sent.source].add(sent.target)
+    request_targets: dict[Address, set[Address]] = defaultdict(set)
+    for send in _sends_among(events, group):
+        if isinstance(send.message, REQUESTS):
+            request_targets[send.source].add(send.target)
         else:
-            replies[sent.target, sent.source].append(sent.message)
+            replies[send.target, send.source].append(send.message)
     if leader:
-        left_out = [name for name in group if name not in (leader.id, *asked[leader.id])]
-        idle = f"{leader.id} has sent no request to {join_with_and(left_out)}" if left_out else ""
+        neglected_servers = [
+            name for name in group if name not in (leader.id, *request_targets[leader.id])
+        ]
+        silence = (
+            f"{leader.id} has sent no request to {join_with_and(neglected_servers)}"
+            if neglected_servers
+            else ""
+        )
     else:
-        passive = [name for name in group if not asked[name]]
-        idle = clause(passive, "has not asked for votes") if passive else ""
+        silent_servers = [name for name in group if not request_targets[name]]
+        silence = clause(silent_servers, "has not asked for votes") if silent_servers else ""
     stalls = (
-        _stall(asker, view.servers[name], requests[asker, name], replies[asker, name])
-        for asker in ([leader.id] if leader else group)
+        _stall(requester, view.servers[name], requests[requester, name], replies[requester, name])
+        for requester in ([leader.id] if leader else group)
         for name in group
     )
     first_stall = next(filter(None, stalls), "")
-    return ", and ".join(filter(None, (idle, first_stall)))
+    return ", and ".join(filter(None, (silence, first_stall)))
 
 
 def _stall(
-    asker: ServerId, server: ServerView, requests: list[Message], replies: list[Message]
+    requester: ServerId, server: ServerView, requests: list[Message], replies: list[Message]
 ) -> str:
     """Say that the server has accepted none of the asker's many requests; "" if that is not so."""
     success_fields = "vote_granted", "success", "installed"
@@ -157,7 +177,7 @@ def _stall(
     last_term, last_index = server.log.end
     return (
         f"{server.id} has {'accepted' if replies else 'answered'} none of {len(requests):,} "
-        f"requests from {asker}. The latest was {quoted(requests[-1])}; {server.id} reports term "
-        f"{server.current_term} and votedFor {server.voted_for or 'none'}, and its log ends at "
-        f"index {last_index} with term {last_term}"
+        f"requests from {requester}. The latest was {quoted(requests[-1])}; {server.id} reports "
+        f"term {server.current_term} and votedFor {server.voted_for or 'none'}, and its log ends "
+        f"at index {last_index} with term {last_term}"
     )

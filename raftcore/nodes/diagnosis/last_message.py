@@ -12,27 +12,27 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
 
 
-def with_last_message(trace: Trace, found: Violation) -> Violation:
-    """The violation with the message that led up to it, if a node's step has caused it."""
-    if not found.evidence:
-        return found
-    end = found.evidence[-1] + 1
+def with_last_message(trace: Trace, violation: Violation) -> Violation:
+    """Add the message that led up to the violation, if a node's step caused it."""
+    if not violation.evidence:
+        return violation
+    end = violation.evidence[-1] + 1
     event = trace[end - 1]
     server = event.source if type(event) is ev.MessageSent else getattr(event, "server", "")
     view = trace.view_after(end)
     names_its_message = type(event) is ev.UnsafeStep
     if names_its_message or server not in view.servers or not view.has_nodes:
-        return found
-    if found.property == ElectionSafety.name:  # either leader may have made the mistake
-        elections = zip(found.servers, found.evidence, strict=True)
+        return violation
+    if violation.property == ElectionSafety.name:  # either leader may have made the mistake
+        elections = zip(violation.servers, violation.evidence, strict=True)
         wins = [_message_before_win(trace[: at + 1], leader) for leader, at in elections]
-        return replace(found, sentence=join_sentences(found.sentence, *wins))
+        return replace(violation, sentence=join_sentences(violation.sentence, *wins))
     return replace(
-        found, sentence=join_sentences(found.sentence, last_received(trace[:end], server))
+        violation, sentence=join_sentences(violation.sentence, last_received(trace[:end], server))
     )
 
 
 def _message_before_win(events: Sequence[ev.Event], leader: ServerId) -> str:
-    """What the leader had received when it won, which is the last event; "" if nothing."""
-    received = last_received(events, leader)
-    return received and f"When it won at {events[-1].at_ms:,.1f} ms, {received}"
+    """Describe the last message before the leader's win, which is the last event, or ""."""
+    last_input = last_received(events, leader)
+    return last_input and f"When it won at {events[-1].at_ms:,.1f} ms, {last_input}"

@@ -1,4 +1,7 @@
-"""The checks of steps that need only messages, the saved log, and what is applied."""
+"""Checks the steps of an MIT Raft, using only its messages, its saved log and what it applies.
+
+These classes adapt the checks in nodes/steps, which also need a node's private variables.
+"""
 
 from typing import cast
 
@@ -29,9 +32,9 @@ class ObservedStep(CheckedStep):
 
     @property
     def input_text(self) -> str:
-        if self.message is None or type(self.given) is not protocol.OnMessage:
+        if self.message is None or type(self.node_input) is not protocol.OnMessage:
             return super().input_text
-        received = f"{quoted(cast(Opaque, self.given.message))} from {self.source}"
+        received = f"{quoted(cast(Opaque, self.node_input.message))} from {self.source}"
         if isinstance(self.message, Reply):
             return f"{received} (for a request of term {self.message.term})"
         return received
@@ -69,7 +72,7 @@ class ObservedFollowerCheck(FollowerCheck):
     def check_request(
         self, request: AppendEntries | InstallSnapshot, reply: Message | None
     ) -> None:
-        if is_unknown_snapshot(request):  # it may commit or contradict any entry
+        if is_unknown_snapshot(request):  # such a snapshot may commit or contradict any entry
             self.may_commit = max(self.may_commit, self.me.log.last_index)
             self.conflict = self.me.log.base_index + 1
             self.step.before.kept = 0, 0
@@ -123,17 +126,17 @@ class ObservedStepCheck(StepCheck):
             self.leader.note_stale_reply(reply)
         index = self._saved_by_majority
         if index > max(self.follower.may_commit, me.log.base_index):
-            is_own = index > me.log.last_index or me.log.term_at(index) == me.current_term
-            on_all = min(
-                self.leader.acknowledged.values(), default=index
-            )  # safe in any term (§5.4.2)
-            self.follower.may_commit = max(self.follower.may_commit, index if is_own else on_all)
+            is_from_own_term = index > me.log.last_index or me.log.term_at(index) == me.current_term
+            # An entry that all servers have is committed, whatever its term (§5.4.2).
+            index_on_all = min(self.leader.acknowledged.values(), default=index)
+            safe_index = index if is_from_own_term else index_on_all
+            self.follower.may_commit = max(self.follower.may_commit, safe_index)
 
     @property
     def _saved_by_majority(self) -> Index:
-        """The highest index on a majority, with the leader's unsaved entries (thesis 10.2.1)."""
-        reached = sorted([self.me.log.last_index, *self.leader.acknowledged.values()])
-        return reached[(len(reached) - 1) // 2]
+        """The highest index on a majority, which need not include the leader (thesis 10.2.1)."""
+        last_indexes = sorted([self.me.log.last_index, *self.leader.acknowledged.values()])
+        return last_indexes[(len(last_indexes) - 1) // 2]
 
     def _check_duties(self) -> None:
         me = self.me
@@ -144,26 +147,26 @@ class ObservedStepCheck(StepCheck):
             )
         if me.last_applied <= max(self.follower.may_commit, me.log.base_index):
             return
-        applied = f"applied index {me.last_applied}"
+        action = f"applied index {me.last_applied}"
         if me.role is LEADER:
             self.findings.violate(
-                SafetyRule.LEADER_COMMIT, f"{applied}, but {self._why_not_committed()}"
+                SafetyRule.LEADER_COMMIT, f"{action}, but {self._why_not_committed()}"
             )
         else:
             self.findings.violate(
                 SafetyRule.FOLLOWER_COMMIT,
-                f"{applied}, but {self.follower.why_not_committed(me.last_applied)}",
+                f"{action}, but {self.follower.why_not_committed(me.last_applied)}",
             )
         self.follower.may_commit = me.last_applied
 
     def _why_not_committed(self) -> str:
         me = self.me
         if me.last_applied > me.log.last_index:
-            unsaved = f"it has not saved that entry: {self.step.log_end_text} on disk"
+            problem = f"it has not saved that entry: {self.step.log_end_text} on disk"
             has_sent_it = me.last_applied <= max(self.leader.sent_up_to.values(), default=0)
-            return (
-                f"{unsaved}. Persist each entry that a leader appends" if has_sent_it else unsaved
-            )
+            if has_sent_it:
+                return f"{problem}. Persist each entry that a leader appends"
+            return problem
         if me.last_applied <= self._saved_by_majority:
             return (
                 f"{self.step.entry_text(me.last_applied)}, and no entry of its term "
@@ -172,10 +175,10 @@ class ObservedStepCheck(StepCheck):
             )
         return self.leader.why_no_majority(me.last_applied)
 
-    def _check_sent(self, target: ServerId, sent: Message) -> None:
-        # a candidate that understates its log is safe
-        if type(sent) is not RequestVote and not is_unknown_snapshot(sent):
-            super()._check_sent(target, sent)
+    def _check_sent(self, target: ServerId, message: Message) -> None:
+        # RequestVote is not checked, because a candidate that understates its log is safe.
+        if type(message) is not RequestVote and not is_unknown_snapshot(message):
+            super()._check_sent(target, message)
 
-    def _misstatement(self, sent: AppendEntries | InstallSnapshot) -> str:
-        return ""  # a leader's saved log may be behind the one from which it sends
+    def _misstatement(self, message: AppendEntries | InstallSnapshot) -> str:
+        return ""  # a leader may send entries from memory that it has not saved yet

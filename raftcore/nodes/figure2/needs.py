@@ -47,7 +47,7 @@ NEEDS: Mapping[str, Fields] = {
     ProgressRule.ACCEPT_ENTRIES: _REPLICATION | Fields.SUCCESS,
     ProgressRule.INSTALL_SNAPSHOT: Fields.LOG | Fields.LAST_INCLUDED,
 }
-"""The other rules can't be judged without the Raft's private variables."""
+"""The fields that each rule needs. Rules that are not listed need the Raft's private variables."""
 
 
 def can_check(rule: str, unknown: Fields) -> bool:

@@ -1,7 +1,10 @@
-"""Follows a recognised Raft in a second mirror, whose log has the terms of the saved entries.
+"""Watches the steps of an MIT Raft that trial.py has recognised, and checks them against Figure 2.
 
-A guess never fails a Raft. So once a step can't be read with certainty, the observer stops checking
-this server until it restarts. If the saved log contradicts the trial, it stops showing that too.
+The observer keeps a second Mirror, whose log holds the terms of the saved entries.
+
+A Raft must never fail because of a guess. So once a step can't be interpreted with certainty, the
+observer stops checking that server until it restarts. If the saved log contradicts what the trial
+found, the observer also stops showing the log.
 """
 
 from typing import Any, cast
@@ -29,7 +32,7 @@ from raftcore.vocabulary.opaque_notes import Reply, is_heartbeat, read_reply
 from raftcore.vocabulary.persistent_state import HardState, Snapshot
 from raftcore.vocabulary.step_rules import SafetyRule
 
-Known = rpcs.Request | Reply
+RecognisedRpc = rpcs.Request | Reply
 Saves = list[protocol.SaveTermAndVote | protocol.SaveEntries | protocol.SaveSnapshot]
 
 
@@ -42,18 +45,24 @@ class Observer:
         saved = HardState(server.current_term, None)
         self._me = Mirror(server.id, server.configuration, server.config, lambda: 0.0, saved)
         self._me.begin(server.title, saved, is_opaque=True)
-        self._first_term = server.current_term  # its vote in this term is unknown
-        self._adopted_term = 0  # the latest that it has learned from a message
-        self._items: list[tuple[Term, CommandWithTerm | None]] = []  # with the placeholder
-        self._first_index = 0  # of those items
-        self._offered_index = 0  # of the service's latest snapshot
+        self._first_term = server.current_term
+        """The term in which the server started. Its vote in this term is unknown."""
+        self._adopted_term = 0
+        """The latest term that the server has learned from a message."""
+        self._saved_slice: list[tuple[Term, CommandWithTerm | None]] = []
+        """The Go slice that the Raft saves as its log. It may begin with a placeholder entry."""
+        self._first_index = 0
+        """The log index of the first element of that slice."""
+        self._offered_index = 0
+        """The last index of the latest snapshot that the service has offered."""
         self._reads_log = bool(recognition.placeholders)
         self._may_check = bool(recognition.checked_rules)
-        self._check: ObservedStepCheck | None = None  # until the log is known
+        self._check: ObservedStepCheck | None = None
+        """None until the saved log is known."""
         if not self._reads_log:
             self._check = ObservedStepCheck(self._me, 0, recognition.unknown)
 
-    def observe(self, given: Input, output: OpaqueOutput) -> None:
+    def observe(self, node_input: Input, output: OpaqueOutput) -> None:
         """Observe one step, and annotate each reply in the output with its request."""
         me = self._me
         report = output.state.mit or protocol.MitReport()
@@ -61,14 +70,14 @@ class Observer:
         me.events = []
         me.outbox = []
         me.records = []
-        if type(given) is protocol.OnStart and self._may_check:
+        if type(node_input) is protocol.OnStart and self._may_check:
             rules = self._recognition.checked_rules
             self._server.emit(ev.RecognitionStarted(me.now_ms, me.id, rules))
-        received = self._if_confirmed(self._receive(given, output))
-        if type(given) is protocol.OnMessage:
-            self._note_adopted_term(cast(Opaque, given.message), output)
+        incoming = self._if_confirmed(self._receive(node_input, output))
+        if type(node_input) is protocol.OnMessage:
+            self._note_adopted_term(cast(Opaque, node_input.message), output)
         if self._reads_log:
-            self._confirm_log(given, report)
+            self._confirm_log(node_input, report)
         if not self._reads_log and not self._may_check:
             return
         if self._check is None:
@@ -81,65 +90,70 @@ class Observer:
             return
         if report.is_locked:
             self._stop_checks("it waits while it holds its lock")
-        if self._has_left_term_of(received, output):
+        if self._has_left_term_of(incoming, output):
             self._stop_checks("it handled a request and entered a later term in one step")
-        sent = self._sent(output, received) if self._may_check else []
+        sends = self._recognised_sends(output, incoming) if self._may_check else []
         if not self._may_check:
             self._save(report.change)
-        elif received or sent or report.change or output.apply or self._changes_role(output):
+        elif incoming or sends or report.change or output.apply or self._changes_role(output):
             self._check.findings.has_delayed = report.has_delayed
-            self._check.begin(given, received)
-            state = self._take_over(output, received, sent)
+            self._check.begin(node_input, incoming)
+            state = self._infer_state(output, incoming, sends)
             self._check.finish(protocol.Output(state, self._save(report.change)))
-            findings = (it for it in me.events if isinstance(it, ev.UnsafeStep | ev.Departed))
+            findings = (
+                event for event in me.events if isinstance(event, ev.UnsafeStep | ev.Departed)
+            )
             self._server.events.extend(findings)
 
-    def _stop_checks(self, why: str) -> None:
+    def _stop_checks(self, reason: str) -> None:
         if self._may_check:
             self._may_check = False
-            self._server.emit(ev.RecognitionEnded(self._me.now_ms, self._me.id, why))
+            self._server.emit(ev.RecognitionEnded(self._me.now_ms, self._me.id, reason))
 
     # ---- messages
 
-    def _receive(self, given: Input, output: OpaqueOutput) -> Known | None:
-        if type(given) is not protocol.OnMessage:
+    def _receive(self, node_input: Input, output: OpaqueOutput) -> RecognisedRpc | None:
+        if type(node_input) is not protocol.OnMessage:
             return None
-        message = cast(Opaque, given.message)
-        received = self._read(message, given.source)
-        if not isinstance(received, rpcs.Request):
-            return received
-        if type(received) is RequestVote and Fields.VOTE_GRANTED in self._recognition.unknown:
+        message = cast(Opaque, node_input.message)
+        incoming = self._read(message, node_input.source)
+        if not isinstance(incoming, rpcs.Request):
+            return incoming
+        if type(incoming) is RequestVote and Fields.VOTE_GRANTED in self._recognition.unknown:
             return None  # it may be a pre-vote, so the reply must not count as a vote
         for send in output.send or ():
             is_same_call = send.message.body["_call"] == message.body["_call"]
-            if is_same_call and send.target == given.source and send.message.is_reply:
-                rpcs.note_reply(send.message, received)
-                return received
+            if is_same_call and send.target == node_input.source and send.message.is_reply:
+                rpcs.note_reply(send.message, incoming)
+                return incoming
         self._stop_checks(f"it did not answer {message.label} at once")
         return None
 
-    def _read(self, message: Opaque, sender: ServerId) -> Known | None:
+    def _read(self, message: Opaque, sender: ServerId) -> RecognisedRpc | None:
         read = read_reply if message.is_reply else rpcs.read_request
-        known = read(message, sender)
-        if rpcs.unknown_fields(message, known) not in self._recognition.unknown:
+        rpc = read(message, sender)
+        if rpcs.unknown_fields(message, rpc) not in self._recognition.unknown:
             self._stop_checks(f"{message.label} of {sender} is not recognised")
-        return known
+        return rpc
 
-    def _if_confirmed(self, known: Known | None) -> Known | None:
-        """The message, or None if the trial has left its meaning in doubt."""
-        is_replication = isinstance(known, (AppendEntries, AppendEntriesReply))
-        return None if is_replication and Fields.ENTRIES in self._recognition.unknown else known
+    def _if_confirmed(self, rpc: RecognisedRpc | None) -> RecognisedRpc | None:
+        """Return the message, or None if the trial could not confirm its meaning."""
+        is_replication = isinstance(rpc, (AppendEntries, AppendEntriesReply))
+        return None if is_replication and Fields.ENTRIES in self._recognition.unknown else rpc
 
-    def _sent(self, output: OpaqueOutput, received: Known | None) -> list[tuple[ServerId, Known]]:
+    def _recognised_sends(
+        self, output: OpaqueOutput, incoming: RecognisedRpc | None
+    ) -> list[tuple[ServerId, RecognisedRpc]]:
         """The recognised messages in the output, except replies whose errors are harmless."""
-        may_repeat_vote = type(received) is RequestVote and received.term == self._first_term
-        return [
-            (send.target, known)
-            for send in output.send or ()
-            # some leaders ignore the replies to their heartbeats
-            if not (send.message.is_reply and (may_repeat_vote or is_heartbeat(send.message)))
-            if (known := self._if_confirmed(self._read(send.message, self._me.id)))
-        ]
+        may_repeat_vote = type(incoming) is RequestVote and incoming.term == self._first_term
+        sends = []
+        for send in output.send or ():
+            # Some leaders ignore the replies to their heartbeats.
+            if send.message.is_reply and (may_repeat_vote or is_heartbeat(send.message)):
+                continue
+            if message := self._if_confirmed(self._read(send.message, self._me.id)):
+                sends.append((send.target, message))
+        return sends
 
     # ---- role, term and vote
 
@@ -147,32 +161,40 @@ class Observer:
         if message.term == output.state.current_term > self._me.current_term:
             self._adopted_term = output.state.current_term
 
-    def _has_left_term_of(self, received: Known | None, output: OpaqueOutput) -> bool:
-        """Whether it may have followed a leader's request, and then started an election."""
-        if not isinstance(received, AppendEntries | InstallSnapshot):
+    def _has_left_term_of(self, incoming: RecognisedRpc | None, output: OpaqueOutput) -> bool:
+        """Whether the Raft may have followed a leader's request, and then started an election."""
+        if not isinstance(incoming, AppendEntries | InstallSnapshot):
             return False
-        is_left = self._me.current_term <= received.term < output.state.current_term
+        has_left_term = self._me.current_term <= incoming.term < output.state.current_term
         replies = [send.message for send in output.send or () if send.message.is_reply]
         is_refused = any(reply.term == output.state.current_term for reply in replies)
-        return is_left and not is_refused
+        return has_left_term and not is_refused
 
     def _changes_role(self, output: OpaqueOutput) -> bool:
         me = self._me
         state = output.state
         return (state.current_term, state.leads) != (me.current_term, me.role is LEADER)
 
-    def _take_over(
-        self, output: OpaqueOutput, received: Known | None, sent: list[tuple[ServerId, Known]]
+    def _infer_state(
+        self,
+        output: OpaqueOutput,
+        incoming: RecognisedRpc | None,
+        sends: list[tuple[ServerId, RecognisedRpc]],
     ) -> protocol.State:
-        """Infer the state: a server is a candidate from its RequestVote until it hears a leader."""
+        """Infer the Raft's state from its messages, and copy it into the mirror.
+
+        A server counts as a candidate from its RequestVote until it hears from a leader.
+        """
         me = self._me
         term = output.state.current_term
-        vote, leader = (me.voted_for, me.leader_id) if term == me.current_term else (None, None)
-        if isinstance(received, AppendEntries | InstallSnapshot) and received.term == term:
-            leader = received.leader_id
+        is_same_term = term == me.current_term
+        vote = me.voted_for if is_same_term else None
+        leader = me.leader_id if is_same_term else None
+        if isinstance(incoming, AppendEntries | InstallSnapshot) and incoming.term == term:
+            leader = incoming.leader_id
         # a goroutine of an earlier election may ask for votes with the adopted term
         may_be_candidate = term != self._adopted_term
-        for target, message in sent:
+        for target, message in sends:
             me.send(target, message)
             if message.term == term and type(message) is RequestVote and may_be_candidate:
                 vote = me.id
@@ -188,35 +210,39 @@ class Observer:
             last_log_index=0,
         )
         me.note_role(state)
-        me.last_applied = max([me.last_applied, *(it.index for it in output.apply or ())])
+        me.last_applied = max([me.last_applied, *(apply.index for apply in output.apply or ())])
         return state
 
     # ---- the log
 
-    def _confirm_log(self, given: Input, report: protocol.MitReport) -> None:
+    def _confirm_log(self, node_input: Input, report: protocol.MitReport) -> None:
         """Stop reading the saved log if the indexes of its entries are no longer known."""
         me = self._me
-        if type(given) is protocol.OnSnapshot:
-            self._offered_index = given.snapshot.last_included_index
+        if type(node_input) is protocol.OnSnapshot:
+            self._offered_index = node_input.snapshot.last_included_index
         problem = self._why_unreadable(report)
         if report.change and self._trims_without_snapshot(report.change):
             problem = "its saved log does not continue its saved snapshot"
             self._report_trimming()
         if problem:
-            self._reads_log = self._may_check = False
+            self._reads_log = False
+            self._may_check = False
             self._server.emit(ev.RecognitionEnded(me.now_ms, me.id, problem, hides_log=True))
 
     def _trims_without_snapshot(self, change: LogChange) -> bool:
-        """Whether it has dropped the entries of the service's snapshot, but kept the old one."""
+        """Whether the Raft dropped the entries of the offered snapshot without saving it."""
         log = self._me.log
         placeholders = log.base_index + 1 - self._first_index
         is_pending = change.base[0] == log.base_index < self._offered_index <= log.last_index
         if not is_pending or change.kept > placeholders:
             return False
-        items = [*self._items[: change.kept], *change.added]
-        entries = items[self._recognition.placeholders.get(True, placeholders) :]
-        rest = self._items[self._offered_index + 1 - self._first_index :]
-        return self._items[placeholders] not in entries and entries[: len(rest)] == rest
+        elements = [*self._saved_slice[: change.kept], *change.added]
+        entries = elements[self._recognition.placeholders.get(True, placeholders) :]
+        entries_after_offer = self._saved_slice[self._offered_index + 1 - self._first_index :]
+        return (
+            self._saved_slice[placeholders] not in entries
+            and entries[: len(entries_after_offer)] == entries_after_offer
+        )
 
     def _report_trimming(self) -> None:
         me = self._me
@@ -230,6 +256,7 @@ class Observer:
             self._server.emit(ev.UnsafeStep(me.now_ms, me.id, rule, sentence))
 
     def _why_unreadable(self, report: protocol.MitReport) -> str:
+        """Say why the saved log can no longer be interpreted; "" if it still can."""
         if report.is_unreadable and self._check:
             return "no entries were found in its saved state"
         if not (change := report.change):
@@ -240,37 +267,54 @@ class Observer:
         if (index > 0) not in self._recognition.placeholders or (index and not term):
             return "the lab can't tell where its log continues after the snapshot"
         first_index = self._first_index_after(index)
-        kept = change.kept if first_index == self._first_index else 0
-        before = {item: at for at, item in enumerate(self._items[kept:], self._first_index + kept)}
-        items = [*self._items[kept : change.kept], *change.added]
-        after = {item: at for at, item in enumerate(items, first_index + kept) if at > index}
-        if any(not item[0] or before.get(item, at) != at for item, at in after.items()):
+        kept_count = change.kept if first_index == self._first_index else 0
+        # An entry that was saved before must keep its index, and every entry must have a term.
+        old_indexes = {
+            element: at
+            for at, element in enumerate(
+                self._saved_slice[kept_count:], self._first_index + kept_count
+            )
+        }
+        elements = [*self._saved_slice[kept_count : change.kept], *change.added]
+        new_indexes = {
+            element: at
+            for at, element in enumerate(elements, first_index + kept_count)
+            if at > index
+        }
+        if any(
+            not element[0] or old_indexes.get(element, at) != at
+            for element, at in new_indexes.items()
+        ):
             return "its saved entries have moved to other indexes"
         return ""
 
     def _first_index_after(self, base_index: Index) -> Index:
+        """The log index at which the saved slice begins, after a snapshot up to `base_index`."""
         return base_index + 1 - self._recognition.placeholders[base_index > 0]
 
     def _save(self, change: LogChange | None) -> Saves:
+        """Copy a change of the saved log into the mirror, and return it as a node's records."""
         if not change or not self._reads_log:
             return []
         me = self._me
         index, term = change.base
         compacts = index != me.log.base_index
-        if self._check and not (compacts or change.added or change.kept < len(self._items)):
-            return []  # it has saved only its term or its vote
-        self._items[change.kept :] = change.added
+        if self._check and not (compacts or change.added or change.kept < len(self._saved_slice)):
+            return []  # the Raft has saved only its term or its vote
+        self._saved_slice[change.kept :] = change.added
         self._first_index = self._first_index_after(index)
-        first = index + 1 if compacts else max(index + 1, self._first_index + change.kept)
-        items = self._items[first - self._first_index :]
-        terms = [Entry(item[0]) for item in items]
+        first_changed_index = (
+            index + 1 if compacts else max(index + 1, self._first_index + change.kept)
+        )
+        elements = self._saved_slice[first_changed_index - self._first_index :]
+        terms = [Entry(element[0]) for element in elements]
         if compacts:
             me.log.reset(index, term, me.configuration)
-        me.save_entries(first, terms)
+        me.save_entries(first_changed_index, terms)
         if compacts:
             me.events.clear()  # the entries after the snapshot are not new
-        entries = tuple(entry_of_node(Entry(*cast(Any, item))) for item in items)
-        self._server.emit(ev.LogSaved(me.now_ms, me.id, index, term, first, entries))
+        entries = tuple(entry_of_node(Entry(*cast(Any, element))) for element in elements)
+        self._server.emit(ev.LogSaved(me.now_ms, me.id, index, term, first_changed_index, entries))
         if compacts:
             return [protocol.SaveSnapshot(Snapshot(index, term), terms)]
-        return [protocol.SaveEntries(first, terms)]
+        return [protocol.SaveEntries(first_changed_index, terms)]

@@ -1,7 +1,8 @@
 """Reads opaque messages as the RPCs of Figures 2 and 13, by the names of their fields.
 
-The stand-ins add the keys `_terms` and `_commands` to a message with entries. A reply of the course
-does not say what it answers, so `note_reply` adds the key `_reply`.
+The lab's stand-ins for the course's packages (go/mit) add the keys `_terms` and `_commands` to a
+message with entries. The course's replies do not say which request they answer, so `note_reply`
+adds that under the key `_reply`.
 """
 
 import re
@@ -24,6 +25,7 @@ Request: TypeAlias = RequestVote | AppendEntries | InstallSnapshot
 UNKNOWN = -1
 """Stands for an index or a term whose field is not recognised."""
 
+# Patterns for the names that students give these fields. A pair is for an index and a term.
 _TERM = "(leader|candidate|current|cur)?term"
 _APPEND = "prev?(ious)?(log)?(index|idx)|indexbefore.*", "prev?(ious)?(log)?term|termbefore.*"
 _VOTE = ".*last(log)?(index|idx)", ".*last(log)?term"
@@ -32,20 +34,20 @@ _SUCCESS = "(is)?(success|succeeded|ok|accepted|(vote)?grant(ed)?)"
 
 
 def read_request(message: Opaque, sender: ServerId) -> Request | None:
-    """The request, or None if it is not recognised.
+    """Interpret a message as a request; None if it is not recognised.
 
     Its entries have only their terms. A field that only some checks need may be UNKNOWN.
     """
     label = message.label.lower()
-    fields = _flat(message)
-    if "_terms" in message.body and (found := _numbers(fields, _TERM, *_APPEND)):
-        term, index, log_term = found
+    fields = _flat_fields(message)
+    if "_terms" in message.body and (numbers := _numbers(fields, _TERM, *_APPEND)):
+        term, index, log_term = numbers
         [commit] = _numbers(fields, ".*commit.*") or [UNKNOWN]
         entries = tuple(map(Entry, message.body["_terms"]))
         return AppendEntries(term, sender, index, log_term if index else 0, entries, commit)
-    if not (found := _numbers(fields, _TERM)):
+    if not (numbers := _numbers(fields, _TERM)):
         return None
-    [term] = found
+    [term] = numbers
     if "vote" in label:
         index, log_term = _numbers(fields, *_VOTE) or [UNKNOWN, UNKNOWN]
         return RequestVote(term, sender, index, log_term if index else 0)
@@ -55,22 +57,22 @@ def read_request(message: Opaque, sender: ServerId) -> Request | None:
     return None
 
 
-def unknown_fields(message: Opaque, read: Request | Reply | None) -> Fields:
-    """The fields that the message may have under other names. read: what it was read as."""
-    if type(read) is AppendEntries and read.leader_commit == UNKNOWN:
+def unknown_fields(message: Opaque, rpc: Request | Reply | None) -> Fields:
+    """The fields that the lab could not find when it interpreted `message` as `rpc`."""
+    if type(rpc) is AppendEntries and rpc.leader_commit == UNKNOWN:
         return Fields.LEADER_COMMIT
-    if type(read) is RequestVote and read.last_log_index == UNKNOWN:
+    if type(rpc) is RequestVote and rpc.last_log_index == UNKNOWN:
         return Fields.LAST_LOG
-    if is_unknown_snapshot(read):
+    if is_unknown_snapshot(rpc):
         return Fields.LAST_INCLUDED
-    if read is not None:
+    if rpc is not None:
         return Fields.NONE
     label = message.label.lower()
     if "vote" in label:
         return Fields.VOTE_GRANTED
     if not message.is_reply:
-        return Fields.ENTRIES | Fields.SUCCESS  # it may change the log in any way
-    return Fields.NONE if "snap" in label else Fields.SUCCESS  # a snapshot commits nothing
+        return Fields.ENTRIES | Fields.SUCCESS  # an unknown request may change the log in any way
+    return Fields.NONE if "snap" in label else Fields.SUCCESS  # a snapshot's reply commits nothing
 
 
 def is_unknown_snapshot(message: object) -> bool:
@@ -80,7 +82,7 @@ def is_unknown_snapshot(message: object) -> bool:
 
 def note_reply(reply: Opaque, request: Request) -> None:
     """Annotate an opaque reply with its meaning, if that is recognised."""
-    success = reply.body.get(_name(tuple(reply.body), _SUCCESS))
+    success = reply.body.get(_matching_name(tuple(reply.body), _SUCCESS))
     if isinstance(request, InstallSnapshot):
         reply.body["_reply"] = ["snapshot", request.term]
     elif type(success) is bool and isinstance(request, RequestVote):
@@ -90,25 +92,28 @@ def note_reply(reply: Opaque, request: Request) -> None:
         reply.body["_reply"] = ["append", request.term, success, index, len(request.entries)]
 
 
-def _flat(message: Opaque) -> dict[str, Any]:
+def _flat_fields(message: Opaque) -> dict[str, Any]:
+    """The message's fields, with those of nested structs under joined names: ArgsTerm."""
     fields: dict[str, Any] = {"Term": message.term} if message.term else {}
     for name, value in message.body.items():
         if type(value) is dict:
-            fields |= {name + inner: item for inner, item in value.items()}
+            fields |= {name + inner_name: inner_value for inner_name, inner_value in value.items()}
         else:
             fields[name] = value
     return fields
 
 
 def _numbers(fields: dict[str, Any], *patterns: str) -> list[int]:
-    """A term or an index for each pattern, or [] if one is missing. Some Rafts use -1 for 0."""
+    """The value of the field that matches each pattern, or [] if one of them is missing."""
     names = tuple(fields)
-    found: list[Any] = [fields.get(_name(names, pattern)) for pattern in patterns]
-    return [max(it, 0) for it in found] if all(type(it) is int for it in found) else []
+    values: list[Any] = [fields.get(_matching_name(names, pattern)) for pattern in patterns]
+    if not all(type(value) is int for value in values):
+        return []
+    return [max(value, 0) for value in values]  # some Rafts use -1 where the paper uses 0
 
 
 @lru_cache(maxsize=256)
-def _name(names: tuple[str, ...], pattern: str) -> str:
+def _matching_name(names: tuple[str, ...], pattern: str) -> str:
     """The only name that matches, ignoring case and underscores, or ""."""
-    found = [name for name in names if re.fullmatch(pattern, name.lower().replace("_", ""))]
-    return found[0] if len(found) == 1 else ""
+    matches = [name for name in names if re.fullmatch(pattern, name.lower().replace("_", ""))]
+    return matches[0] if len(matches) == 1 else ""

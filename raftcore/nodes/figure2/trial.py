@@ -1,7 +1,7 @@
-"""A short run of three servers, which confirms what the lab reads in messages and saved state.
+"""Runs an MIT Raft briefly on three servers, to confirm that the lab can read its messages and log.
 
-The reference is what the Raft applies: each command must have the same index there, in the messages
-that carry it, and in the saved log.
+The applied commands serve as the reference: each must have the same index when it is applied, in
+the messages that carry it, and in the saved log.
 """
 
 from collections import deque
@@ -28,7 +28,7 @@ SERVERS = "S1", "S2", "S3"
 TIMING = protocol.NodeConfig((150, 300), 50, pre_vote=False, check_quorum=False)
 LATENCY_MS = 1.0
 PATIENCE_MS = 2_000.0
-"""This is 6 s on the Raft's clock."""
+"""How long the trial waits for each thing to happen. This is 6 s on the Raft's clock."""
 
 PAPER_NAMES = {
     Fields.LAST_LOG: "the numbers LastLogIndex and LastLogTerm",
@@ -43,11 +43,11 @@ class Recognition(Struct, frozen=True):
     """What the trial has confirmed.
 
     Attributes:
-        placeholders: How many items precede the entries in the saved log, by whether there is a
-            snapshot. Empty if the log is not recognised.
+        placeholders: How many placeholders precede the entries in the saved log, keyed by whether
+            there is a snapshot. Empty if the log is not recognised.
         saves_commit: Whether a restarted server applies entries before it hears from a leader.
         unknown: The fields that are not recognised.
-        problem: Why they are not, or "".
+        problem: Why those fields are not recognised, or "".
         course_notes: What the lab accepts in this Raft, but the course's tests do not.
     """
 
@@ -67,59 +67,68 @@ class Recognition(Struct, frozen=True):
 
     def _summary(self) -> str:
         if not self.problem:
-            result = "recognised"
+            verdict = "recognised"
         elif self.checked_rules:
-            result = f"partly recognised, since {self.problem}"
+            verdict = f"partly recognised, since {self.problem}"
         else:
-            result = f"not recognised, since {self.problem}"
-        shown = "the saved log" if self.placeholders else "what is applied"
-        checked = observed_rules_text(self.checked_rules)
-        return f"Figure 2 is {result}. The lab shows {shown}. {checked}"
+            verdict = f"not recognised, since {self.problem}"
+        visible_log = "the saved log" if self.placeholders else "what is applied"
+        rules_text = observed_rules_text(self.checked_rules)
+        return f"Figure 2 is {verdict}. The lab shows {visible_log}. {rules_text}"
 
 
 def recognise(launch: Callable[[], RunningNode]) -> Recognition:
     """Run the trial. If the Raft fails in it, the result is that of the last complete part."""
     with ExitStack() as processes:
         trial = _Trial(launch, processes)
-        found = Recognition(problem="a short trial run did not get its commands applied")
+        recognition = Recognition(problem="a short trial run did not get its commands applied")
         with suppress(RuleError):
             trial.replicate()
-            found = _without_snapshots(trial.result(saves_commit=True))  # which forbids less
-            found = trial.result(trial.compact_and_restart())
-        return replace(found, course_notes=tuple(trial.course_notes()))
+            # In case the second part fails, assume saves_commit, with which the checks forbid less.
+            recognition = _without_snapshots(trial.result(saves_commit=True))
+            recognition = trial.result(trial.compact_and_restart())
+        return replace(recognition, course_notes=tuple(trial.course_notes()))
 
 
-def _without_snapshots(found: Recognition) -> Recognition:
-    problems = found.problem, "a short trial run failed in its part with a crash and snapshots"
+def _without_snapshots(recognition: Recognition) -> Recognition:
+    problems = (
+        recognition.problem,
+        "a short trial run failed in its part with a crash and snapshots",
+    )
     problem = ", and ".join(filter(None, problems))
-    return replace(found, unknown=found.unknown | Fields.LAST_INCLUDED, problem=problem)
+    return replace(recognition, unknown=recognition.unknown | Fields.LAST_INCLUDED, problem=problem)
 
 
 class _Server:
+    """One server of the trial: its process, its timer and its disk."""
+
     def __init__(self, node: RunningNode) -> None:
         self.node = node
         self.deadline_ms = inf
         self.state = protocol.OpaqueState(0, leads=False)
         self.disk = protocol.Bytes(b"", b"")
-        self.saved: list[CommandWithTerm | None] = []
-        self.base_index = self.last_applied = 0
+        self.saved_commands: list[CommandWithTerm | None] = []
+        self.base_index = 0
+        self.last_applied = 0
 
-    def step(self, given: protocol.Input) -> OpaqueOutput:
-        output = self.node.step(given)
+    def step(self, node_input: protocol.Input) -> OpaqueOutput:
+        output = self.node.step(node_input)
         assert isinstance(output, OpaqueOutput)
         self.state = output.state
         for timer in output.timers or ():
-            self.deadline_ms = inf if timer.after_ms is None else given.now_ms + timer.after_ms
+            self.deadline_ms = inf if timer.after_ms is None else node_input.now_ms + timer.after_ms
         for record in output.save or ():
             snapshot = self.disk.snapshot if record.snapshot is None else record.snapshot
             self.disk = protocol.Bytes(record.state, snapshot)
         if self.state.mit and (change := self.state.mit.change):
-            self.saved[change.kept :] = [command for _, command in change.added]
+            self.saved_commands[change.kept :] = [command for _, command in change.added]
             self.base_index = change.base[0]
         return output
 
 
 class _Trial:
+    """A minimal simulator with a reliable network, which records what the Raft sends and saves."""
+
     def __init__(self, launch: Callable[[], RunningNode], processes: ExitStack) -> None:
         self._launch = launch
         self._processes = processes
@@ -129,10 +138,13 @@ class _Trial:
         self._steps_left = 50_000
         self._unknown = Fields.NONE
         self._problems: list[str] = []
-        self._applied: dict[CommandWithTerm, Index] = {}
-        self._requests: dict[str, Request | None] = {}  # the latest with each label
-        self._sent: set[tuple[CommandWithTerm, Index]] = set()
+        self._applied_indexes: dict[CommandWithTerm, Index] = {}
+        self._requests: dict[str, Request | None] = {}
+        """Maps each label to the latest request that had it, or None if that was not recognised."""
+        self._sent_indexes: set[tuple[CommandWithTerm, Index]] = set()
+        """Each command that was sent in an AppendEntries, with its index there."""
         self._placeholders: set[tuple[bool, int]] = set()
+        """Each observed pair of "there is a snapshot" and the number of placeholders in the log."""
         self._elects_slowly = False
         self._has_sent_no_op = False
 
@@ -147,30 +159,34 @@ class _Trial:
 
     def compact_and_restart(self) -> bool:
         """Compact, let a follower catch up, and restart it. Returns `saves_commit`."""
-        absent = next(name for name in SERVERS if name != self._leader())
-        disk = self._servers.pop(absent).disk
+        follower = next(name for name in SERVERS if name != self._leader())
+        disk = self._servers.pop(follower).disk
         index = self._commit()
-        _ = self._commit()
+        self._commit()
         for name, server in self._servers.items():
             snapshot = Snapshot(index, server.state.current_term, data=b"trial")
             self._step(name, protocol.OnSnapshot(self._now_ms, snapshot))
         self._commit()
-        self._start(absent, disk)
+        self._start(follower, disk)
         self._commit()
         self._commit()
-        disk = self._servers[absent].disk
+        disk = self._servers[follower].disk
         self._servers.clear()
         self._in_flight.clear()
-        self._start(absent, disk)
-        return self._run_until(lambda: self._servers[absent].last_applied)
+        self._start(follower, disk)
+        return self._run_until(lambda: self._servers[follower].last_applied)
 
     def result(self, saves_commit: bool) -> Recognition:
+        """Judge what has been observed so far."""
         placeholders = dict(self._placeholders)
         if not placeholders:
             self._give_up(Fields.LOG, "its entries were not found in what it saves with labgob")
         if len(placeholders) < len(self._placeholders) or set(placeholders.values()) - {0, 1}:
             self._give_up(Fields.LOG, "its saved entries are not at the indexes that it applies")
-        if any(self._applied.get(command, index) != index for command, index in self._sent):
+        if any(
+            self._applied_indexes.get(command, index) != index
+            for command, index in self._sent_indexes
+        ):
             problem = "it sends entries with other indexes than it applies"
             self._give_up(Fields.LOG | Fields.ENTRIES, problem)
         if sum(type(request) is RequestVote for request in self._requests.values()) != 1:
@@ -186,17 +202,18 @@ class _Trial:
             self._problems.append(problem)
 
     def _start(self, name: ServerId, disk: protocol.Bytes | None) -> None:
-        self._servers[name] = server = _Server(self._launch())
+        server = _Server(self._launch())
+        self._servers[name] = server
         self._processes.callback(server.node.close)
         server.disk = disk or server.disk
-        peers = [it for it in SERVERS if it != name]
+        peers = [peer for peer in SERVERS if peer != name]
         seed = 123_456_789 * (SERVERS.index(name) + 1)
         saved = protocol.Saved(0, None, None, [], disk)
         self._step(name, protocol.OnStart(self._now_ms, name, peers, seed, TIMING, saved))
 
     def course_notes(self) -> Iterator[str]:
-        """A sentence for each thing in the trial that Raft allows, but the course does not."""
-        first_index = min(self._applied.values(), default=1)
+        """Yield a sentence for each behaviour that Raft allows but the course's tests do not."""
+        first_index = min(self._applied_indexes.values(), default=1)
         if first_index > 1 and self._has_sent_no_op:
             yield (
                 f"Its leader appends a no-op, so the first command has index {first_index}. The "
@@ -221,18 +238,21 @@ class _Trial:
     def _submit(self, leader: ServerId) -> Index:
         term = self._servers[leader].state.current_term
         servers = self._servers.values()
-        command = CommandWithTerm("C1", len(self._applied), 0, self._now_ms, None, term)
+        command = CommandWithTerm("C1", len(self._applied_indexes), 0, self._now_ms, None, term)
         self._step(leader, protocol.OnCommand(self._now_ms, command))
         self._run_until(
-            lambda: min(it.last_applied for it in servers) >= self._applied.get(command, inf)
+            lambda: (
+                min(server.last_applied for server in servers)
+                >= self._applied_indexes.get(command, inf)
+            )
         )
-        return self._applied.get(command, 0)
+        return self._applied_indexes.get(command, 0)
 
     def _run_until(self, is_done: Callable[[], object]) -> bool:
         end_ms = self._now_ms + PATIENCE_MS
         while not is_done() and self._steps_left:
             self._steps_left -= 1
-            due_ms, name = min((it.deadline_ms, name) for name, it in self._servers.items())
+            due_ms, name = min((server.deadline_ms, name) for name, server in self._servers.items())
             if self._in_flight and self._in_flight[0][1].now_ms <= min(due_ms, end_ms):
                 target, arrival = self._in_flight.popleft()
                 if target in self._servers:
@@ -244,21 +264,23 @@ class _Trial:
                 break
         return bool(is_done())
 
-    def _step(self, name: ServerId, given: protocol.Input) -> None:
+    def _step(self, name: ServerId, node_input: protocol.Input) -> None:
         server = self._servers[name]
-        self._now_ms = given.now_ms
-        output = server.step(given)
+        self._now_ms = node_input.now_ms
+        output = server.step(node_input)
         for send in output.send or ():
             self._has_sent_no_op |= None in first_commands(send.message)
             arrival = protocol.OnMessage(self._now_ms + LATENCY_MS, name, send.message)
             self._in_flight.append((send.target, arrival))
             self._read(send.message, name)
-        for applied in output.apply or ():
-            if command := applied.command:
-                self._applied[command] = server.last_applied = applied.index
-            if command and command in server.saved and applied.index > server.base_index:
-                extra = server.saved.index(command) - (applied.index - server.base_index - 1)
-                self._placeholders.add((server.base_index > 0, extra))
+        for apply in output.apply or ():
+            if command := apply.command:
+                self._applied_indexes[command] = apply.index
+                server.last_applied = apply.index
+            if command and command in server.saved_commands and apply.index > server.base_index:
+                earlier_entry_count = apply.index - server.base_index - 1
+                placeholder_count = server.saved_commands.index(command) - earlier_entry_count
+                self._placeholders.add((server.base_index > 0, placeholder_count))
 
     def _read(self, message: Opaque, sender: ServerId) -> None:
         if message.is_reply:
@@ -266,7 +288,8 @@ class _Trial:
                 note_reply(message, request)
                 self._note_missing(message, unknown_fields(message, read_reply(message, sender)))
             return
-        self._requests[message.label] = request = read_request(message, sender)
+        request = read_request(message, sender)
+        self._requests[message.label] = request
         unknown = unknown_fields(message, request)
         if request is None:
             self._give_up(unknown, f"the fields of its {message.label} differ from the paper's")
@@ -274,7 +297,7 @@ class _Trial:
         self._note_missing(message, unknown)
         if isinstance(request, AppendEntries):
             commands = enumerate(first_commands(message), request.prev_log_index + 1)
-            self._sent |= {(command, index) for index, command in commands if command}
+            self._sent_indexes |= {(command, index) for index, command in commands if command}
         elif isinstance(request, RequestVote) and request.term <= 1:
             self._confirm_own_term(message.label, request, self._servers[sender].state)
             if request.last_log_index > 0:  # some Rafts send the length of the log
@@ -284,7 +307,7 @@ class _Trial:
     def _confirm_own_term(
         self, label: str, request: RequestVote, state: protocol.OpaqueState
     ) -> None:
-        """Only a request in its sender's own term is certain to ask for a real vote."""
+        """Give up on votes unless the request has its sender's term, which rules out a pre-vote."""
         if 0 < request.term <= state.current_term:
             return
         if state.mit and state.mit.is_locked:

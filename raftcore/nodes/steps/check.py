@@ -35,10 +35,10 @@ _REPLY: dict[type, type] = {
 class StepCheck:
     """Checks the steps of one node, from its start to its crash.
 
-    Call `begin` before the mirror takes over a step's output, and `finish` afterwards.
+    Call `begin` before a step's output is copied into the mirror, and `finish` afterwards.
     """
 
-    # figure2/checks.py replaces these
+    # The subclass in figure2/checks.py overrides these types.
     step_type = CheckedStep
     findings_type = Findings
     follower_type = FollowerCheck
@@ -58,8 +58,8 @@ class StepCheck:
         self.follower.enter_term()
         self.leader.enter_term()
 
-    def begin(self, given: Input, message: Rpc | None) -> None:
-        """Note the state before the step. message: the one in the input, in the lab's form."""
+    def begin(self, node_input: Input, message: Rpc | None) -> None:
+        """Record the state before the step. `message` is the input's message in the lab's form."""
         me = self.me
         log = self.me.log
         matches = False
@@ -70,24 +70,24 @@ class StepCheck:
             matches = log.has(message.last_included_index, message.last_included_term)
             if not matches:
                 self.follower.conflict = log.base_index + 1
-        kept = log.last_index
+        kept_index = log.last_index
         if self.follower.conflict:
-            kept = max(min(self.follower.conflict - 1, kept), log.base_index)
-        self.step.given = given
+            kept_index = max(min(self.follower.conflict - 1, kept_index), log.base_index)
+        self.step.node_input = node_input
         self.step.message = message
-        self.step.source = given.source if type(given) is protocol.OnMessage else ""
+        self.step.source = node_input.source if type(node_input) is protocol.OnMessage else ""
         self.step.before = Before(
-            me.role,
-            me.current_term,
-            me.voted_for,
-            me.commit_index,
-            log.last_index,
-            log.last_term,
-            matches,
-            (kept, log.term_at(kept) if self.follower.conflict else log.last_term),
-            me.leader_id,
-            len(me.events),
-            len(me.outbox),
+            role=me.role,
+            term=me.current_term,
+            voted_for=me.voted_for,
+            commit_index=me.commit_index,
+            last_index=log.last_index,
+            last_term=log.last_term,
+            matches=matches,
+            kept=(kept_index, log.term_at(kept_index) if self.follower.conflict else log.last_term),
+            leader_id=me.leader_id,
+            event_count=len(me.events),
+            sent_count=len(me.outbox),
         )
 
     def finish(self, output: Output) -> None:
@@ -105,14 +105,17 @@ class StepCheck:
             self.elections.check_vote_is_reset()
         if message is not None:
             self._check_message(message)
-        elif type(self.step.given) is protocol.OnTimer:
-            self.timers.check_timeout(self.step.given.name)
-        elif type(self.step.given) is protocol.OnCommand and me.log.last_index == before.last_index:
+        elif type(self.step.node_input) is protocol.OnTimer:
+            self.timers.check_timeout(self.step.node_input.name)
+        elif (
+            type(self.step.node_input) is protocol.OnCommand
+            and me.log.last_index == before.last_index
+        ):
             self.findings.depart(ProgressRule.APPEND_COMMAND, "did not append a client's command")
         if output.save:
             self.follower.check_deletion()
-        for target, sent in self.step.sent:
-            self._check_sent(target, sent)
+        for target, outgoing in self.step.sent:
+            self._check_sent(target, outgoing)
         if before.role is CANDIDATE:
             self.elections.check_candidate()
         self._check_replication(output.state)
@@ -132,9 +135,11 @@ class StepCheck:
         if isinstance(message, _REQUESTS):
             kind = _REPLY[type(message)]
             replies = [
-                sent for to, sent in self.step.sent if to == self.step.source and type(sent) is kind
+                answer
+                for target, answer in self.step.sent
+                if target == self.step.source and type(answer) is kind
             ]
-            # one of an earlier term may be a late reply to another request
+            # A reply with an earlier term may be a late answer to another request.
             is_current = replies and getattr(replies[-1], "term", 0) >= me.current_term
             reply = replies[-1] if is_current else None
             if message.term != me.current_term:
@@ -161,23 +166,25 @@ class StepCheck:
         me = self.me
         before = self.step.before
         if me.current_term != before.term and request.term >= before.term:
-            return  # it may have answered, and then started an election
+            return  # the node may have answered, and then started an election
         if isinstance(request, LEADER_REQUESTS) and request.term > me.current_term:
             self.follower.waiting.append(request)
         match request, reply:
             case RequestVote(), RequestVoteReply(vote_granted=True):
-                accepted = before.voted_for != self.step.source or request.term > me.current_term
+                has_accepted = (
+                    before.voted_for != self.step.source or request.term > me.current_term
+                )
             case AppendEntries(), AppendEntriesReply(success=True, match_index=index):
-                # it may answer a request that the same server has sent in the current term
+                # The reply may be for a request that the same server sent in the current term.
                 may_be_late = (
                     before.leader_id == self.step.source and index <= self.follower.matched
                 )
-                accepted = index == end_of(request)[0] and not may_be_late
+                has_accepted = index == end_of(request)[0] and not may_be_late
             case InstallSnapshot(), InstallSnapshotReply(last_included_index=index):
-                accepted = index > 0 and me.log.base_index == index > before.commit_index
+                has_accepted = index > 0 and me.log.base_index == index > before.commit_index
             case _:
-                accepted = False
-        if accepted or self.step.has_appended(request):
+                has_accepted = False
+        if has_accepted or self.step.has_appended(request):
             is_stale = request.term < me.current_term
             self.findings.violate(
                 SafetyRule.REFUSE_EARLIER_TERM if is_stale else SafetyRule.ADOPT_TERM,
@@ -203,50 +210,50 @@ class StepCheck:
             )
         self.timers.check_running()
 
-    def _check_sent(self, target: ServerId, sent: Message) -> None:
+    def _check_sent(self, target: ServerId, message: Message) -> None:
         """Check that a message describes its sender's state correctly."""
         me = self.me
         problem = ""
-        if isinstance(sent, LEADER_REQUESTS):
-            if sent.term > self.elections.led_term:
+        if isinstance(message, LEADER_REQUESTS):
+            if message.term > self.elections.led_term:
                 problem = f"it is a {me.role.value} in term {me.current_term}"
-            elif sent.term == me.current_term:
-                problem = self._misstatement(sent)
+            elif message.term == me.current_term:
+                problem = self._misstatement(message)
                 self.leader.sent_up_to[target] = max(
-                    self.leader.sent_up_to[target], end_of(sent)[0]
+                    self.leader.sent_up_to[target], end_of(message)[0]
                 )
-        elif type(sent) is RequestVote:
-            stated = sent.last_log_index, sent.last_log_term
-            is_current = me.role is CANDIDATE and sent.term == me.current_term
-            if is_current and stated != (me.log.last_index, me.log.last_term):
+        elif type(message) is RequestVote:
+            stated_log_end = message.last_log_index, message.last_log_term
+            is_current = me.role is CANDIDATE and message.term == me.current_term
+            if is_current and stated_log_end != (me.log.last_index, me.log.last_term):
                 problem = self.step.log_end_text
-        elif type(sent) is AppendEntriesReply and sent.success:
-            self.follower.check_acknowledgement(target, sent, sent.match_index)
-        elif type(sent) is InstallSnapshotReply:
-            self.follower.check_acknowledgement(target, sent, sent.last_included_index)
+        elif type(message) is AppendEntriesReply and message.success:
+            self.follower.check_acknowledgement(target, message, message.match_index)
+        elif type(message) is InstallSnapshotReply:
+            self.follower.check_acknowledgement(target, message, message.last_included_index)
         if problem:
             self.findings.violate(
-                SafetyRule.TRUE_REQUEST, f"sent {target} {quoted(sent)}, but {problem}"
+                SafetyRule.TRUE_REQUEST, f"sent {target} {quoted(message)}, but {problem}"
             )
 
-    def _misstatement(self, sent: AppendEntries | InstallSnapshot) -> str:
+    def _misstatement(self, message: AppendEntries | InstallSnapshot) -> str:
         """A clause that says how the leader's state contradicts its request, or ""."""
         me = self.me
         log = self.me.log
         entries: tuple[Entry, ...] = ()
-        if isinstance(sent, InstallSnapshot):
-            index, term = end_of(sent)
-            committed = index
+        if isinstance(message, InstallSnapshot):
+            index, term = end_of(message)
+            commit_index = index
         else:
-            index = sent.prev_log_index
-            term = sent.prev_log_term
-            committed = sent.leader_commit
-            entries = sent.entries[max(log.base_index - index, 0) :]
+            index = message.prev_log_index
+            term = message.prev_log_term
+            commit_index = message.leader_commit
+            entries = message.entries[max(log.base_index - index, 0) :]
         if not log.has(index, term):
             return self.step.entry_text(index)
         if entries and entries != log.after(max(index, log.base_index), len(entries)):
             return f"these are not the entries that follow index {index} in its log"
         # if the step has lowered commitIndex, the request may have been true when it was made
-        if committed > max(me.commit_index, self.step.before.commit_index):
+        if commit_index > max(me.commit_index, self.step.before.commit_index):
             return f"its commitIndex is {me.commit_index}"
         return ""

@@ -16,7 +16,7 @@ ONLY_GRANTED = "Count only granted votes"
 
 
 class ElectionCheck:
-    """Follows the votes that one node has given and received.
+    """Tracks the votes that one node has given and received.
 
     `me` is the node's state after the step, and `step.before` is its state before the step.
     """
@@ -29,14 +29,14 @@ class ElectionCheck:
         self._vote_term = step.me.current_term
         """The term in which the node gave the vote that it reports."""
         self.led_term = 0
-        """The latest term in which it was leader, or had the votes of a majority."""
+        """The latest term in which the node was leader, or had the votes of a majority."""
         self.enter_term()
 
     def enter_term(self) -> None:
         self._votes = {self.me.id}
-        """The servers that have voted for it, if it is a candidate in this term."""
+        """The servers that have voted for the node, if it is a candidate in this term."""
         self._invalid_votes: dict[str, list[str]] = {}
-        """Descriptions of the replies that it must not count, oldest first. They are grouped by
+        """Descriptions of the replies that must not count, oldest first. They are grouped by
         what is wrong with them: each key is the advice for a node that counts such a reply."""
 
     def check_vote_is_reset(self) -> None:
@@ -46,7 +46,9 @@ class ElectionCheck:
         # An unchanged votedFor is fine if the node may have voted for the same server again.
         raised_term_itself = getattr(self.step.message, "term", 0) < me.current_term
         started_election = me.voted_for == me.id and raised_term_itself
-        granted_to = [to for to, sent in self.step.sent if getattr(sent, "vote_granted", False)]
+        granted_to = [
+            target for target, message in self.step.sent if getattr(message, "vote_granted", False)
+        ]
         may_be_new = started_election or me.voted_for in (None, self.step.source, *granted_to)
         if me.voted_for != before.voted_for or may_be_new:
             self._vote_term = me.current_term
@@ -75,14 +77,14 @@ class ElectionCheck:
                 )
         elif not sender_is_behind and may_vote:
             verb = "refused" if reply else "did not give"
-            refused = f"{verb} {self.step.source} its vote in term {request.term}"
+            refusal = f"{verb} {self.step.source} its vote in term {request.term}"
             if me.voted_for and self._vote_term < request.term:
                 text = (
-                    f"{refused}. It reports {self._vote_text}. Reset votedFor when the term grows"
+                    f"{refusal}. It reports {self._vote_text}. Reset votedFor when the term grows"
                 )
             else:
                 text = (
-                    f"{refused}, although it had not voted for another server and "
+                    f"{refusal}, although it had not voted for another server and "
                     f"{quoted(request)} is up-to-date: {self.step.log_end_text}"
                 )
             self.findings.depart(ProgressRule.GRANT_VOTE, text)
@@ -102,21 +104,21 @@ class ElectionCheck:
         votes = self._votes
         advice = self._record_reply(reply) if type(reply) is RequestVoteReply else ""
         has_majority = self._is_majority(len(votes))
-        if has_majority:  # it may lead and step down within one later step
+        if has_majority:  # the node may become leader and step down within one later step
             self.led_term = me.current_term
-        counted = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
+        tally = f"in term {me.current_term} with the votes of {', '.join(sorted(votes))}"
         if me.role is LEADER and not has_majority:
             # If no invalid replies explain this, leave it to the invariant Elected by Majority.
-            if miscounted := self._miscounted_text(advice):
+            if miscount := self._miscounted_text(advice):
                 self.findings.violate(
                     SafetyRule.COUNT_VOTES,
-                    f"became leader {counted}, which is not a majority of {len(self.peers) + 1}. "
-                    f"{miscounted}",
+                    f"became leader {tally}, which is not a majority of {len(self.peers) + 1}. "
+                    f"{miscount}",
                 )
         elif me.role is CANDIDATE and has_majority:
             self.findings.depart(
                 ProgressRule.LEAD,
-                f"is still a candidate {counted}, which is a majority of {len(self.peers) + 1}. "
+                f"is still a candidate {tally}, which is a majority of {len(self.peers) + 1}. "
                 f"{self.step.unused_majority_text}",
                 about_source=False,
             )
@@ -135,25 +137,27 @@ class ElectionCheck:
         if advice and self._is_majority(votes + len(self._invalid_votes[advice])):
             return f"It had just received {self._invalid_votes[advice][-1]}. {advice}"
         # refusals are common, so an earlier one is no evidence that it was counted
-        granted = [texts for kind, texts in self._invalid_votes.items() if kind != ONLY_GRANTED]
-        if not self._is_majority(votes + sum(map(len, granted))):
+        invalid_grants = [
+            texts for kind, texts in self._invalid_votes.items() if kind != ONLY_GRANTED
+        ]
+        if not self._is_majority(votes + sum(map(len, invalid_grants))):
             return ""
-        return f"It had also received {', and '.join(texts[-1] for texts in granted)}"
+        return f"It had also received {', and '.join(texts[-1] for texts in invalid_grants)}"
 
     def _record_reply(self, reply: RequestVoteReply) -> str:
         """Record a reply. If it must not count, return the advice for a node that counts it."""
-        received = self.step.input_text
+        description = self.step.input_text
         if not reply.vote_granted:
             advice = ONLY_GRANTED
         elif reply.term != self.me.current_term:
             advice = "Count only votes of the current term"
         elif self.step.source in self._votes:
             advice = "Count each voter once"
-            received += " a second time"
+            description += " a second time"
         else:
             self._votes.add(self.step.source)
             return ""
-        self._invalid_votes.setdefault(advice, []).append(received)
+        self._invalid_votes.setdefault(advice, []).append(description)
         return advice
 
     @property

@@ -15,7 +15,7 @@ class Findings:
     def __init__(self, step: CheckedStep) -> None:
         self.me = step.me
         self.step = step
-        self._found: list[ev.Event] = []
+        self._step_findings: list[ev.Event] = []
         """The findings of the current step."""
         self._reported_ms: dict[tuple[SafetyRule | ProgressRule, ServerId | None], float] = {}
         """When each rule was last reported in this term, by the peer that it concerned."""
@@ -24,28 +24,30 @@ class Findings:
         self._reported_ms.clear()
 
     def violate(self, rule: SafetyRule, text: str) -> None:
-        """Only the first violation of a step is reported, since the others follow from it."""
+        """Report an unsafe step. Only its first violation counts, as the others follow from it."""
         me = self.me
-        if ev.UnsafeStep not in map(type, self._found) and self._claim_report(rule, None):
-            self._found.append(ev.UnsafeStep(me.now_ms, me.id, rule, f"{me.id} {text}"))
+        if ev.UnsafeStep not in map(type, self._step_findings) and self._claim_report(rule, None):
+            self._step_findings.append(ev.UnsafeStep(me.now_ms, me.id, rule, f"{me.id} {text}"))
 
     def depart(self, rule: ProgressRule, text: str, about_source: bool = True) -> None:
         """Report a step that is safe, but differs from the figures.
 
-        about_source: whether it concerns the sender of the step's message.
+        `about_source` says whether the finding concerns the sender of the step's message.
         """
         me = self.me
         peer = self.step.source if about_source and self.step.source else None
         if self._claim_report(rule, peer):
             sentence = f"{me.id} {text}"
-            self._found.append(ev.Departed(me.now_ms, me.id, rule, sentence, me.current_term, peer))
+            self._step_findings.append(
+                ev.Departed(me.now_ms, me.id, rule, sentence, me.current_term, peer)
+            )
 
     def emit(self) -> None:
         """Insert the step's findings before its other events, which are their effects."""
-        if self._found:
+        if self._step_findings:
             first = self.step.before.event_count
-            self.me.events[first:first] = self._found
-            self._found = []
+            self.me.events[first:first] = self._step_findings
+            self._step_findings = []
 
     def _claim_report(self, rule: SafetyRule | ProgressRule, peer: ServerId | None) -> bool:
         """Record that this finding is reported now; return False if it is too soon to repeat it."""

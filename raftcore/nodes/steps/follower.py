@@ -23,35 +23,38 @@ MAX_WAITING = 64
 
 
 class FollowerCheck:
-    """Follows what one node has learned from its leaders."""
+    """Tracks what one node has learned from its leaders.
+
+    `me` is the node's state after the step, and `step.before` is its state before the step.
+    """
 
     def __init__(self, step: CheckedStep, findings: Findings) -> None:
         self.me = step.me
         self.step = step
         self.findings = findings
         self.conflict: Index | None = None
-        """The first entry that a leader has contradicted, until the node deletes entries."""
+        """The first index that a leader has contradicted. Reset when the node deletes entries."""
         self.leader_commit = 0
-        """The highest commitIndex that it has heard from a leader."""
+        """The highest commitIndex that the node has heard from a leader."""
         self.may_commit = step.me.commit_index
-        """The highest index that it is known to be allowed to commit. This never decreases."""
+        """The highest index that the node is known to be allowed to commit. It never decreases."""
         self.waiting: deque[AppendEntries | InstallSnapshot] = deque(maxlen=MAX_WAITING)
-        """The requests that it may still handle later, even after a change of term."""
+        """The requests that the node may still handle later, even after a change of term."""
         self.enter_term()
 
     def enter_term(self) -> None:
         self.matched = 0
-        """Its log is known to equal that of this term's leader up to this index."""
+        """The index up to which the node's log is known to equal that of this term's leader."""
 
     def note_conflict(self, request: AppendEntries, matches: bool) -> None:
         """Note the first entry of the log that this request contradicts, if there is one."""
         log = self.me.log
         index = request.prev_log_index
         if matches:
-            known = request.entries[: log.last_index - index]
-            if not known or log.has(index + len(known), known[-1].term):
+            overlap = request.entries[: log.last_index - index]
+            if not overlap or log.has(index + len(overlap), overlap[-1].term):
                 return  # if the last one matches, all do (Log Matching)
-            terms = enumerate((entry.term for entry in known), index + 1)
+            terms = enumerate((entry.term for entry in overlap), index + 1)
             index = next(at for at, term in terms if not log.has(at, term))
         if 0 < index <= log.last_index:
             self.conflict = min(self.conflict or index, index)
@@ -74,11 +77,11 @@ class FollowerCheck:
         else:
             self.waiting.append(request)
         self.may_commit = max(self.may_commit, min(self.leader_commit, self.matched))
-        reported = self.step.output.state.leader_id or None
-        if me.role is not FOLLOWER or reported not in (None, self.step.source):
+        reported_leader = self.step.output.state.leader_id or None
+        if me.role is not FOLLOWER or reported_leader not in (None, self.step.source):
             self.findings.depart(
                 ProgressRule.FOLLOW,
-                f"reports the role {me.role.value} and leader_id {reported} after "
+                f"reports the role {me.role.value} and leader_id {reported_leader} after "
                 f"{self.step.input_text}. Follow the leader of the current term",
             )
         elif ELECTION in me.timers and not self.step.has_reset_timer:
@@ -93,22 +96,26 @@ class FollowerCheck:
         log = self.me.log
         end, _ = end_of(request)
         index = request.prev_log_index
-        acknowledged = reply.match_index if type(reply) is AppendEntriesReply else 0
+        acknowledged_index = reply.match_index if type(reply) is AppendEntriesReply else 0
         success = getattr(reply, "success", False)
         if not self.step.before.matches:  # 2
             has_caught_up = log.last_index >= end and log.has(index, request.prev_log_term)
-            accepted = self.step.has_appended(request) or (success and acknowledged >= index)
-            if accepted and not has_caught_up:
+            has_accepted = self.step.has_appended(request) or (
+                success and acknowledged_index >= index
+            )
+            if has_accepted and not has_caught_up:
                 last_index = self.step.before.last_index
-                had = f"its log ended at index {last_index}" if index > last_index else ""
+                gap_text = f"its log ended at index {last_index}" if index > last_index else ""
                 self.findings.violate(
                     SafetyRule.CONSISTENCY_CHECK,
-                    f"accepted {self.step.input_text}, but {had or self.step.entry_text(index)}. "
+                    f"accepted {self.step.input_text}, but "
+                    f"{gap_text or self.step.entry_text(index)}. "
                     "Refuse unless the entry at prevLogIndex has the term prevLogTerm",
                 )
             return
         self.matched = max(self.matched, index)
-        if not index and not request.entries:  # etcd's leader limits this to what the follower has
+        # etcd's heartbeats have no position in the log, and commit only what the follower has.
+        if not index and not request.entries:
             self.may_commit = max(self.may_commit, request.leader_commit)
         if getattr(reply, "prev_log_index", None) != index:  # no reply, or one to another request
             return
@@ -117,13 +124,13 @@ class FollowerCheck:
                 ProgressRule.ACCEPT_ENTRIES,
                 f"refused {self.step.input_text}, although {self.step.entry_text(index)}",
             )
-        elif index < acknowledged == self.step.before.commit_index:
+        elif index < acknowledged_index == self.step.before.commit_index:
             return  # etcd answers entries that it has committed with its commitIndex
-        elif acknowledged < end:
+        elif acknowledged_index < end:
             self.findings.depart(
                 ProgressRule.REPORT_MATCH,
-                f"answered {self.step.input_text} with match_index={acknowledged}. Reply with "
-                f"prev_log_index plus the number of entries, which is {end}",
+                f"answered {self.step.input_text} with match_index={acknowledged_index}. "
+                f"Reply with prev_log_index plus the number of entries, which is {end}",
             )
         elif me.commit_index < min(request.leader_commit, end):  # 5
             self.findings.depart(
@@ -163,18 +170,18 @@ class FollowerCheck:
         is_replaced = log.last_index >= before.kept[0] or log.last_term > before.last_term
         if is_replaced and (log.last_index, log.last_term) in map(end_of, self.waiting):
             return  # the conflict arose while the request was waiting
-        lost = f"its entry at index {before.kept[0]}, from term {before.kept[1]}"
+        lost_entry = f"its entry at index {before.kept[0]}, from term {before.kept[1]}"
         if self.step.has_saved_snapshot:  # Figure 13, 6
             self.findings.violate(
                 SafetyRule.LOG_AFTER_SNAPSHOT,
-                f"deleted {lost}, when it saved a snapshot up to index {log.base_index}. Keep the "
-                "entries that follow a snapshot that matches the log",
+                f"deleted {lost_entry}, when it saved a snapshot up to index {log.base_index}. "
+                "Keep the entries that follow a snapshot that matches the log",
             )
         else:  # 3
             self.findings.violate(
                 SafetyRule.DELETE_ON_CONFLICT,
-                f"deleted {lost}, after {self.step.input_text}, which does not conflict with it"
-                f"{self._deletion_advice()}",
+                f"deleted {lost_entry}, after {self.step.input_text}, which does not conflict "
+                f"with it{self._deletion_advice()}",
             )
 
     def _deletion_advice(self) -> str:
@@ -195,8 +202,10 @@ class FollowerCheck:
         if log.last_term == self.me.current_term:
             return log.last_index
         term = self.me.current_term
-        arrived = (end_of(request)[0] for request in self._now_in_log() if request.term == term)
-        return max(self.matched, self.step.before.commit_index, log.base_index, *arrived)
+        arrived_indexes = (
+            end_of(request)[0] for request in self._now_in_log() if request.term == term
+        )
+        return max(self.matched, self.step.before.commit_index, log.base_index, *arrived_indexes)
 
     def _now_in_log(self) -> Iterable[AppendEntries | InstallSnapshot]:
         """The waiting requests whose last entry is now in the node's log."""
@@ -208,8 +217,8 @@ class FollowerCheck:
         """Check that the node knows its log to match up to the `index` that it acknowledges."""
         if reply.term != self.me.current_term or index <= self.matched:
             return
-        known = self.known_match()
-        if index <= known:
+        known_index = self.known_match()
+        if index <= known_index:
             return
         request = self.step.message
         if type(request) is AppendEntries and index == end_of(request)[0]:
@@ -218,18 +227,20 @@ class FollowerCheck:
                 problem += f". Its saved log conflicts with the leader's at index {self.conflict}"
         else:
             problem = (
-                f"its log is known to match {target}'s only up to index {known}. "
+                f"its log is known to match {target}'s only up to index {known_index}. "
                 "Acknowledge only what the request has shown to match"
             )
-        answered = f"answered {self.step.input_text} with {self.step.reply_text(reply)}"
-        self.findings.violate(SafetyRule.TRUE_REPLY, f"{answered}, but {problem}")
+        answer_text = f"answered {self.step.input_text} with {self.step.reply_text(reply)}"
+        self.findings.violate(SafetyRule.TRUE_REPLY, f"{answer_text}, but {problem}")
 
     def check_commit(self) -> None:
         """Check a commitIndex that the step has raised."""
         me = self.me
         if me.commit_index > self.may_commit:
-            known = min(self.leader_commit, self.known_match())
-            self.may_commit = max(self.may_commit, known, *map(_commit_of, self._now_in_log()))
+            known_index = min(self.leader_commit, self.known_match())
+            self.may_commit = max(
+                self.may_commit, known_index, *map(_commit_of, self._now_in_log())
+            )
         if me.commit_index > max(self.may_commit, me.log.base_index):  # 5
             self.findings.violate(
                 SafetyRule.FOLLOWER_COMMIT,
@@ -238,18 +249,21 @@ class FollowerCheck:
             )
 
     def why_not_committed(self, index: Index) -> str:
-        """Which of the two limits of a follower's commitIndex this index exceeds."""
-        known = f"only index {self.may_commit} is known to be committed"
+        """Explain which of the two limits on a follower's commitIndex this index exceeds."""
+        limit_text = f"only index {self.may_commit} is known to be committed"
         if index > self.leader_commit:
-            return f"{known}: no current leader has told it of a commit beyond {self.leader_commit}"
+            return (
+                f"{limit_text}: no current leader has told it of a commit beyond "
+                f"{self.leader_commit}"
+            )
         return (
-            f"{known}: no request has shown that its log matches the leader's up to index {index}. "
-            "A follower commits min(leaderCommit, index of the last new entry) of a request that "
-            "it accepts"
+            f"{limit_text}: no request has shown that its log matches the leader's up to index "
+            f"{index}. A follower commits min(leaderCommit, index of the last new entry) of a "
+            "request that it accepts"
         )
 
 
 def _commit_of(request: AppendEntries | InstallSnapshot) -> Index:
-    """What a follower may commit once it has accepted this request."""
+    """The highest index that a follower may commit once it has accepted this request."""
     end = end_of(request)[0]
     return min(request.leader_commit, end) if isinstance(request, AppendEntries) else end

@@ -16,7 +16,10 @@ _REPLIES = AppendEntriesReply, InstallSnapshotReply
 
 
 class LeaderCheck:
-    """Follows what one node has learned about each follower in its term."""
+    """Tracks what one node, as leader, has learned about each follower in its term.
+
+    `me` is the node's state after the step, and `step.before` is its state before the step.
+    """
 
     def __init__(self, step: CheckedStep, findings: Findings) -> None:
         self.me = step.me
@@ -33,7 +36,7 @@ class LeaderCheck:
         self._answered_up_to = dict.fromkeys(self.peers, 0)
         """The value of `sent_up_to` at each follower's latest successful reply.
 
-        If replies have no match_index, a leader may know by their `round` what they acknowledge.
+        If replies have no match_index, a leader may still tell from `round` what they acknowledge.
         """
         self._stale_replies: dict[ServerId, tuple[Index, str]] = {}
         """The highest index that each follower has acknowledged in another term, and that reply."""
@@ -79,27 +82,28 @@ class LeaderCheck:
             self._stale_replies[self.step.source] = reply.match_index, self.step.input_text
 
     def why_no_majority(self, index: Index) -> str:
-        """Who has acknowledged this index, and the stale replies that would make a majority."""
+        """Explain who has acknowledged this index, and which stale reply may have been counted."""
         size = len(self.peers) + 1
-        lacking = [peer for peer in self.peers if self.acknowledged[peer] < index]
-        holders = size - len(lacking)
+        lagging_peers = [peer for peer in self.peers if self.acknowledged[peer] < index]
+        holders = size - len(lagging_peers)
         facts = (
             f"{self._acknowledgements_text}. With the leader, that is {holders} of {size} servers"
         )
-        stale = [
+        stale_replies = [
             text
-            for peer, (reached, text) in self._stale_replies.items()
-            if peer in lacking and reached >= index
+            for peer, (stale_index, text) in self._stale_replies.items()
+            if peer in lagging_peers and stale_index >= index
         ]
-        if stale and 2 * (holders + len(stale)) > size:
-            return f"{facts}. It had received {stale[-1]}. Count only replies of the current term"
+        if stale_replies and 2 * (holders + len(stale_replies)) > size:
+            advice = "Count only replies of the current term"
+            return f"{facts}. It had received {stale_replies[-1]}. {advice}"
         return f"{facts}, and a majority is {size // 2 + 1}"
 
     def _on_majority(self, followers: Iterable[Index]) -> Index:
         """The highest index on a majority, if the followers have reached these indexes."""
         last_index = self.me.log.last_index
-        reached = sorted([last_index, *followers])
-        return min(reached[(len(reached) - 1) // 2], last_index)
+        last_indexes = sorted([last_index, *followers])
+        return min(last_indexes[(len(last_indexes) - 1) // 2], last_index)
 
     def _may_match(self, peer: ServerId) -> Index:
         """The highest matchIndex that the follower's replies justify."""
@@ -128,19 +132,24 @@ class LeaderCheck:
             text = f"has nextIndex {next_index} for {peer} after {self.step.input_text}"
             self.findings.depart(ProgressRule.RAISE_NEXT_INDEX, f"{text}. Raise it to {index + 1}")
 
-    def _check_refusal(self, refused: Index, next_index: Index | None) -> None:
+    def _check_refusal(self, refused_index: Index, next_index: Index | None) -> None:
         """Check that the leader goes back after a follower has refused this prevLogIndex."""
         peer = self.step.source
         base_index = self.me.log.base_index
-        is_news = self.acknowledged[peer] < refused == self._next_index.get(peer, 0) - 1
-        probes = (
-            sent for to, sent in self.step.sent if to == peer and isinstance(sent, LEADER_REQUESTS)
+        # Only a refusal of the current nextIndex, beyond what is acknowledged, needs a reaction.
+        needs_reaction = (
+            self.acknowledged[peer] < refused_index == self._next_index.get(peer, 0) - 1
         )
-        goes_back = any(getattr(probe, "prev_log_index", 0) < refused for probe in probes)
-        if not is_news or goes_back or next_index is None or next_index <= refused:
+        probes = (
+            message
+            for target, message in self.step.sent
+            if target == peer and isinstance(message, LEADER_REQUESTS)
+        )
+        goes_back = any(getattr(probe, "prev_log_index", 0) < refused_index for probe in probes)
+        if not needs_reaction or goes_back or next_index is None or next_index <= refused_index:
             return
         text = f"has nextIndex {next_index} for {peer} after {self.step.input_text}"
-        if refused <= base_index:
+        if refused_index <= base_index:
             advice = f"Its log begins after index {base_index}, so send the snapshot"
             self.findings.depart(ProgressRule.SEND_SNAPSHOT, f"{text}. {advice}")
         else:
@@ -172,10 +181,10 @@ class LeaderCheck:
             )
             if index > self.step.before.commit_index:
                 self.findings.violate(SafetyRule.MATCH_INDEX, text)
-            else:  # it can't commit anything new
+            else:  # a matchIndex this low can't commit anything new
                 self.findings.depart(ProgressRule.RESET_MATCH_INDEX, text, about_source=False)
 
     @property
     def _acknowledgements_text(self) -> str:
-        reached = ", ".join(f"{peer} up to {index}" for peer, index in self.acknowledged.items())
-        return f"in term {self.me.current_term} its followers have acknowledged: {reached}"
+        listing = ", ".join(f"{peer} up to {index}" for peer, index in self.acknowledged.items())
+        return f"in term {self.me.current_term} its followers have acknowledged: {listing}"

@@ -31,16 +31,18 @@ class Before(Struct, gc=False):
     matches: bool
     """Whether the log had the entry that the leader's request refers to."""
     kept: tuple[Index, Term]
-    """The last entry that no leader has contradicted, so that the node must keep it."""
+    """The last entry that no leader has contradicted. The node must not delete it."""
     leader_id: ServerId | None
     event_count: int
+    """How many events the mirror held, so that the step's own events can be told apart."""
     sent_count: int
+    """How many messages the mirror's outbox held."""
 
 
 class CheckedStep:
     """The current step of a node. StepCheck sets the fields for each step; all checks read them."""
 
-    given: Input
+    node_input: Input
     message: Rpc | None
     """The message in the input, in the lab's form."""
     source: ServerId
@@ -78,9 +80,9 @@ class CheckedStep:
         """The step's input, as a finding names it."""
         if self.message is not None:
             return f"{quoted(self.message)} from {self.source}"
-        if type(self.given) is protocol.OnTimer:
-            return f'its timer "{self.given.name}"'
-        return f'the input "{self.given.__struct_config__.tag}"'
+        if type(self.node_input) is protocol.OnTimer:
+            return f'its timer "{self.node_input.name}"'
+        return f'the input "{self.node_input.__struct_config__.tag}"'
 
     def reply_text(self, reply: Message) -> str:
         return quoted(reply)

@@ -12,7 +12,7 @@ from raftcore.vocabulary.step_rules import ProgressRule
 
 
 class TimerCheck:
-    """Follows one node's election and heartbeat timers."""
+    """Tracks one node's election and heartbeat timers."""
 
     def __init__(self, step: CheckedStep, findings: Findings) -> None:
         self.me = step.me
@@ -22,7 +22,7 @@ class TimerCheck:
         self._timer_names: set[str] = set()
         """Which of the names "election" and "heartbeat" the node has used."""
         self._timeout_ms: float | None = None
-        """The timeout that it set when it last started an election."""
+        """The timeout that the node set when it last started an election."""
 
     def check_timeout(self, name: str) -> None:
         """Check what the node did when this timer expired."""
@@ -34,25 +34,32 @@ class TimerCheck:
             self.findings.depart(
                 ProgressRule.SEND_HEARTBEATS, f"sent nothing after {self.step.input_text}"
             )
-        asked = {type(sent) for _, sent in self.step.sent}
+        sent_types = {type(message) for _, message in self.step.sent}
         is_timeout = name == ELECTION and name in self._timer_names and before.role is not LEADER
-        if not is_timeout or PreVote in asked:
+        if not is_timeout or PreVote in sent_types:
             return
-        if RequestVote not in asked or me.current_term == before.term:
+        if RequestVote not in sent_types or me.current_term == before.term:
             self.findings.depart(
                 ProgressRule.START_ELECTION,
                 f"did not ask for votes in a new term when its election timer ran out in term "
                 f"{before.term}",
             )
-        drawn = [timer.after_ms for timer in self.step.output.timers if timer.name == ELECTION]
+        timeouts_ms = [
+            timer.after_ms for timer in self.step.output.timers if timer.name == ELECTION
+        ]
         shortest, longest = me.config.election_timeout_ms
-        if drawn and drawn[-1] and drawn[-1] == self._timeout_ms and shortest < longest:
+        if (
+            timeouts_ms
+            and timeouts_ms[-1]
+            and timeouts_ms[-1] == self._timeout_ms
+            and shortest < longest
+        ):
             self.findings.depart(
                 ProgressRule.RANDOM_TIMEOUT,
-                f"set an election timeout of {drawn[-1]:g} ms twice in a row. Draw a new random "
-                "one each time",
+                f"set an election timeout of {timeouts_ms[-1]:g} ms twice in a row. Draw a "
+                "new random one each time",
             )
-        self._timeout_ms = drawn[-1] if drawn else None
+        self._timeout_ms = timeouts_ms[-1] if timeouts_ms else None
 
     def check_running(self) -> None:
         """Check that the timer of the node's role is running, unless it uses other names."""

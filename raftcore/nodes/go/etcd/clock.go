@@ -14,21 +14,22 @@ const never = math.MaxInt
 
 // A clock turns the lab's timers into etcd's ticks of 1 ms.
 //
-// A step for each tick would be slow. So ticks that only count are made up for at the next input,
-// and one timer is set for the tick that does something.
+// A step for each tick would be slow. So the ticks that only advance a counter are run at the next
+// input, and one timer is set for the next tick that has an effect.
 type clock struct {
 	raft     *raft.RawNode
 	settings *raft.Config
 	random   *rand.Rand
 	rangeMs  [2]float64
 
-	// etcd's private counters. It has no way to read them, or to seed its election timeouts.
+	// Pointers to etcd's private counters. Its API can neither read them nor seed its timeouts.
 	electionElapsed, heartbeatElapsed, drawnTimeout *int
 
-	timeoutMs  float64 // the election timeout, in place of the one that etcd has drawn
-	running    string  // the name of the timer, or "" when it has run out
-	setAtMs    float64
-	ticks, due int // since the timer was set: the ticks so far, and the one at which it runs out
+	timeoutMs float64 // the election timeout, in place of the one that etcd has drawn
+	running   string  // the name of the running timer, or "" after it has expired
+	setAtMs   float64 // when that timer was set
+	ticks     int     // the ticks since then
+	due       int     // the tick at which the timer expires
 }
 
 func newClock(rawNode *raft.RawNode, settings *raft.Config, in wire.Input) *clock {
@@ -92,11 +93,14 @@ func (c *clock) timers(nowMs float64) []wire.Timer {
 }
 
 // set starts this timer, and stops the other one.
-func (c *clock) set(it wire.Timer, nowMs float64, due int) []wire.Timer {
-	changes := []wire.Timer{it}
-	if c.running != "" && c.running != it.Name {
+func (c *clock) set(timer wire.Timer, nowMs float64, due int) []wire.Timer {
+	changes := []wire.Timer{timer}
+	if c.running != "" && c.running != timer.Name {
 		changes = append(changes, wire.Timer{Name: c.running})
 	}
-	c.running, c.setAtMs, c.ticks, c.due = it.Name, nowMs, 0, due
+	c.running = timer.Name
+	c.setAtMs = nowMs
+	c.ticks = 0
+	c.due = due
 	return changes
 }

@@ -15,7 +15,7 @@ import (
 	"lab/wire"
 )
 
-// The lab knows a server that asks for pre-votes as a follower.
+// The lab shows a server that asks for pre-votes as a follower.
 var roles = map[raft.StateType]string{
 	raft.StateFollower:     "follower",
 	raft.StatePreCandidate: "follower",
@@ -62,9 +62,9 @@ func start(in wire.Input) *node {
 	for _, name := range append(in.Peers, in.ID) {
 		disk.members.Voters = append(disk.members.Voters, idOf(name))
 	}
-	if it := in.Saved.Snapshot; it != nil {
-		wire.Check(disk.ApplySnapshot(snapshotForEtcd(*it, disk.members)))
-		disk.hardState.Commit = it.LastIncludedIndex // the lab saves no commit index
+	if snapshot := in.Saved.Snapshot; snapshot != nil {
+		wire.Check(disk.ApplySnapshot(snapshotForEtcd(*snapshot, disk.members)))
+		disk.hardState.Commit = snapshot.LastIncludedIndex // the lab saves no commit index
 	}
 	wire.Check(disk.Append(entriesForEtcd(disk.hardState.Commit, in.Saved.Entries)))
 	settings := &raft.Config{
@@ -97,17 +97,18 @@ func (n *node) step(in wire.Input) (out wire.Output) {
 	for n.raft.HasReady() {
 		n.handle(n.raft.Ready(), in.Message, &out)
 	}
-	out.State, out.Timers = n.report(), n.clock.timers(in.NowMs)
+	out.State = n.report()
+	out.Timers = n.clock.timers(in.NowMs)
 	return out
 }
 
 // handle saves, sends and applies what etcd asks for. The request is the message of this step.
 func (n *node) handle(ready raft.Ready, request wire.Message, out *wire.Output) {
-	now, was := ready.HardState, n.disk.hardState
-	if !raft.IsEmptyHardState(now) && (now.Term != was.Term || now.Vote != was.Vote) {
-		n.disk.hardState = now
+	current, previous := ready.HardState, n.disk.hardState
+	if !raft.IsEmptyHardState(current) && (current.Term != previous.Term || current.Vote != previous.Vote) {
+		n.disk.hardState = current
 		out.Save = append(out.Save, wire.Object{
-			"type": "term_and_vote", "current_term": now.Term, "voted_for": nameOf(now.Vote),
+			"type": "term_and_vote", "current_term": current.Term, "voted_for": nameOf(current.Vote),
 		})
 	}
 	if !raft.IsEmptySnap(ready.Snapshot) {
@@ -116,41 +117,41 @@ func (n *node) handle(ready raft.Ready, request wire.Message, out *wire.Output) 
 			"type": "snapshot", "snapshot": snapshotOfEtcd(ready.Snapshot), "entries": []wire.Entry{},
 		})
 	}
-	if it := ready.Entries; len(it) > 0 {
-		wire.Check(n.disk.Append(it))
+	if entries := ready.Entries; len(entries) > 0 {
+		wire.Check(n.disk.Append(entries))
 		out.Save = append(out.Save, wire.Object{
-			"type": "entries", "first_index": it[0].Index, "entries": entriesOfEtcd(it),
+			"type": "entries", "first_index": entries[0].Index, "entries": entriesOfEtcd(entries),
 		})
 	}
-	for _, it := range ready.Messages {
-		sent := n.messageOfEtcd(it, request)
-		out.Send = append(out.Send, wire.Object{"target": nameOf(it.To), "message": sent})
-		if it.Type == pb.MsgSnap {
+	for _, message := range ready.Messages {
+		translation := n.messageOfEtcd(message, request)
+		out.Send = append(out.Send, wire.Object{"target": nameOf(message.To), "message": translation})
+		if message.Type == pb.MsgSnap {
 			// Without this report, etcd would wait for ever if the snapshot is lost.
-			n.raft.ReportSnapshot(it.To, raft.SnapshotFinish)
+			n.raft.ReportSnapshot(message.To, raft.SnapshotFinish)
 		}
 	}
-	for _, it := range ready.CommittedEntries {
-		out.Apply = append(out.Apply, wire.Object{"index": it.Index, "entry": entryOfEtcd(it)})
+	for _, entry := range ready.CommittedEntries {
+		out.Apply = append(out.Apply, wire.Object{"index": entry.Index, "entry": entryOfEtcd(entry)})
 	}
 	n.raft.Advance(ready)
 }
 
 // compact replaces the beginning of the log by the store's snapshot, and returns what to save.
-func (n *node) compact(offered wire.Snapshot) wire.Object {
-	index := offered.LastIncludedIndex
-	wire.Must(n.disk.CreateSnapshot(index, &n.disk.members, offered.Data))
+func (n *node) compact(snapshot wire.Snapshot) wire.Object {
+	index := snapshot.LastIncludedIndex
+	wire.Must(n.disk.CreateSnapshot(index, &n.disk.members, snapshot.Data))
 	wire.Check(n.disk.Compact(index))
-	var kept []pb.Entry
+	var laterEntries []pb.Entry
 	if last := wire.Must(n.disk.LastIndex()); last > index {
-		kept = wire.Must(n.disk.Entries(index+1, last+1, math.MaxUint64))
+		laterEntries = wire.Must(n.disk.Entries(index+1, last+1, math.MaxUint64))
 	}
-	return wire.Object{"type": "snapshot", "snapshot": offered, "entries": entriesOfEtcd(kept)}
+	return wire.Object{"type": "snapshot", "snapshot": snapshot, "entries": entriesOfEtcd(laterEntries)}
 }
 
 func (n *node) report() wire.State {
 	status := n.raft.BasicStatus()
-	it := wire.State{
+	state := wire.State{
 		Role:         roles[status.RaftState],
 		CurrentTerm:  status.Term,
 		VotedFor:     nameOf(status.Vote),
@@ -159,12 +160,12 @@ func (n *node) report() wire.State {
 		LastLogIndex: wire.Must(n.disk.LastIndex()),
 	}
 	if status.RaftState == raft.StateLeader {
-		it.NextIndex, it.MatchIndex = map[string]uint64{}, map[string]uint64{}
+		state.NextIndex, state.MatchIndex = map[string]uint64{}, map[string]uint64{}
 		n.raft.WithProgress(func(id uint64, _ raft.ProgressType, progress tracker.Progress) {
 			if id != status.ID {
-				it.NextIndex[nameOf(id)], it.MatchIndex[nameOf(id)] = progress.Next, progress.Match
+				state.NextIndex[nameOf(id)], state.MatchIndex[nameOf(id)] = progress.Next, progress.Match
 			}
 		})
 	}
-	return it
+	return state
 }

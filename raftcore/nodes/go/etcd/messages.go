@@ -14,68 +14,68 @@ const heartbeatRound = 1 << 40
 
 // ---- from the lab to etcd
 
-func messageForEtcd(it wire.Message, source uint64, members pb.ConfState) pb.Message {
-	m := pb.Message{From: source, Term: it.Term}
-	switch it.Type {
+func messageForEtcd(message wire.Message, source uint64, members pb.ConfState) pb.Message {
+	m := pb.Message{From: source, Term: message.Term}
+	switch message.Type {
 	case "RequestVote":
-		m.Type, m.Index, m.LogTerm = pb.MsgVote, it.LastLogIndex, it.LastLogTerm
+		m.Type, m.Index, m.LogTerm = pb.MsgVote, message.LastLogIndex, message.LastLogTerm
 	case "RequestVoteReply":
-		m.Type, m.Reject = pb.MsgVoteResp, !it.VoteGranted
+		m.Type, m.Reject = pb.MsgVoteResp, !message.VoteGranted
 	case "PreVote":
-		m.Type, m.Index, m.LogTerm = pb.MsgPreVote, it.LastLogIndex, it.LastLogTerm
-		m.Term = it.NextTerm
+		m.Type, m.Index, m.LogTerm = pb.MsgPreVote, message.LastLogIndex, message.LastLogTerm
+		m.Term = message.NextTerm
 	case "PreVoteReply":
-		m.Type, m.Reject = pb.MsgPreVoteResp, !it.VoteGranted
-		if it.VoteGranted {
-			m.Term = it.NextTerm
+		m.Type, m.Reject = pb.MsgPreVoteResp, !message.VoteGranted
+		if message.VoteGranted {
+			m.Term = message.NextTerm
 		}
 	case "AppendEntries":
-		m.Type, m.Index, m.LogTerm = pb.MsgApp, it.PrevLogIndex, it.PrevLogTerm
-		m.Entries, m.Commit = entriesForEtcd(it.PrevLogIndex, it.Entries), it.LeaderCommit
-		if it.Round == heartbeatRound {
+		m.Type, m.Index, m.LogTerm = pb.MsgApp, message.PrevLogIndex, message.PrevLogTerm
+		m.Entries, m.Commit = entriesForEtcd(message.PrevLogIndex, message.Entries), message.LeaderCommit
+		if message.Round == heartbeatRound {
 			m.Type = pb.MsgHeartbeat
 		}
 	case "AppendEntriesReply":
-		m.Type, m.Index = pb.MsgAppResp, it.MatchIndex
-		if it.Round == heartbeatRound {
+		m.Type, m.Index = pb.MsgAppResp, message.MatchIndex
+		if message.Round == heartbeatRound {
 			m.Type = pb.MsgHeartbeatResp
-		} else if !it.Success && it.PrevLogIndex > 0 { // with 0, it refuses an earlier term
-			m.Reject, m.Index, m.RejectHint = true, it.PrevLogIndex, followersLastIndex(it)
+		} else if !message.Success && message.PrevLogIndex > 0 { // with 0, it refuses an earlier term
+			m.Reject, m.Index, m.RejectHint = true, message.PrevLogIndex, followersLastIndex(message)
 		}
 	case "InstallSnapshot":
-		m.Type, m.Snapshot = pb.MsgSnap, snapshotForEtcd(it.Snapshot, members)
+		m.Type, m.Snapshot = pb.MsgSnap, snapshotForEtcd(message.Snapshot, members)
 	case "InstallSnapshotReply":
-		m.Type, m.Index = pb.MsgAppResp, it.LastIncludedIndex
+		m.Type, m.Index = pb.MsgAppResp, message.LastIncludedIndex
 	}
 	return m
 }
 
 // followersLastIndex is etcd's only hint in a refusal. Without it, the leader goes back by one.
-func followersLastIndex(it wire.Message) uint64 {
-	if it.ConflictTerm == 0 && it.ConflictIndex > 0 {
-		return it.ConflictIndex - 1
+func followersLastIndex(reply wire.Message) uint64 {
+	if reply.ConflictTerm == 0 && reply.ConflictIndex > 0 {
+		return reply.ConflictIndex - 1
 	}
-	return it.PrevLogIndex
+	return reply.PrevLogIndex
 }
 
-func snapshotForEtcd(it wire.Snapshot, members pb.ConfState) pb.Snapshot {
-	return pb.Snapshot{Data: it.Data, Metadata: pb.SnapshotMetadata{
-		Index: it.LastIncludedIndex, Term: it.LastIncludedTerm, ConfState: members,
+func snapshotForEtcd(snapshot wire.Snapshot, members pb.ConfState) pb.Snapshot {
+	return pb.Snapshot{Data: snapshot.Data, Metadata: pb.SnapshotMetadata{
+		Index: snapshot.LastIncludedIndex, Term: snapshot.LastIncludedTerm, ConfState: members,
 	}}
 }
 
 func entriesForEtcd(prevIndex uint64, entries []wire.Entry) []pb.Entry {
-	result := make([]pb.Entry, len(entries))
-	for i, it := range entries {
-		result[i] = pb.Entry{Index: prevIndex + 1 + uint64(i), Term: it.Term}
-		if string(it.Command) != "null" {
-			result[i].Data = it.Command
+	etcdEntries := make([]pb.Entry, len(entries))
+	for i, entry := range entries {
+		etcdEntries[i] = pb.Entry{Index: prevIndex + 1 + uint64(i), Term: entry.Term}
+		if string(entry.Command) != "null" {
+			etcdEntries[i].Data = entry.Command
 		}
 	}
-	return result
+	return etcdEntries
 }
 
-// idOf is 3 for "S3".
+// idOf converts a server's name to etcd's id, such as "S3" to 3.
 func idOf(name string) uint64 {
 	if name == "" {
 		return raft.None
@@ -85,7 +85,7 @@ func idOf(name string) uint64 {
 
 // ---- from etcd to the lab
 
-// messageOfEtcd translates m. If that is a reply, it answers the request.
+// messageOfEtcd translates m to the lab's form. If m is a reply, request is what it answers.
 func (n *node) messageOfEtcd(m pb.Message, request wire.Message) wire.Object {
 	me := nameOf(m.From)
 	switch m.Type {
@@ -108,9 +108,9 @@ func (n *node) messageOfEtcd(m pb.Message, request wire.Message) wire.Object {
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:
 		return replyToLeader(m, request)
 	case pb.MsgSnap:
-		it := snapshotOfEtcd(m.Snapshot)
-		return wire.Object{"type": "InstallSnapshot", "term": m.Term, "leader_id": me, "data": it.Data,
-			"last_included_index": it.LastIncludedIndex, "last_included_term": it.LastIncludedTerm}
+		snapshot := snapshotOfEtcd(m.Snapshot)
+		return wire.Object{"type": "InstallSnapshot", "term": m.Term, "leader_id": me, "data": snapshot.Data,
+			"last_included_index": snapshot.LastIncludedIndex, "last_included_term": snapshot.LastIncludedTerm}
 	}
 	panic("the lab has no message for " + m.Type.String())
 }
@@ -121,48 +121,48 @@ func appendEntries(m pb.Message) wire.Object {
 		"entries": entriesOfEtcd(m.Entries), "leader_commit": m.Commit}
 }
 
-// etcd's heartbeat has only a commit index, and the follower is known to have that entry. So that
-// is the previous entry for other Rafts, or index 0 if the leader has compacted it away.
+// heartbeat translates etcd's heartbeat, which has only a commit index. The follower is known to
+// have that entry, so it serves as the previous entry. Index 0 serves if it has been compacted.
 func (n *node) heartbeat(m pb.Message) wire.Object {
 	if m.Commit+1 >= wire.Must(n.disk.FirstIndex()) {
 		m.Index, m.LogTerm = m.Commit, wire.Must(n.disk.Term(m.Commit))
 	}
-	it := appendEntries(m)
-	it["round"] = heartbeatRound
-	return it
+	request := appendEntries(m)
+	request["round"] = heartbeatRound
+	return request
 }
 
 func replyToLeader(m pb.Message, request wire.Message) wire.Object {
-	it := wire.Object{"type": "AppendEntriesReply", "term": m.Term, "follower_id": nameOf(m.From)}
+	reply := wire.Object{"type": "AppendEntriesReply", "term": m.Term, "follower_id": nameOf(m.From)}
 	switch {
 	case request.Type == "InstallSnapshot":
-		it["type"], it["last_included_index"] = "InstallSnapshotReply", m.Index
+		reply["type"], reply["last_included_index"] = "InstallSnapshotReply", m.Index
 	case request.Term < m.Term: // etcd refuses this by its term alone
-		it["success"] = false
+		reply["success"] = false
 	case m.Reject:
-		it["success"], it["conflict_index"] = false, m.RejectHint+1
+		reply["success"], reply["conflict_index"] = false, m.RejectHint+1
 	case m.Type == pb.MsgHeartbeatResp:
-		it["success"], it["match_index"] = true, request.PrevLogIndex
+		reply["success"], reply["match_index"] = true, request.PrevLogIndex
 	default:
-		it["success"], it["match_index"] = true, m.Index
+		reply["success"], reply["match_index"] = true, m.Index
 	}
-	return it
+	return reply
 }
 
-func snapshotOfEtcd(it pb.Snapshot) wire.Snapshot {
+func snapshotOfEtcd(snapshot pb.Snapshot) wire.Snapshot {
 	return wire.Snapshot{
-		LastIncludedIndex: it.Metadata.Index, LastIncludedTerm: it.Metadata.Term, Data: it.Data,
+		LastIncludedIndex: snapshot.Metadata.Index, LastIncludedTerm: snapshot.Metadata.Term, Data: snapshot.Data,
 	}
 }
 
-func entryOfEtcd(it pb.Entry) wire.Entry { return wire.Entry{Term: it.Term, Command: it.Data} }
+func entryOfEtcd(entry pb.Entry) wire.Entry { return wire.Entry{Term: entry.Term, Command: entry.Data} }
 
 func entriesOfEtcd(entries []pb.Entry) []wire.Entry {
-	result := make([]wire.Entry, len(entries))
-	for i, it := range entries {
-		result[i] = entryOfEtcd(it)
+	labEntries := make([]wire.Entry, len(entries))
+	for i, entry := range entries {
+		labEntries[i] = entryOfEtcd(entry)
 	}
-	return result
+	return labEntries
 }
 
 func nameOf(id uint64) string {

@@ -16,7 +16,8 @@ import (
 	"lab/wire"
 )
 
-// timeout is the library's default. Its clock runs so fast that this is the lab's shortest one.
+// timeout is the library's default election timeout. The node's clock is sped up so that this
+// equals the lab's shortest election timeout.
 const timeout = time.Second
 
 var roles = map[raft.RaftState]string{
@@ -31,7 +32,7 @@ type node struct {
 	disk      disk
 	machine   machine
 
-	snapshotIndex, applied uint64
+	snapshotIndex, lastApplied uint64
 }
 
 func main() {
@@ -60,16 +61,16 @@ func (n *node) Handle(in wire.Input) {
 }
 
 func settings(in wire.Input) *raft.Config {
-	it := raft.DefaultConfig()
-	it.LocalID = raft.ServerID(in.ID)
-	it.LeaderLeaseTimeout = timeout
+	config := raft.DefaultConfig()
+	config.LocalID = raft.ServerID(in.ID)
+	config.LeaderLeaseTimeout = timeout
 	heartbeat := in.Config.HeartbeatMs / in.Config.ElectionTimeoutMs[0]
-	it.CommitTimeout = time.Duration(heartbeat * float64(timeout))
-	it.TrailingLogs = 0                        // the lab's disk has no entries before a snapshot
-	it.SnapshotInterval = 100 * 24 * time.Hour // the store offers them
-	noTime := "raft"                           // a format without digits
-	it.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, TimeFormat: noTime})
-	return it
+	config.CommitTimeout = time.Duration(heartbeat * float64(timeout))
+	config.TrailingLogs = 0                        // the lab's disk has no entries before a snapshot
+	config.SnapshotInterval = 100 * 24 * time.Hour // only the lab's store triggers snapshots
+	noTime := "raft"                               // a format without digits
+	config.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Warn, TimeFormat: noTime})
+	return config
 }
 
 // load gives the library what was saved. The members are in its snapshot, even in an empty one up
@@ -81,7 +82,8 @@ func (n *node) load(in wire.Input) {
 		server := raft.Server{ID: raft.ServerID(name), Address: raft.ServerAddress(name)}
 		n.members.Servers = append(n.members.Servers, server)
 	}
-	n.transport, n.snapshots = newTransport(in.ID), raft.NewInmemSnapshotStore()
+	n.transport = newTransport(in.ID)
+	n.snapshots = raft.NewInmemSnapshotStore()
 	store := raft.NewInmemStore()
 	n.disk = disk{store}
 	var snapshot wire.Snapshot
@@ -89,7 +91,7 @@ func (n *node) load(in wire.Input) {
 		snapshot = *in.Saved.Snapshot
 	}
 	index, term := snapshot.LastIncludedIndex, snapshot.LastIncludedTerm
-	n.snapshotIndex, n.applied = index, index
+	n.snapshotIndex, n.lastApplied = index, index
 	sink := wire.Must(n.snapshots.Create(1, index, term, n.members, 1, n.transport))
 	wire.Must(sink.Write(snapshot.Data))
 	wire.Check(store.StoreLogs(logsOf(index, in.Saved.Entries)))
@@ -100,22 +102,23 @@ func (n *node) load(in wire.Input) {
 	}
 }
 
-// saveSnapshot saves one that the library has taken or installed. Like the library's store for
-// files, the disk keeps the latest.
-func (n *node) saveSnapshot(it wire.Snapshot) {
-	if index := it.LastIncludedIndex; index >= n.snapshotIndex {
-		n.snapshotIndex, n.applied = index, max(n.applied, index)
-		kept := n.disk.entries(index+1, n.raft.LastIndex())
-		lockstep.Save(wire.Object{"type": "snapshot", "snapshot": it, "entries": kept})
+// saveSnapshot saves a snapshot that the library has taken or installed. Like the library's file
+// store, the disk keeps the one with the highest index.
+func (n *node) saveSnapshot(snapshot wire.Snapshot) {
+	if index := snapshot.LastIncludedIndex; index >= n.snapshotIndex {
+		n.snapshotIndex = index
+		n.lastApplied = max(n.lastApplied, index)
+		laterEntries := n.disk.entries(index+1, n.raft.LastIndex())
+		lockstep.Save(wire.Object{"type": "snapshot", "snapshot": snapshot, "entries": laterEntries})
 	}
 }
 
 func (n *node) Report() any {
 	term, vote := n.disk.termAndVote()
-	// The state machine sees no no-ops, so these come from the log.
-	for _, entry := range n.disk.entries(n.applied+1, n.raft.AppliedIndex()) {
-		n.applied++
-		lockstep.Apply(wire.Object{"index": n.applied, "entry": entry})
+	// The library hides no-ops from the state machine, so read the applied entries from the log.
+	for _, entry := range n.disk.entries(n.lastApplied+1, n.raft.AppliedIndex()) {
+		n.lastApplied++
+		lockstep.Apply(wire.Object{"index": n.lastApplied, "entry": entry})
 	}
 	return wire.State{
 		Role:         roles[n.raft.State()],
@@ -127,7 +130,8 @@ func (n *node) Report() any {
 	}
 }
 
-// A disk is the library's copy of the lab's. It deletes entries only to replace or compact them.
+// A disk is the library's store, which also passes each write on to the lab's disk. Deletions are
+// not passed on, since the library deletes entries only to replace or compact them.
 type disk struct{ *raft.InmemStore }
 
 func (d disk) StoreLogs(logs []*raft.Log) error {
@@ -173,7 +177,7 @@ func (d disk) termAndVote() (uint64, string) {
 	return term, string(vote)
 }
 
-// A machine stands for the lab's store. It is its own snapshot: the one that the store has offered.
+// A machine stands in for the lab's store. As a snapshot, it writes the data that the store offered.
 type machine struct {
 	lastIndex uint64
 	offered   []byte

@@ -11,7 +11,7 @@ import (
 	"lab/wire"
 )
 
-// A transport sends the library's calls as messages. The embedded one only supplies addresses.
+// A transport sends the library's RPCs as messages. The embedded Transport only supplies addresses.
 type transport struct {
 	raft.Transport
 	requests chan raft.RPC
@@ -76,13 +76,13 @@ func (t *transport) InstallSnapshot(peer raft.ServerID, _ raft.ServerAddress,
 
 func (t *transport) call(peer raft.ServerID, kind string, term, id uint64,
 	request wire.Object) (wire.Message, error) {
-	it := call{string(peer), kind + "Reply", term, id}
-	t.replies[it] = make(chan wire.Message, 1)
-	defer delete(t.replies, it)
+	key := call{string(peer), kind + "Reply", term, id}
+	t.replies[key] = make(chan wire.Message, 1)
+	defer delete(t.replies, key)
 	request["type"], request["term"] = kind, term
-	lockstep.Send(it.peer, request)
+	lockstep.Send(key.peer, request)
 	select {
-	case reply := <-t.replies[it]:
+	case reply := <-t.replies[key]:
 		return reply, nil
 	case <-time.After(timeout):
 		return wire.Message{}, errors.New("no reply")
@@ -91,11 +91,11 @@ func (t *transport) call(peer raft.ServerID, kind string, term, id uint64,
 
 // deliver ends the call that a reply answers. A later term answers all calls of its kind.
 func (t *transport) deliver(source string, reply wire.Message) {
-	answered := call{source, reply.Type, reply.Term, max(reply.Round, reply.LastIncludedIndex)}
-	for it, waiting := range t.replies {
-		isRefused := it.peer == source && it.reply == reply.Type && it.term < reply.Term
-		if (it == answered || isRefused) && len(waiting) == 0 {
-			waiting <- reply
+	answeredCall := call{source, reply.Type, reply.Term, max(reply.Round, reply.LastIncludedIndex)}
+	for key, channel := range t.replies {
+		isRefused := key.peer == source && key.reply == reply.Type && key.term < reply.Term
+		if (key == answeredCall || isRefused) && len(channel) == 0 {
+			channel <- reply
 		}
 	}
 }
@@ -103,7 +103,8 @@ func (t *transport) deliver(source string, reply wire.Message) {
 // ---- another server calls the library
 
 func (n *node) receive(source string, m wire.Message) {
-	header, me := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, lockstep.Start.ID
+	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}
+	me := lockstep.Start.ID
 	reply := wire.Object{"type": m.Type + "Reply"}
 	switch m.Type {
 	case "RequestVote":
@@ -143,6 +144,7 @@ func (n *node) receive(source string, m wire.Message) {
 	lockstep.Send(source, reply)
 }
 
+// ask passes a request to the library, and waits for its response. data is a snapshot's content.
 func (n *node) ask(data []byte, request any) any {
 	results := make(chan raft.RPCResponse, 1)
 	n.transport.requests <- raft.RPC{Command: request, Reader: bytes.NewReader(data), RespChan: results}
@@ -152,9 +154,9 @@ func (n *node) ask(data []byte, request any) any {
 
 func logsOf(prevIndex uint64, entries []wire.Entry) []*raft.Log {
 	logs := make([]*raft.Log, len(entries))
-	for i, it := range entries {
-		logs[i] = &raft.Log{Index: prevIndex + 1 + uint64(i), Term: it.Term, Data: it.Command}
-		if string(it.Command) == "null" {
+	for i, entry := range entries {
+		logs[i] = &raft.Log{Index: prevIndex + 1 + uint64(i), Term: entry.Term, Data: entry.Command}
+		if string(entry.Command) == "null" {
 			logs[i].Type = raft.LogNoop
 		}
 	}
@@ -163,8 +165,8 @@ func logsOf(prevIndex uint64, entries []wire.Entry) []*raft.Log {
 
 func entriesOf(logs []*raft.Log) []wire.Entry {
 	entries := make([]wire.Entry, len(logs))
-	for i, it := range logs {
-		entries[i] = wire.Entry{Term: it.Term, Command: it.Data}
+	for i, log := range logs {
+		entries[i] = wire.Entry{Term: log.Term, Command: log.Data}
 	}
 	return entries
 }

@@ -16,14 +16,14 @@ var delayTimer *time.Timer // nil unless a goroutine is delayed
 // HasDelayed reports whether a goroutine is delayed, so that the node has work left.
 func HasDelayed() bool { return runtime.LabHasDelayed() }
 
-// WithoutDelay calls f, and delays no goroutine that it starts or wakes. f must not block.
+// WithoutDelay calls f, and delays no goroutine that f starts or wakes. f must not block.
 func WithoutDelay(f func()) {
 	wasAllowed := runtime.LabAllowDelay(false)
 	f()
 	runtime.LabAllowDelay(wasAllowed)
 }
 
-// EndDelay runs the delayed goroutine now, if there is one. Of a node, only Report may call it.
+// EndDelay runs the delayed goroutine now, if there is one. A Node may call it only in Report.
 func EndDelay() {
 	if HasDelayed() {
 		delayTimer.Stop()

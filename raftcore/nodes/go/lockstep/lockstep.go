@@ -38,10 +38,10 @@ var Start wire.Input
 var IdleInterval time.Duration
 
 var (
-	out      wire.Output // of this step, so far
+	out      wire.Output // the output of this step so far
 	now      int64       // the node's clock, in nanoseconds like the next three
-	origin   int64       // what that clock shows when the lab's shows 0
-	deadline int64       // what the lab's timer is set for; 0 if it is not set
+	origin   int64       // the node's time when the lab's clock shows 0
+	deadline int64       // when the lab's timer expires; 0 if it is not set
 	idleEnd  int64       // the end of the latest IdleInterval
 )
 
@@ -50,7 +50,8 @@ func init() {
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(-1)        // a collection within a step would reorder the goroutines
 	debug.SetMemoryLimit(1 << 30) // but an endless loop must not fill the memory with garbage
-	os.Stdout, time.Local = os.Stderr, time.UTC
+	os.Stdout = os.Stderr         // the real standard output is reserved for the protocol
+	time.Local = time.UTC
 	Start = wire.Read()
 	// With equal clocks, servers that use the time as a seed would draw equal timeouts.
 	offset := time.Duration(Start.Seed%86_400)*time.Second + time.Duration(Start.Seed%1e9)
@@ -119,11 +120,12 @@ func step(node Node, in wire.Input) {
 	}
 }
 
-// timeOut can't tell which timer starts an election. So it skips time until the node sends.
+// timeOut forces an election. It can't tell which timer starts one, so it skips time until the
+// node sends a message.
 func timeOut() {
 	EndDelay()
-	sent := len(out.Send)
-	for end := now + int64(longestJump); len(out.Send) == sent; Wait() {
+	sendCount := len(out.Send)
+	for end := now + int64(longestJump); len(out.Send) == sendCount; Wait() {
 		next := runtime.LabDeadline()
 		if next == 0 || next > end {
 			break
@@ -146,7 +148,7 @@ func setTimer(labNow int64, nsPerMs float64) {
 	}
 }
 
-// Wait returns when all other goroutines are blocked or delayed. Of a node, only Report may call it.
+// Wait returns when all other goroutines are blocked or delayed. A Node may call it only in Report.
 func Wait() {
 	runtime.LabWait(now)
 	startDelayTimer()
@@ -161,4 +163,4 @@ func Send(target string, message any) {
 func Save(record wire.Object) { out.Save = append(out.Save, record) }
 
 // Apply adds something for the store to the output of this step.
-func Apply(item wire.Object) { out.Apply = append(out.Apply, item) }
+func Apply(record wire.Object) { out.Apply = append(out.Apply, record) }

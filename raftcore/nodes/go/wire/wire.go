@@ -11,7 +11,7 @@ import (
 
 type Object = map[string]any
 
-// An Input has the fields of all five kinds.
+// An Input has the fields of all five kinds of input. Type says which kind it is.
 type Input struct {
 	Type     string
 	NowMs    float64 `json:"now_ms"`
@@ -114,12 +114,14 @@ func Read() (in Input) {
 // Write answers an input.
 func Write(out Output) { Check(answers.Encode(out)) }
 
+// Check panics if there is an error.
 func Check(err error) {
 	if err != nil {
 		panic(err)
 	}
 }
 
+// Must returns the value, or panics if there is an error.
 func Must[T any](value T, err error) T {
 	Check(err)
 	return value

@@ -1,4 +1,5 @@
-// Package figure2 finds log entries in what a Raft encodes. The lab confirms what they mean.
+// Package figure2 finds log entries in the values that a Raft encodes. The Python package
+// nodes/figure2 then confirms that they really are its log.
 package figure2
 
 import (
@@ -12,20 +13,27 @@ import (
 	"lab/wire"
 )
 
-// A message shows its first commands, unless they would add much to its size.
-const shownCommands, longestShown = 3, 200
+// A message shows its first few commands, unless they are long.
+const (
+	shownCommands = 3
+	longestShown  = 200
+)
 
 type entry struct {
 	term    int64
-	command string // "" unless it is a client's
+	command string // "" unless the entry has a client's command
 }
 
 var (
-	writer                   io.Writer // to which entries were last encoded
-	encoded, saved, reported []entry
-	snapshot                 = lockstep.Start.Saved.Bytes.Snapshot
-	isKnown                  = len(lockstep.Start.Saved.Bytes.State) == 0
-	hasChanged               = isKnown
+	writer   io.Writer // where entries were last encoded
+	encoded  []entry   // the entries that were last encoded
+	saved    []entry   // the entries on the disk
+	reported []entry   // the entries in the last report
+	snapshot = lockstep.Start.Saved.Bytes.Snapshot
+	// isKnown says whether saved really is what the disk holds.
+	isKnown = len(lockstep.Start.Saved.Bytes.State) == 0
+	// hasChanged says whether saved must be reported again.
+	hasChanged = isKnown
 )
 
 // Encoded notes a value that may become part of the saved state.
@@ -46,7 +54,9 @@ func Decoded(value reflect.Value) {
 func Saved(state, newSnapshot []byte) {
 	buffer, ok := writer.(*bytes.Buffer)
 	isKnown = ok && bytes.Equal(buffer.Bytes(), state)
-	saved, snapshot, hasChanged = encoded, newSnapshot, true
+	saved = encoded
+	snapshot = newSnapshot
+	hasChanged = true
 }
 
 // Report returns a MitReport of protocol.py.
@@ -65,13 +75,15 @@ func Report(isLocked bool, stall string) any {
 	return report
 }
 
+// change returns a LogChange of protocol.py: how the saved entries differ from the last report.
 func change() wire.Object {
-	kept, added := 0, []any{}
+	kept := 0
+	added := []any{}
 	for kept < min(len(saved), len(reported)) && saved[kept] == reported[kept] {
 		kept++
 	}
-	for _, each := range saved[kept:] {
-		added = append(added, []any{each.term, each.asJSON()})
+	for _, logEntry := range saved[kept:] {
+		added = append(added, []any{logEntry.term, logEntry.asJSON()})
 	}
 	reported = saved
 	// The lab's snapshots begin with these two fields, and their data may be large.
@@ -88,10 +100,10 @@ func Describe(message reflect.Value, body wire.Object) {
 		return
 	}
 	terms, commands := []int64{}, []any{}
-	for i, each := range entries {
-		terms = append(terms, each.term)
-		if i == len(commands) && i < shownCommands && len(each.command) <= longestShown {
-			commands = append(commands, each.asJSON())
+	for i, logEntry := range entries {
+		terms = append(terms, logEntry.term)
+		if i == len(commands) && i < shownCommands && len(logEntry.command) <= longestShown {
+			commands = append(commands, logEntry.asJSON())
 		}
 	}
 	body["_terms"], body["_commands"] = terms, commands
@@ -130,14 +142,14 @@ func read(slice reflect.Value) ([]entry, bool) {
 	}
 	entries := make([]entry, slice.Len())
 	for i := range entries {
-		item := reflect.Indirect(slice.Index(i)) // gob has refused nil
-		entries[i].term = max(item.Field(term).Convert(reflect.TypeOf(0)).Int(), 0)
-		entries[i].command, _ = item.Field(command).Interface().(string)
+		element := reflect.Indirect(slice.Index(i)) // gob has refused nil
+		entries[i].term = max(element.Field(term).Convert(reflect.TypeOf(0)).Int(), 0)
+		entries[i].command, _ = element.Field(command).Interface().(string)
 	}
 	return entries, true
 }
 
-// fieldsOf returns the numbers of an entry's two fields, or -1.
+// fieldsOf returns the positions of the term and the command in an entry's struct, or -1.
 func fieldsOf(kind reflect.Type) (term, command int) {
 	if kind.Kind() == reflect.Pointer {
 		kind = kind.Elem()

@@ -5,5 +5,5 @@ import (
 	"math/rand"
 )
 
-// Some Rafts draw their timeouts from crypto/rand. Only they are built with this file.
+// This makes crypto/rand follow the seed. The file is built only for a Raft that imports it.
 func init() { crypto.Reader = rand.New(rand.NewSource(rand.Int63())) }

@@ -32,31 +32,37 @@ type envelope struct {
 }
 
 var (
-	Service  any                   // the Raft, once Make has returned
-	lastCall = lockstep.Start.Seed // so that a reply to a call before a crash matches no later one
-	waiting  = map[int64]chan []byte{}
-	latest   = map[[2]string]int64{} // the last call, by server and method
+	Service any // the Raft, once Make has returned
+	// Ids start at the seed, so that a reply to a call from before a crash matches no later call.
+	lastCall     = lockstep.Start.Seed
+	pendingCalls = map[int64]chan []byte{}
+	latestCalls  = map[[2]string]int64{} // the last call, by server and method
 )
 
 // Call calls a method such as "Raft.AppendEntries", and reports whether the reply came in time.
 //
 // It can't tell a lost reply from a late one. The course reports most losses at once, so a Raft
-// may make one call after another. Only a call that the Raft has not waited for gets the long wait.
+// may make one call after another, and must not be blocked for long. A call therefore gets the
+// long wait only if the Raft has made the same call again meanwhile.
 func (end *ClientEnd) Call(method string, args, reply any) bool {
 	lastCall++
 	call, answer := lastCall, make(chan []byte, 1)
 	kind := [2]string{end.Server, method}
-	waiting[call], latest[kind] = answer, call
-	defer delete(waiting, call)
+	pendingCalls[call], latestCalls[kind] = answer, call
+	defer delete(pendingCalls, call)
 	send(end.Server, method[strings.LastIndex(method, ".")+1:], call, reflect.ValueOf(args))
 	// With equal waits, candidates that wait for their calls would split the votes forever.
 	jitter := time.Duration(rand.Int63n(int64(shortWait / 4)))
-	return await(answer, reply, shortWait+jitter) || latest[kind] != call && await(answer, reply, longWait-shortWait)
+	if await(answer, reply, shortWait+jitter) {
+		return true
+	}
+	wasRepeated := latestCalls[kind] != call
+	return wasRepeated && await(answer, reply, longWait-shortWait)
 }
 
 func await(answer chan []byte, reply any, limit time.Duration) bool {
 	timer := time.NewTimer(limit)
-	defer timer.Stop() // before Go 1.23, it would still cost a step
+	defer timer.Stop() // before Go 1.23, an abandoned timer would still fire and cost a step
 	select {
 	case encoded := <-answer:
 		wire.Check(gob.NewDecoder(bytes.NewReader(encoded)).Decode(reply))
@@ -68,12 +74,12 @@ func await(answer chan []byte, reply any, limit time.Duration) bool {
 
 // Receive hands a reply to its caller, or runs the handler of a request and sends the reply.
 func Receive(source, label string, body []byte) {
-	var received envelope
-	wire.Check(json.Unmarshal(body, &received))
+	var incoming envelope
+	wire.Check(json.Unmarshal(body, &incoming))
 	if strings.HasSuffix(label, replySuffix) {
 		lockstep.WithoutDelay(func() { // the network delays replies already
 			select {
-			case waiting[received.Call] <- received.Gob:
+			case pendingCalls[incoming.Call] <- incoming.Gob:
 			default: // the reply is repeated, or its caller has given up
 			}
 		})
@@ -83,9 +89,9 @@ func Receive(source, label string, body []byte) {
 			panic(fmt.Sprintf("%s calls %s, but %T has no exported method %[2]s(args, reply)", source, label, Service))
 		}
 		args, reply := reflect.New(handler.Type().In(0)), reflect.New(handler.Type().In(1).Elem())
-		wire.Check(gob.NewDecoder(bytes.NewReader(received.Gob)).DecodeValue(args))
+		wire.Check(gob.NewDecoder(bytes.NewReader(incoming.Gob)).DecodeValue(args))
 		handler.Call([]reflect.Value{args.Elem(), reply})
-		send(source, label+replySuffix, received.Call, reply)
+		send(source, label+replySuffix, incoming.Call, reply)
 	}
 }
 

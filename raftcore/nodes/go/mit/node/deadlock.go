@@ -17,7 +17,7 @@ const (
 
 var standIns = []string{"mit/figure2", "mit/labgob", "mit/labrpc", "mit/node", "mit/tester1"}
 
-// A watchdog runs during a call of one of the Raft's methods.
+// A watchdog notices when a call of one of the Raft's methods does not return.
 type watchdog struct {
 	timer     *time.Timer
 	isStalled bool
@@ -64,7 +64,7 @@ func (s *service) reportDeadlock(method string) {
 	}
 	problem := fmt.Sprintf("deadlock: %s has not returned for %v", method, deadlockAfter)
 	holders, isLeaked := describeHolders()
-	if !isLeaked { // otherwise it does not matter who waits
+	if !isLeaked { // if a lock was leaked, the stacks of the waiting goroutines do not help
 		debug.SetTraceback("all")
 		if method != "GetState" {
 			problem += ", and the service does not read applyCh until it does"
@@ -119,15 +119,15 @@ func place(stack []uintptr) string {
 	return "in " + strings.Join(calls[:min(len(calls), 2)], ", called from ")
 }
 
-func framesOf(stack []uintptr) (all []runtime.Frame) {
+func framesOf(stack []uintptr) (stackFrames []runtime.Frame) {
 	frames := runtime.CallersFrames(stack)
 	for {
 		frame, hasMore := frames.Next()
 		if !strings.Contains(frame.Function, ".gowrap") { // the compiler adds these for go statements
-			all = append(all, frame)
+			stackFrames = append(stackFrames, frame)
 		}
 		if !hasMore {
-			return all
+			return stackFrames
 		}
 	}
 }

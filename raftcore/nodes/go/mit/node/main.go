@@ -1,5 +1,5 @@
-// A solution of MIT's Raft lab as a node. This is the service above it, and uses only the course's
-// interface. mit.py puts the student's package at mit/raft.
+// This program runs a solution of MIT's Raft lab as a node. It plays the service on top of the
+// Raft, and uses only the course's interface. mit.py puts the student's package at mit/raft.
 package main
 
 import (
@@ -20,7 +20,8 @@ import (
 )
 
 const (
-	// A solution's timeouts are constants. Its clock runs so fast that this is the lab's shortest.
+	// A solution has fixed timeouts of about this length. Its clock is sped up so that this equals
+	// the lab's shortest election timeout.
 	usualTimeoutMs = 450
 	idleInterval   = 10 * time.Millisecond
 	// Short enough for heartbeats every 100 ms with election timeouts from 150 ms.
@@ -32,7 +33,7 @@ type courseRaft interface {
 	GetState() (int, bool)
 }
 
-// These two depend on the year of the course.
+// Whether a Raft has these two methods depends on the year of the course.
 type (
 	compacting interface{ Snapshot(int, []byte) }
 	installing interface{ CondInstallSnapshot(int, int, []byte) bool }
@@ -40,7 +41,7 @@ type (
 
 type service struct {
 	raft          courseRaft       // nil until Make has returned
-	promised      map[string][]int // what Start has returned; a client may repeat its command
+	startIndexes  map[string][]int // Start's results for each command, which a client may repeat
 	snapshotIndex uint64
 	term          int
 	leads         bool
@@ -52,7 +53,7 @@ func main() {
 	log.SetFlags(0) // the lab shows the time
 	lockstep.IdleInterval = idleInterval
 	lockstep.Delay = goroutineDelay
-	lockstep.Run(&service{promised: map[string][]int{}}, usualTimeoutMs/lockstep.Start.Config.ElectionTimeoutMs[0])
+	lockstep.Run(&service{startIndexes: map[string][]int{}}, usualTimeoutMs/lockstep.Start.Config.ElectionTimeoutMs[0])
 }
 
 func (s *service) Handle(in wire.Input) {
@@ -64,7 +65,7 @@ func (s *service) Handle(in wire.Input) {
 	case "command":
 		command := string(in.Command)
 		if index, _, leads := s.raft.Start(command); leads {
-			s.promised[command] = append(s.promised[command], index)
+			s.startIndexes[command] = append(s.startIndexes[command], index)
 		}
 	case "snapshot":
 		s.offers <- in.Snapshot
@@ -103,13 +104,14 @@ func (s *service) apply(message reflect.Value) {
 		if mustAsk && !rf.CondInstallSnapshot(field[int](message, "SnapshotTerm"), index, data) {
 			return
 		}
-		if s.load(data, "applyCh"); s.snapshotIndex != uint64(index) {
+		s.load(data, "applyCh")
+		if s.snapshotIndex != uint64(index) {
 			panic(fmt.Sprintf("applyCh has SnapshotIndex %d with the snapshot of index %d", index, s.snapshotIndex))
 		}
 	} else if field[bool](message, "CommandValid") {
 		index, command := field[int](message, "CommandIndex"), field[string](message, "Command")
-		if promised := s.promised[command]; promised != nil && !slices.Contains(promised, index) {
-			panic(fmt.Sprintf("applyCh has a command at index %d, for which Start returned %d", index, promised[0]))
+		if startIndexes := s.startIndexes[command]; startIndexes != nil && !slices.Contains(startIndexes, index) {
+			panic(fmt.Sprintf("applyCh has a command at index %d, for which Start returned %d", index, startIndexes[0]))
 		}
 		if strings.HasPrefix(command, "[") {
 			lockstep.Apply(wire.Object{"index": index, "command": json.RawMessage(command)})
@@ -121,8 +123,8 @@ func (s *service) apply(message reflect.Value) {
 
 // field returns a field of an ApplyMsg, or the zero value if it has none of that name and type.
 func field[T any](message reflect.Value, name string) (value T) {
-	if found := message.FieldByName(name); found.IsValid() {
-		value, _ = found.Interface().(T)
+	if structField := message.FieldByName(name); structField.IsValid() {
+		value, _ = structField.Interface().(T)
 	}
 	return value
 }

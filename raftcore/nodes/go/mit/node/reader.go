@@ -11,15 +11,16 @@ import (
 )
 
 const (
-	shortPause            = 15 * time.Millisecond // lets the store offer a snapshot between two entries
-	longestPause          = time.Second           // lets a leader's snapshot arrive between two entries
-	shortShare, longShare = 0.15, 0.15            // of the reads
+	shortPause   = 15 * time.Millisecond // lets the store offer a snapshot between two entries
+	longestPause = time.Second           // lets a leader's snapshot arrive between two entries
+	shortShare   = 0.15                  // the share of reads that a short pause follows
+	longShare    = 0.15                  // the share of reads that a long pause may follow
 )
 
 // A reader is the state of the goroutine that reads applyCh and calls Snapshot, as in the course.
 type reader struct {
 	offers       chan wire.Snapshot // from the lab's store
-	pause        *time.Timer        // nil while it reads
+	pause        *time.Timer        // nil unless the goroutine is pausing
 	isInSnapshot bool
 }
 
@@ -63,8 +64,9 @@ func (s *service) compact(snapshot wire.Snapshot) {
 	}
 }
 
-// pauseLength is 0 before the first snapshot, since the course's service is fast without them.
-// A leader's pauses are short, or its clients would repeat their commands.
+// pauseLength draws how long to pause after a read. It is 0 before the first snapshot, since the
+// course's service is fast without snapshots. A leader pauses only briefly, or its clients would
+// repeat their commands.
 func (s *service) pauseLength(random *rand.Rand) time.Duration {
 	switch draw := random.Float64(); {
 	case s.snapshotIndex == 0 || draw > shortShare+longShare:
@@ -75,7 +77,8 @@ func (s *service) pauseLength(random *rand.Rand) time.Duration {
 	return time.Duration(random.Int63n(int64(longestPause)))
 }
 
-// shortenPause is for a Raft that waits with its lock held, and would miss its heartbeats.
+// shortenPause ends the pause soon. A Raft that sends on applyCh with its lock held would otherwise
+// miss its heartbeats.
 func (r *reader) shortenPause() {
 	if r.pause != nil {
 		r.pause.Reset(shortPause)

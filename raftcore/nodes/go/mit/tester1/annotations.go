@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// The lab shows no colors.
+// These constants are empty, because the lab shows no colours.
 const COLOR_INFO, COLOR_NEUTRAL, COLOR_SUCCESS, COLOR_FAILURE, COLOR_FAULT, COLOR_USER = "", "", "", "", "", ""
 
-// Annotate prints, since the lab shows printed lines at their moment.
+// Annotate prints the annotation, since the lab shows each printed line at its time in the run.
 func Annotate(tag, text, details string) { fmt.Println(tag+":", text, details) }
 
 func AnnotateInfo(text, details string)                          { Annotate("info", text, details) }

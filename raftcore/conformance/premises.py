@@ -1,6 +1,6 @@
-"""The situations that named scenarios are meant to test, and which of them a trace contains.
+"""Detects in a trace the premises of scenarios: the situations that they are meant to test.
 
-They rest on what opaque nodes show too: terms, who leads, what is applied, and labels of messages.
+Detection uses only what opaque nodes show too: terms, leaders, applied entries and message labels.
 """
 
 from collections import defaultdict
@@ -21,7 +21,10 @@ from raftcore.vocabulary.messages import (
 )
 
 CALL_MS = 333
-"""After this time on its own clock, an MIT Raft's call fails, unless it has made a further one."""
+"""An MIT Raft's RPC times out after this long on its own clock (see nodes/go/mit/labrpc).
+
+The timeout is ten times as long if the Raft has made the same call again meanwhile.
+"""
 
 
 class Premise(StrEnum):
@@ -65,46 +68,53 @@ def premises_in(trace: Iterable[ev.Event]) -> Iterator[Premise]:
 
 
 class _Server(NamedTuple):
-    """A server's last term as a candidate (`stood_in`), and its highest `applied` index."""
+    """What is known about one server at one moment."""
 
     term: Term = 0
     leads: bool = False
-    stood_in: Term = 0
+    candidate_term: Term = 0
+    """The latest term in which the server asked for votes."""
     has_command: bool = False
-    applied: Index = 0
-    snapshot: Index = 0
+    """Whether it received a command as leader, and has applied nothing since."""
+    last_applied: Index = 0
+    snapshot_index: Index = 0
     restarts: int = 0
 
 
 class _Calls:
-    """Whether an opaque node still waits for a reply, by the rule of nodes/go/mit/labrpc."""
+    """Tracks the RPCs of opaque nodes, to tell whether a caller still waits for a reply."""
 
     def __init__(self) -> None:
-        # by server: the lab's time and its own at the last change of rate, and the rate
         self.clocks: dict[ServerId, tuple[float, float, float]] = {}
-        self.deadlines: dict[int, float] = {}  # by request
-        self.latest: dict[tuple[ServerId, ServerId, str], int] = {}  # by caller, callee and label
-        self.handled: dict[tuple[ServerId, ServerId], int] = {}  # by caller and callee
-        self.requests: dict[int, int] = {}  # by reply
+        """For each server: the lab's time and its own at the last change of rate, and the rate."""
+        self.deadlines: dict[int, float] = {}
+        """Maps a request's id to the time on the caller's clock at which the call fails."""
+        self.last_sent: dict[tuple[ServerId, ServerId, str], int] = {}
+        """Maps a caller, a callee and a label to the id of the latest such request."""
+        self.last_delivered: dict[tuple[ServerId, ServerId], int] = {}
+        """Maps a caller and a callee to the id of the latest request that arrived."""
+        self.request_ids: dict[int, int] = {}
+        """Maps a reply's id to that of the request that it answers."""
 
     def absorb(self, event: ev.Event) -> None:
         match event:
             case ev.ClockRateChanged(server=server):
                 self.clocks[server] = event.at_ms, self._own_ms(server, event), event.rate
             case ev.MessageSent(message=Opaque(is_reply=True)):
-                self.requests[event.id] = self.handled.get((event.target, event.source), 0)
+                link = event.target, event.source
+                self.request_ids[event.id] = self.last_delivered.get(link, 0)
             case ev.MessageSent(message=Opaque(label=label), copy_of=0):
                 kind = (event.source, event.target, label)
                 now_ms = self._own_ms(event.source, event)
-                if kind in self.latest and now_ms < self.deadlines[self.latest[kind]]:
-                    self.deadlines[self.latest[kind]] += 9 * CALL_MS
-                self.latest[kind] = event.id
+                if kind in self.last_sent and now_ms < self.deadlines[self.last_sent[kind]]:
+                    self.deadlines[self.last_sent[kind]] += 9 * CALL_MS
+                self.last_sent[kind] = event.id
                 self.deadlines[event.id] = now_ms + CALL_MS
             case ev.MessageDelivered(message=Opaque(is_reply=False)):
-                self.handled[event.source, event.target] = event.id
+                self.last_delivered[event.source, event.target] = event.id
 
     def has_given_up(self, reply: ev.MessageDelivered) -> bool:
-        deadline_ms = self.deadlines.get(self.requests.get(reply.id, 0), inf)
+        deadline_ms = self.deadlines.get(self.request_ids.get(reply.id, 0), inf)
         return self._own_ms(reply.target, reply) > deadline_ms
 
     def _own_ms(self, server: ServerId, event: ev.Event) -> float:
@@ -113,67 +123,76 @@ class _Calls:
 
 
 class _History:
+    """Reads a trace event by event, and reports the premises that each event fulfils."""
+
     def __init__(self) -> None:
         self.servers: defaultdict[ServerId, _Server] = defaultdict(_Server)
         self.last_leader = ""
         self.calls = _Calls()
         self.terms: dict[tuple[ServerId, Index], Term] = {}
-        # by id: the id of the original, and its sender at that time
-        self.sent: dict[int, tuple[int, _Server]] = {}
-        self.arrived: set[int] = set()
-        self.newest: defaultdict[tuple[ServerId, ServerId], int] = defaultdict(int)
-        # by voter and term: the first candidate, and the voter's restarts until then
-        self.asked: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
+        """The term of the entry that each server has at each index."""
+        self.origins: dict[int, tuple[int, _Server]] = {}
+        """Maps a message's id to the id of its original, and the sender's state at that time."""
+        self.delivered_ids: set[int] = set()
+        self.newest_request: defaultdict[tuple[ServerId, ServerId], int] = defaultdict(int)
+        """The highest id of a leader's request that has arrived over each link."""
+        self.first_candidates: dict[tuple[ServerId, Term], tuple[ServerId, int]] = {}
+        """Maps a voter and a term to the first candidate that asked, and the voter's restarts."""
 
     def absorb(self, event: ev.Event) -> Iterable[Premise]:
         self.calls.absorb(event)
         if isinstance(event, ev.ServerEvent):
-            return self._changed(event, self.servers[event.server])
+            return self._absorb_server_event(event, self.servers[event.server])
         match event:
             case ev.MessageSent() if not isinstance(event.message, ClientRequest | ClientReply):
                 sender = self.servers[event.source]
-                self.sent[event.id] = self.sent.get(event.copy_of, (event.id, sender))
+                self.origins[event.id] = self.origins.get(event.copy_of, (event.id, sender))
                 if not (event.copy_of or sender.leads or is_reply(event.message)):
-                    self.servers[event.source] = sender._replace(stood_in=sender.term)
-            case ev.MessageDelivered() if event.id in self.sent:
-                return self._arrived(event)
+                    self.servers[event.source] = sender._replace(candidate_term=sender.term)
+            case ev.MessageDelivered() if event.id in self.origins:
+                return self._absorb_delivery(event)
             case ev.MessageDelivered() if (leader := self.servers[event.target]).leads:
                 self.servers[event.target] = leader._replace(has_command=True)
-            case ev.MessageDropped() if event.id in self.sent:
-                _, sender = self.sent[event.id]
-                return _those({Premise.CUT_OFF: sender.leads and sender.has_command})
+            case ev.MessageDropped() if event.id in self.origins:
+                _, sender = self.origins[event.id]
+                return _true_premises({Premise.CUT_OFF: sender.leads and sender.has_command})
         return ()
 
-    def _changed(self, event: ev.ServerEvent, server: _Server) -> Iterator[Premise]:
+    def _absorb_server_event(self, event: ev.ServerEvent, server: _Server) -> Iterator[Premise]:
         match event:
             case ev.RoleChanged():
                 server = server._replace(term=event.term, leads=event.role is Role.LEADER)
                 if server.leads:
-                    yield from self._elected(event.server)
+                    yield from self._absorb_election(event.server)
             case ev.Applied():
                 yield Premise.APPLIED
-                is_first = all(other.applied < event.index for other in self.servers.values())
+                is_first = all(other.last_applied < event.index for other in self.servers.values())
                 if is_first and 0 < self.terms.get((event.server, event.index), 0) < server.term:
                     yield Premise.INHERITED
                 server = server._replace(
-                    applied=max(server.applied, event.index), has_command=False
+                    last_applied=max(server.last_applied, event.index), has_command=False
                 )
             case ev.SnapshotTaken() | ev.SnapshotInstalled():
                 yield Premise.COMPACTED
                 index = event.last_included_index
-                server = server._replace(snapshot=index, applied=max(server.applied, index))
+                server = server._replace(
+                    snapshot_index=index, last_applied=max(server.last_applied, index)
+                )
             case ev.EntriesAppended():
                 self._note_terms(event, event.first_index)
             case ev.Started():
                 self._note_terms(event, 1)
                 server = server._replace(term=event.current_term)
             case ev.Restarted():
-                if server.applied:
+                if server.last_applied:
                     yield Premise.RESTARTED
-                if server.snapshot:
+                if server.snapshot_index:
                     yield Premise.RESTARTED_COMPACTED
                 server = server._replace(
-                    term=event.current_term, leads=False, stood_in=0, restarts=server.restarts + 1
+                    term=event.current_term,
+                    leads=False,
+                    candidate_term=0,
+                    restarts=server.restarts + 1,
                 )
         self.servers[event.server] = server
 
@@ -181,7 +200,7 @@ class _History:
         for index, entry in enumerate(event.entries, first_index):
             self.terms[event.server, index] = entry.term
 
-    def _elected(self, leader: ServerId) -> Iterator[Premise]:
+    def _absorb_election(self, leader: ServerId) -> Iterator[Premise]:
         yield Premise.ELECTED
         if self.last_leader not in ("", leader):
             yield Premise.REPLACED
@@ -189,25 +208,28 @@ class _History:
                 yield Premise.ABANDONED
         self.last_leader = leader
 
-    def _arrived(self, event: ev.MessageDelivered) -> list[Premise]:
-        original, sender = self.sent[event.id]
+    def _absorb_delivery(self, event: ev.MessageDelivered) -> list[Premise]:
+        original_id, sender = self.origins[event.id]
         receiver = self.servers[event.target]
-        is_repeated = original in self.arrived
-        self.arrived.add(original)
+        is_repeated = original_id in self.delivered_ids
+        self.delivered_ids.add(original_id)
         if is_reply(event.message):
             is_dropped = is_repeated or self.calls.has_given_up(event)  # as by an RPC library
-            return [] if is_dropped else _of_reply(sender, receiver)
+            return [] if is_dropped else _premises_of_reply(sender, receiver)
         if sender.leads:
             link = event.source, event.target
-            self.newest[link] = max(self.newest[link], original)
-            return _of_leader(event.message, sender, receiver, original < self.newest[link])
-        if "pre" in label_of(event.message).lower():  # a pre-vote binds nobody
-            return _of_candidate(sender, receiver, is_repeated)
-        first, restarts = self.asked.setdefault(
+            self.newest_request[link] = max(self.newest_request[link], original_id)
+            return _premises_of_leader_request(
+                event.message, sender, receiver, original_id < self.newest_request[link]
+            )
+        if "pre" in label_of(event.message).lower():  # a voter may grant several pre-votes
+            return _premises_of_vote_request(sender, receiver, is_repeated)
+        first_candidate, restarts = self.first_candidates.setdefault(
             (event.target, sender.term), (event.source, receiver.restarts)
         )
-        is_rival = first != event.source and receiver.stood_in != sender.term >= receiver.term
-        return _of_candidate(sender, receiver, is_repeated) + _those(
+        may_vote = receiver.candidate_term != sender.term and sender.term >= receiver.term
+        is_rival = first_candidate != event.source and may_vote
+        return _premises_of_vote_request(sender, receiver, is_repeated) + _true_premises(
             {
                 Premise.RIVALS: is_rival,
                 Premise.RIVAL_AFTER_RESTART: is_rival and restarts < receiver.restarts,
@@ -215,9 +237,9 @@ class _History:
         )
 
 
-def _of_reply(sender: _Server, receiver: _Server) -> list[Premise]:
-    is_candidate = receiver.stood_in == receiver.term and not receiver.leads
-    return _those(
+def _premises_of_reply(sender: _Server, receiver: _Server) -> list[Premise]:
+    is_candidate = receiver.candidate_term == receiver.term and not receiver.leads
+    return _true_premises(
         {
             Premise.LATE_VOTE: is_candidate and 0 < sender.term < receiver.term,
             Premise.LATE_REPLY: receiver.leads and 0 < sender.term < receiver.term,
@@ -226,36 +248,39 @@ def _of_reply(sender: _Server, receiver: _Server) -> list[Premise]:
     )
 
 
-def _of_candidate(sender: _Server, voter: _Server, is_repeated: bool) -> list[Premise]:
-    return _those(
+def _premises_of_vote_request(sender: _Server, voter: _Server, is_repeated: bool) -> list[Premise]:
+    return _true_premises(
         {
             Premise.REPEATED_VOTE: is_repeated,
-            Premise.LAGGING_CANDIDATE: sender.applied < voter.applied,
-            Premise.COMPACTED_VOTER: sender.applied < voter.snapshot,
+            Premise.LAGGING_CANDIDATE: sender.last_applied < voter.last_applied,
+            Premise.COMPACTED_VOTER: sender.last_applied < voter.snapshot_index,
         }
     )
 
 
-def _of_leader(
+def _premises_of_leader_request(
     request: Message, sender: _Server, follower: _Server, is_overtaken: bool
 ) -> list[Premise]:
     if sender.term < follower.term:
         return [Premise.OLD_LEADER]
     if is_snapshot(request):
-        return _those(
+        return _true_premises(
             {
                 Premise.SNAPSHOT: True,
-                Premise.OLD_SNAPSHOT: sender.snapshot < follower.snapshot,
-                Premise.APPLIED_SNAPSHOT: follower.snapshot < sender.snapshot < follower.applied,
+                Premise.OLD_SNAPSHOT: sender.snapshot_index < follower.snapshot_index,
+                Premise.APPLIED_SNAPSHOT: follower.snapshot_index
+                < sender.snapshot_index
+                < follower.last_applied,
             }
         )
-    return _those(
+    return _true_premises(
         {
             Premise.OVERTAKEN: is_overtaken,
-            Premise.COMPACTED_REQUEST: is_overtaken and sender.applied < follower.snapshot,
+            Premise.COMPACTED_REQUEST: is_overtaken
+            and sender.last_applied < follower.snapshot_index,
         }
     )
 
 
-def _those(occurred: dict[Premise, bool]) -> list[Premise]:
-    return [premise for premise, has_occurred in occurred.items() if has_occurred]
+def _true_premises(conditions: dict[Premise, bool]) -> list[Premise]:
+    return [premise for premise, has_occurred in conditions.items() if has_occurred]

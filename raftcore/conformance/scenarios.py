@@ -27,10 +27,15 @@ Play = Callable[[Script], None]
 
 
 class NamedScenario(NamedTuple):
-    """One test of a node. size, logs: of its cluster.
+    """One test of a node.
 
-    without_logs: what an opaque node gets instead, since the lab can't write logs for it.
-    repeats: how many runs it gets, each with its own seed.
+    Attributes:
+        size: The number of servers.
+        logs: The logs with which the servers start.
+        play: The function that drives the cluster.
+        without_logs: Replaces `play` for an opaque node, since the lab can't write logs for it.
+        premise: The situation that must occur before the scenario counts as passed.
+        repeats: How many runs the scenario gets, each with its own seed.
     """
 
     part: str
@@ -45,7 +50,7 @@ class NamedScenario(NamedTuple):
 
 
 SCENARIOS: dict[str, NamedScenario] = {}
-"""By name. Each has a `part` and a `description`."""
+"""All scenarios by name. The decorator `scenario` fills this in."""
 
 
 def scenario(
@@ -56,13 +61,13 @@ def scenario(
     without_logs: Play | None = None,
     repeats: int = 1,
 ) -> Callable[[Play], Play]:
-    """Add a function to SCENARIOS, with its name and its docstring."""
+    """Add a function to SCENARIOS. Its docstring becomes the description that users see."""
 
     def add(play: Play) -> Play:
         name = play.__name__.replace("_", "-")
-        about = play.__doc__ or ""
+        description = play.__doc__ or ""
         SCENARIOS[name] = NamedScenario(
-            part, name, about, size, logs or {}, play, without_logs, premise, repeats
+            part, name, description, size, logs or {}, play, without_logs, premise, repeats
         )
         return play
 
@@ -97,9 +102,9 @@ def lost_leader(script: Script) -> None:
 
     with script.copying(asks_for_vote) as requests:
         for _ in range(3):
-            old = script.leader()
-            script.cluster.isolate(old)
-            script.leader(script.others(old))
+            old_leader = script.leader()
+            script.cluster.isolate(old_leader)
+            script.leader(script.others(old_leader))
             script.cluster.heal()
     script.expect_leader_stays(1_000)
     script.expect_saved_terms()
@@ -123,25 +128,25 @@ def no_majority(script: Script) -> None:
 @scenario(ELECTIONS, 5, Premise.OLD_LEADER)
 def unheard_leader(script: Script) -> None:
     """The heartbeats of an earlier term prevent no election."""
-    old = script.leader()
-    script.cluster.isolate(old)
-    new = script.leader(script.others(old))
-    script.cluster.isolate(new)
-    for server in script.others(old, new):
-        script.cluster.set_link(old, server, up=True)
-    script.expect_any_leader(script.others(old, new))
+    old_leader = script.leader()
+    script.cluster.isolate(old_leader)
+    new_leader = script.leader(script.others(old_leader))
+    script.cluster.isolate(new_leader)
+    for server in script.others(old_leader, new_leader):
+        script.cluster.set_link(old_leader, server, up=True)
+    script.expect_any_leader(script.others(old_leader, new_leader))
 
 
 @scenario(ELECTIONS, 5, Premise.LATER_TERM)
 def deposed_leader(script: Script) -> None:
     """A leader learns of a later term from a reply, steps down, and later asks for votes."""
-    old = script.leader()
-    script.cluster.isolate(old)
-    new = script.leader(script.others(old))
-    script.cluster.mend(old, script.others(old, new)[0])
-    script.expect_deposed_by_reply(old)
+    old_leader = script.leader()
+    script.cluster.isolate(old_leader)
+    new_leader = script.leader(script.others(old_leader))
+    script.cluster.mend(old_leader, script.others(old_leader, new_leader)[0])
+    script.expect_deposed_by_reply(old_leader)
     script.cluster.heal()
-    if script.is_mit:  # only some heartbeats have a delayed goroutine
+    if script.is_mit:  # repeat it, because the lab delays the goroutines of only some heartbeats
         for _ in range(24):
             _depose_during_heartbeat(script)
     script.leader()
@@ -157,7 +162,7 @@ def _depose_during_heartbeat(script: Script) -> None:
     if cluster.leader != leader:
         return
     rival = script.random.choice(script.others(leader))
-    cluster.set_link(leader, rival, up=False)  # a refused heartbeat would depose it too early
+    cluster.set_link(leader, rival, up=False)  # a refusal would depose the leader too early
     cluster.time_out(rival)
     with script.holding(lambda sent: sent.source == rival) as requests:
         script.run(10)
@@ -210,9 +215,10 @@ def late_votes(script: Script) -> None:
     script.expect_candidate_follows(candidate, leader)
     script.cluster.isolate(candidate)
     leader = script.leader([rival, voter])
-    for request in () if script.is_opaque else requests:
-        if script.cluster.view.messages[request].target != leader:
-            script.expect_timer_runs(request)
+    if not script.is_opaque:
+        for request in requests:
+            if script.cluster.view.messages[request].target != leader:
+                script.expect_timer_runs(request)
     script.cluster.heal()
     script.leader()
 
@@ -255,9 +261,9 @@ def unreliable_elections(script: Script) -> None:
 @scenario(ELECTIONS, 3, Premise.REPLACED)
 def same_replay(script: Script) -> None:
     """A replay of two elections repeats each step."""
-    old = script.leader()
-    script.cluster.isolate(old)
-    script.leader(script.others(old))
+    old_leader = script.leader()
+    script.cluster.isolate(old_leader)
+    script.leader(script.others(old_leader))
     script.expect_same_replay()
 
 
@@ -300,7 +306,7 @@ def bytes_for_commands(script: Script) -> None:
     for _ in range(20):
         script.submit(padding=5_000)
         script.expect_applied()
-    # an opaque message may have a command twice: as a field, and encoded for transport
+    # An opaque message may contain a command twice: as a field, and encoded for transport.
     encodings = 3 if script.is_opaque else 1
     script.expect_bytes(20 * 5_000 * 6 * 2 * encodings, "for 20 commands of 5,000 bytes")
 
@@ -325,17 +331,17 @@ def lagging_follower(script: Script) -> None:
 def _repeat_refused_entries(script: Script) -> None:
     """A follower hears nothing from a new leader but requests that do not fit its log.
 
-    Then its refusal arrives more often than the log has entries.
+    Its refusal is then delivered 30 times, which is more often than the log has entries.
     """
-    old = script.leader()
-    lagging, heir = script.others(old)
+    old_leader = script.leader()
+    lagging, heir = script.others(old_leader)
 
     def is_request(sent: MessageSent) -> bool:
         return (sent.source, sent.target, type(sent.message)) == (heir, lagging, AppendEntries)
 
     script.cluster.isolate(lagging)
-    script.commit(1, [old, heir])
-    script.cluster.partition([old])
+    script.commit(1, [old_leader, heir])
+    script.cluster.partition([old_leader])
     with script.holding(is_request) as requests:
         script.run(2_000, lambda _: requests)
         script.run(100)
@@ -371,9 +377,9 @@ def divergent_logs(script: Script) -> None:
         script.submit(25, leader)
         script.commit(1, majority)
         # this election makes a leader whose nextIndex is far beyond the common entries
-        joined = script.others(script.leader(majority))
-        script.cluster.partition(joined)
-        script.commit(1, joined)
+        group = script.others(script.leader(majority))
+        script.cluster.partition(group)
+        script.commit(1, group)
         script.recover()
 
 
@@ -409,24 +415,26 @@ def _elect_again(script: Script) -> tuple[ServerId, ServerId, list[int]]:
     """
     cluster = script.cluster
     script.commit(clients=8)
-    old = script.leader()
-    follower, *majority = script.others(old)
-    clients = _append_in_minority(script, [old, follower], 6)
+    old_leader = script.leader()
+    follower, *majority = script.others(old_leader)
+    clients = _append_in_minority(script, [old_leader, follower], 6)
     with script.holding(
-        lambda sent: (sent.source, sent.target) == (follower, old) and is_reply(sent.message)
+        lambda sent: (sent.source, sent.target) == (follower, old_leader) and is_reply(sent.message)
     ) as replies:
-        clients += script.add_clients(2, old)
+        clients += script.add_clients(2, old_leader)
         script.run(100)
-    with script.slowing(old, follower):  # so that the leader's calls still wait for their replies
-        cluster.partition([old], [follower], clients)
+    with script.slowing(
+        old_leader, follower
+    ):  # so that the leader's calls still wait for their replies
+        cluster.partition([old_leader], [follower], clients)
         script.commit(1, majority)
         cluster.partition([follower], clients)
         script.commit(1, majority)
         script.run(200)
     cluster.partition([follower], [script.leader(majority)], clients)
-    script.favour(old, majority)
-    cluster.set_link(follower, old, up=True)
-    return old, follower, replies
+    script.favour(old_leader, majority)
+    cluster.set_link(follower, old_leader, up=True)
+    return old_leader, follower, replies
 
 
 def _append_in_minority(script: Script, minority: list[ServerId], count: int) -> list[ClientId]:
@@ -446,12 +454,12 @@ def inherited_entries(script: Script) -> None:
     """A majority gets entries of an earlier term from a new leader. That does not commit them."""
     script.commit()
     for has_command in (False, True):
-        old = script.leader()
-        heir, *voters = script.others(old)
-        clients = _append_in_minority(script, [old, heir], 12)
-        script.cluster.partition([old], clients)
+        old_leader = script.leader()
+        heir, *voters = script.others(old_leader)
+        clients = _append_in_minority(script, [old_leader, heir], 12)
+        script.cluster.partition([old_leader], clients)
         script.favour(heir, voters)
-        script.cluster.partition([old], clients)
+        script.cluster.partition([old_leader], clients)
         script.submit(int(has_command), heir)
         script.run(800)
         script.recover()
@@ -536,22 +544,22 @@ def crashes_after_votes(script: Script) -> None:
         )
 
     def voters(view: ClusterView) -> list[ServerId]:
+        """The servers that have voted in their current term, and were not yet restarted in it."""
+        running = (server for server in view.servers.values() if server.alive)
         return [
             server.id
-            for server in view.servers.values()
-            if server.alive
-            and has_voted(server, view)
-            and (server.id, server.current_term) not in restarted
+            for server in running
+            if has_voted(server, view) and (server.id, server.current_term) not in restarted_voters
         ]
 
     _ask_restarted_voter(script)
-    restarted: set[tuple[ServerId, int]] = set()
+    restarted_voters: set[tuple[ServerId, int]] = set()
     script.make_unreliable(150)
     for _ in range(20):
         if not script.run(300, voters):
             script.reboot(*(server.id for server in script.cluster.view.leaders))
         for voter in voters(script.cluster.view):
-            restarted.add((voter, script.cluster.view.servers[voter].current_term))
+            restarted_voters.add((voter, script.cluster.view.servers[voter].current_term))
             script.run(5)
             script.reboot(voter)
     script.recover()
@@ -566,9 +574,9 @@ def _ask_restarted_voter(script: Script) -> None:
         for side in sides:
             script.cluster.partition(side)
             requests.append(script.nominate(side[0]))
-        for side, held in zip(sides, requests, strict=True):
+        for side, message_ids in zip(sides, requests, strict=True):
             script.cluster.partition(side)
-            script.release(held, 0)
+            script.release(message_ids, 0)
             script.cluster.set_link(side[0], voter, up=False)  # a heartbeat might make it save
             script.run(100)
             script.reboot(voter)
@@ -583,26 +591,28 @@ def figure_7(script: Script) -> None:
 
 
 def _figure_8_by_faults(script: Script) -> None:
-    """Two leaders in turn append entries alone. The first one's reach a majority in a later term,
-    and then the second one overwrites them, unless they have been committed.
+    """Produce the situation of Figure 8 with faults alone, without initial logs.
+
+    Two leaders in turn append entries alone. The first leader's entries reach a majority in a later
+    term, and then the second leader overwrites them, unless they have been committed.
     """
     cluster = script.cluster
     script.commit()
     first = script.leader()
     clients = _append_in_minority(script, [first], 12)
     script.expect_any_leader(script.others(first))
-    latest = cluster.view.latest_leader
-    assert latest
-    second = latest.id
-    cluster.partition([first], [second], clients)  # before anybody gets an entry of its term
+    latest_leader = cluster.view.latest_leader
+    assert latest_leader
+    second = latest_leader.id
+    cluster.partition([first], [second], clients)  # before the second leader replicates anything
     clients += script.add_clients(1, second)
     script.run(50)
     holder, other_holder, bystander = script.others(first, second)
     majority = [first, holder, other_holder]
-    applied = cluster.view.servers[first].last_applied
+    old_last_applied = cluster.view.servers[first].last_applied
     cluster.partition(majority, [second], clients)
     script.leader(majority)
-    script.run(1_000, lambda view: view.servers[first].last_applied > applied)
+    script.run(1_000, lambda view: view.servers[first].last_applied > old_last_applied)
     cluster.partition([first, other_holder], clients)
     script.commit(1, [second, holder, bystander])
     script.recover()
@@ -625,13 +635,13 @@ def crashing_leaders(script: Script) -> None:
     """One leader after another crashes with entries that only some followers have."""
     script.commit(clients=3)
     script.make_unreliable()
-    down: list[ServerId] = []
+    crashed_servers: list[ServerId] = []
     for _ in range(10):
-        if (leader := _busy_leader(script)) not in down:
+        if (leader := _busy_leader(script)) not in crashed_servers:
             script.cluster.crash(leader)
-            down.append(leader)
-        if len(down) > 1:
-            script.cluster.restart(down.pop(0))
+            crashed_servers.append(leader)
+        if len(crashed_servers) > 1:
+            script.cluster.restart(crashed_servers.pop(0))
     script.recover()
     if script.is_mit:  # the paper leaves this optional, but the course's part C needs it
         _repair_long_conflict(script)
@@ -639,19 +649,19 @@ def crashing_leaders(script: Script) -> None:
 
 def _repair_long_conflict(script: Script) -> None:
     """A leader crashes with 30 entries of its own, and the others commit about twice as many."""
-    script.reboot(script.leader())  # so that no other server has an entry of their term
-    old = script.leader()
-    clients = _append_in_minority(script, [old], 30)
-    script.cluster.crash(old)
-    script.commit(5, script.others(old), clients=10)
-    # the next leader's nextIndex starts beyond all of these
-    script.reboot(script.leader(script.others(old)))
-    script.leader(script.others(old))
+    script.reboot(script.leader())  # a new term, of which only the next leader will have entries
+    old_leader = script.leader()
+    clients = _append_in_minority(script, [old_leader], 30)
+    script.cluster.crash(old_leader)
+    script.commit(5, script.others(old_leader), clients=10)
+    # After one more election, the leader's nextIndex starts beyond all of these entries.
+    script.reboot(script.leader(script.others(old_leader)))
+    script.leader(script.others(old_leader))
     start_ms = script.cluster.now_ms
-    script.cluster.restart(old)
+    script.cluster.restart(old_leader)
     script.cluster.partition(clients)
     script.commit()
-    script.expect_fast_backup(old, 20, start_ms)
+    script.expect_fast_backup(old_leader, 20, start_ms)
 
 
 @scenario(PERSISTENCE, 5, Premise.RESTARTED)
@@ -674,11 +684,13 @@ def _churn(script: Script) -> None:
     random = script.random
     for _ in range(15):
         script.submit(3)
-        down = [server.id for server in cluster.view.servers.values() if not server.alive]
-        if len(down) > random.randrange(2):
-            cluster.restart(random.choice(down))
+        crashed_servers = [
+            server.id for server in cluster.view.servers.values() if not server.alive
+        ]
+        if len(crashed_servers) > random.randrange(2):
+            cluster.restart(random.choice(crashed_servers))
         else:
-            cluster.crash(random.choice(script.others(*down)))
+            cluster.crash(random.choice(script.others(*crashed_servers)))
         cluster.partition(random.sample(script.servers, random.choice([3, 4, 5, 5])))
         script.run(random.choice([50, 200, 500]))
     script.recover()
@@ -717,7 +729,7 @@ def install_snapshot(script: Script) -> None:
         script.cluster.isolate(lagging)
         script.commit(6, script.others(lagging), clients=4)
         script.expect_compacted(script.others(lagging))
-        # the snapshot arrives before any reply tells one of them of the other's term
+        # Open one direction only, so that the snapshot arrives before any reply reveals a term.
         script.cluster.set_link(script.leader(script.others(lagging)), lagging, up=True)
         script.run(80)
         script.recover()
@@ -757,11 +769,11 @@ def vote_after_snapshot(script: Script) -> None:
     script.expect_compacted()
     leader = script.leader()
     lagging, voter = script.others(leader)
-    shared = script.cluster.view.servers[leader].last_applied
+    common_index = script.cluster.view.servers[leader].last_applied
     script.cluster.crash(lagging)
     script.commit(2, [leader, voter])
     script.compact(voter)
-    script.compact_beyond(shared, voter, [leader, voter])
+    script.compact_beyond(common_index, voter, [leader, voter])
     script.cluster.crash(leader)
     script.run(50)  # its last messages arrive
     script.reboot(voter)  # with a new timeout, so that the candidate asks first
@@ -775,12 +787,12 @@ def vote_after_snapshot(script: Script) -> None:
 def snapshot_over_conflict(script: Script) -> None:
     """A former leader gets a snapshot that ends among its own, conflicting entries."""
     script.commit(clients=4)
-    old = script.leader()
-    clients = _append_in_minority(script, [old], 25)
-    majority = script.others(old)
+    old_leader = script.leader()
+    clients = _append_in_minority(script, [old_leader], 25)
+    majority = script.others(old_leader)
     script.commit(10, majority)
-    shared = script.cluster.view.servers[old].last_applied
-    script.compact_beyond(shared, script.leader(majority), majority)
+    common_index = script.cluster.view.servers[old_leader].last_applied
+    script.compact_beyond(common_index, script.leader(majority), majority)
     script.cluster.partition(clients)
     script.expect_applied()
     script.recover()
@@ -801,16 +813,17 @@ def snapshot_within_log(script: Script) -> None:
         script.add_clients(3, leader)
         script.run(300)
         script.recover()
-    # a new leader's snapshot ends just before, or at, the first entry of its term; another follows
+    # A new leader takes a snapshot that ends just before, or at, the first entry of its term, and
+    # has one more entry after that snapshot.
     for rounds in (0, 1):
-        old = script.leader()
-        script.cluster.isolate(old)
-        new = script.leader(script.others(old))
-        script.commit(rounds, script.others(old))
-        script.cluster.partition([old], [new])
-        script.submit(1, new)
+        old_leader = script.leader()
+        script.cluster.isolate(old_leader)
+        new_leader = script.leader(script.others(old_leader))
+        script.commit(rounds, script.others(old_leader))
+        script.cluster.partition([old_leader], [new_leader])
+        script.submit(1, new_leader)
         script.run(50)
-        script.compact(new)
+        script.compact(new_leader)
         script.recover()
     script.expect_compacted()
 
@@ -821,25 +834,27 @@ def late_snapshot_replies(script: Script) -> None:
     script.commit(clients=4)
     lagging = script.others(script.leader())[0]
 
-    def arrives(sent: MessageSent) -> bool:
+    def is_snapshot_request(sent: MessageSent) -> bool:
         return sent.target == lagging and isinstance(sent.message, InstallSnapshot | Opaque)
 
-    def answers(sent: MessageSent) -> bool:
+    def is_snapshot_reply(sent: MessageSent) -> bool:
         return sent.source == lagging and isinstance(sent.message, InstallSnapshotReply | Opaque)
 
     _miss_snapshot(script, lagging, 3)
-    with script.copying(lambda sent: arrives(sent) or answers(sent)) as copies:
+    with script.copying(
+        lambda sent: is_snapshot_request(sent) or is_snapshot_reply(sent)
+    ) as copies:
         script.cluster.restart(lagging)
         script.expect_applied()
         script.run(50)
-    with script.copying(arrives) as missed:
+    with script.copying(is_snapshot_request) as missed_snapshots:
         _miss_snapshot(script, lagging, 7)
     script.repeat(copies)  # while the follower lacks the newer snapshot
     script.cluster.restart(lagging)
     for server in script.others(lagging):
         script.cluster.set_link(lagging, server, up=False)
     script.run(120)
-    script.repeat(missed)  # right after the newest one, before any entries
+    script.repeat(missed_snapshots)  # right after the newest snapshot, before any entries
     script.recover()
     script.repeat(copies)
     script.reboot(script.leader())
@@ -847,7 +862,7 @@ def late_snapshot_replies(script: Script) -> None:
     script.commit()
     script.repeat(copies)  # in a later term
     script.expect_compacted()
-    if script.is_mit:  # a call returns only once, so the copies of replies have not reached it
+    if script.is_mit:  # an RPC returns only once, so an MIT Raft never saw the repeated replies
         _delay_snapshot_reply(script)
 
 
@@ -872,10 +887,10 @@ def _delay_snapshot_reply(script: Script) -> None:
 def _miss_snapshot(script: Script, follower: ServerId, rounds: int) -> None:
     """Crash a follower, and let the leader commit and drop entries that it lacks."""
     others = script.others(follower)
-    shared = script.cluster.view.servers[follower].last_applied
+    common_index = script.cluster.view.servers[follower].last_applied
     script.cluster.crash(follower)
     script.commit(rounds, others, clients=4)
-    script.compact_beyond(shared, script.leader(others), others)
+    script.compact_beyond(common_index, script.leader(others), others)
 
 
 @scenario(SNAPSHOTS, 3, Premise.APPLIED_SNAPSHOT)
@@ -889,7 +904,7 @@ def overtaken_snapshot(script: Script) -> None:
         return (sent.source, sent.target) == (leader, follower)
 
     with script.slowing(follower, rate=SLOWEST_RATE):
-        late, snapshots = _compact_without(script, leader, follower)
+        late_requests, snapshots = _compact_without(script, leader, follower)
         # a leader that pipelines sends its snapshot only after a refusal
         script.cluster.set_link(leader, follower, up=True)
         if not snapshots:
@@ -898,7 +913,7 @@ def overtaken_snapshot(script: Script) -> None:
         with script.holding(is_request) as heartbeats:
             script.run(100)
     with script.slowing(follower):
-        for requests in late:
+        for requests in late_requests:
             script.let_through(requests, leader, follower)
         script.cluster.set_link(leader, follower, up=True)
         script.run(50)
@@ -922,21 +937,21 @@ def _compact_without(
     def may_have_entries(sent: MessageSent) -> bool:
         return (sent.source, sent.target) == (leader, follower) and not is_snapshot(sent.message)
 
-    shared = script.cluster.view.servers[leader].last_applied
+    common_index = script.cluster.view.servers[leader].last_applied
     script.cluster.set_link(leader, follower, up=False)
-    late = []
+    late_requests = []
     snapshots: list[int] = []
     for _ in range(2 * script.cluster.config.snapshot_every):
         with script.holding(may_have_entries) as requests:
             script.commit(1, script.others(follower))
-        late.append(requests)
-        with script.holding(lambda sent: is_snapshot(sent.message)) as held:
+        late_requests.append(requests)
+        with script.holding(lambda sent: is_snapshot(sent.message)) as message_ids:
             script.compact(leader)
             script.run(25)  # so that no entries are in flight
-        snapshots += held
-        if script.has_compacted_beyond(shared, leader):
+        snapshots += message_ids
+        if script.has_compacted_beyond(common_index, leader):
             break
-    return late, snapshots
+    return late_requests, snapshots
 
 
 @scenario(SNAPSHOTS, 3, Premise.COMPACTED_REQUEST)
@@ -962,12 +977,12 @@ def compacted_requests(script: Script) -> None:
 def snapshot_for_crashed(script: Script) -> None:
     """A crashed follower needs a snapshot, and the other one still gets its heartbeats."""
     script.commit(clients=4)
-    for place in range(2):
-        crashed = script.others(script.leader())[place]
-        script.cluster.crash(crashed)
+    for position in range(2):
+        follower = script.others(script.leader())[position]
+        script.cluster.crash(follower)
         for _ in range(4):
             script.submit(4)
-        script.expect_leader_stays(1_200, script.others(crashed))
+        script.expect_leader_stays(1_200, script.others(follower))
         script.recover()
     script.expect_compacted()
 

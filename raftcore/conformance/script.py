@@ -1,7 +1,8 @@
 """The building blocks of named scenarios: faults, commands and expectations.
 
-An expectation is only what every correct Raft does, within a limit that even bad luck does not
-exceed. So none says who wins an election, or at which index a command is.
+A scenario expects only what every correct Raft does, within a time limit that even bad luck does
+not exceed. So it never expects a particular server to win an election, or a command to get a
+particular index.
 """
 
 import re
@@ -52,24 +53,28 @@ EXPECTATIONS = frozenset(
     {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP, WRONG_TIMER, GIVEN_UP}
     | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NOT_DEPOSED, NOT_FOLLOWING, NOT_SAVED, NONDETERMINISTIC}
 )
-"""The names of failures that only their scenario can recognise, so that they can't be shrunk."""
+"""The names of the failures that only their own scenario detects. They can't be shrunk."""
 
 LIMIT_MS = 20_000
-"""Enough for 60 split votes, or to go back through 300 entries with one for each heartbeat."""
+"""How long an expectation waits: enough for 60 split votes, or 300 steps back of nextIndex."""
 
 SLICE_MS = 5
-"""Shorter than the delay of a message, so that a scenario can act before the next one arrives."""
+"""The step of a run. It is shorter than a message's delay, so a scenario can act on each one."""
 
-MAX_BEFORE_COMMIT, MAX_UNCOMMITTED = 100, 300
-"""A leader with more uncommitted entries, before and after the first commit, is not waited for.
+MAX_BEFORE_COMMIT = 100
+"""A scenario stops waiting if a leader has this many entries and nothing was ever committed.
+
 Each retry of a client adds an entry, and sending them all again and again would take minutes.
 """
 
+MAX_UNCOMMITTED = 300
+"""The limit on a leader's uncommitted entries once something has been committed."""
+
 SLOW_RATE = 0.1
-"""Of the clock of a server that should not time out."""
+"""The clock rate for a server that should not time out."""
 
 SLOWEST_RATE = 0.01
-"""Of the clock of a server that should not time out for many seconds."""
+"""The clock rate for a server that should not time out for many seconds."""
 
 COMPACTION_MS = 1_000
 """How long a scenario waits for a server that compacts its log some time after the offer."""
@@ -91,7 +96,7 @@ Filter = Callable[[MessageSent], object]
 class Script:
     """One run of a named scenario. The first violation or unmet expectation raises RuleError.
 
-    ignored: the properties that may be violated.
+    Violations of the properties in `ignored` do not count.
     """
 
     def __init__(self, cluster: Cluster, rules: Rulebook, ignored: Collection[str]) -> None:
@@ -103,8 +108,8 @@ class Script:
         self.is_mit = isinstance(rules.node_of(self.servers[0]), MitRaft)
         self.random = Random(f"named scenario {cluster.scenario.seed}")
         self._submitted: list[SubmittedCommand] = []
-        self._client_numbers = count(31)  # beyond those of `submit`
-        self._held: set[int] = set()
+        self._client_numbers = count(31)  # `submit` uses the numbers up to 30
+        self._held_ids: set[int] = set()
         self._after_slice: Callable[[], None] | None = None
 
     def others(self, *servers: ServerId) -> list[ServerId]:
@@ -128,17 +133,19 @@ class Script:
         return True
 
     def _wait(self, name: str, why_not: Callable[[ClusterView], str]) -> None:
+        """Run until `why_not` returns "". At the time limit, raise the failure with this name."""
         start_ms = self.cluster.now_ms
         self.run(LIMIT_MS, lambda view: not why_not(view) or self._never_commits(view))
-        if sentence := why_not(view := self.cluster.view):
-            more = uncommitted_on_majority(view) if name == NO_ANSWER else ""
+        view = self.cluster.view
+        if sentence := why_not(view):
+            detail = uncommitted_on_majority(view) if name == NO_ANSWER else ""
             waited_ms = self.cluster.now_ms - start_ms
-            raise node_error(f"after {waited_ms:,.0f} ms, {sentence}{more}", name)
+            raise node_error(f"after {waited_ms:,.0f} ms, {sentence}{detail}", name)
 
     def _never_commits(self, view: ClusterView) -> bool:
-        committed = self.cluster.totals.commit_index
-        most = committed + MAX_UNCOMMITTED if committed else MAX_BEFORE_COMMIT
-        return any(server.log.last_index > most for server in view.leaders)
+        commit_index = self.cluster.totals.commit_index
+        max_index = commit_index + MAX_UNCOMMITTED if commit_index else MAX_BEFORE_COMMIT
+        return any(server.log.last_index > max_index for server in view.leaders)
 
     # ---- faults
 
@@ -161,7 +168,7 @@ class Script:
 
     def holding(self, is_wanted: Filter) -> AbstractContextManager[list[int]]:
         """Hold each message for which `is_wanted` is true. Yields their ids."""
-        return self._holding(is_wanted, lambda number: number)
+        return self._holding(is_wanted, lambda message_id: message_id)
 
     def copying(self, is_wanted: Filter) -> AbstractContextManager[list[int]]:
         """Hold a copy of each such message while the original travels on. Yields their ids."""
@@ -170,33 +177,33 @@ class Script:
     @contextmanager
     def _holding(self, is_wanted: Filter, pick: Callable[[int], int]) -> Iterator[list[int]]:
         cluster = self.cluster
-        held: list[int] = []
-        seen = set(self._held)
+        held_ids: list[int] = []
+        seen_ids = set(self._held_ids)
 
         def hold_new_messages() -> None:
-            for number, sent in sorted(cluster.view.messages.items()):
-                is_new = number not in seen and not sent.copy_of
-                if is_new and len(held) < MAX_HELD and is_wanted(sent):
-                    seen.add(number)
-                    held.append(pick(number))
-                    cluster.hold_message(held[-1])
+            for message_id, sent in sorted(cluster.view.messages.items()):
+                is_new = message_id not in seen_ids and not sent.copy_of
+                if is_new and len(held_ids) < MAX_HELD and is_wanted(sent):
+                    seen_ids.add(message_id)
+                    held_ids.append(pick(message_id))
+                    cluster.hold_message(held_ids[-1])
 
         hold_new_messages()
         self._after_slice = hold_new_messages
-        yield held
-        self._held.update(held)
+        yield held_ids
+        self._held_ids.update(held_ids)
         self._after_slice = None
 
-    def release(self, held: Iterable[int], then_ms: float = 100) -> None:
+    def release(self, held_ids: Iterable[int], then_ms: float = 100) -> None:
         """Deliver these held messages now, and let this time pass."""
-        for number in held:
-            self.cluster.release_message(number)
+        for message_id in held_ids:
+            self.cluster.release_message(message_id)
         self.run(then_ms)
 
-    def let_through(self, held: Iterable[int], source: ServerId, target: ServerId) -> None:
+    def let_through(self, held_ids: Iterable[int], source: ServerId, target: ServerId) -> None:
         """Deliver only these held messages over a link that is down, and leave time for them."""
         self.cluster.set_link(source, target, up=True)
-        self.release(held, 0)
+        self.release(held_ids, 0)
         self.cluster.set_link(source, target, up=False)
         self.run(50)
 
@@ -204,11 +211,12 @@ class Script:
         """Deliver these held messages now, and leave time for the answers. They stay held."""
         self.release(map(self._duplicate, copies), then_ms)
 
-    def _duplicate(self, number: int) -> int:
-        self.cluster.duplicate_message(number)
+    def _duplicate(self, message_id: int) -> int:
+        self.cluster.duplicate_message(message_id)
         return max(self.cluster.view.messages)
 
     def reboot(self, *servers: ServerId) -> None:
+        """Crash all these servers, and then restart them."""
         for server in servers:
             self.cluster.crash(server)
         for server in servers:
@@ -216,13 +224,17 @@ class Script:
 
     def compact(self, *servers: ServerId) -> None:
         """Offer these servers a snapshot of all that they have applied, and leave time for it."""
-        offered = {server: self.cluster.view.servers[server].last_applied for server in servers}
+        offered_indexes = {
+            server: self.cluster.view.servers[server].last_applied for server in servers
+        }
 
         def have_compacted(view: ClusterView) -> bool:
-            return all(view.servers[one].log.base_index >= offered[one] for one in servers)
+            return all(
+                view.servers[server].log.base_index >= offered_indexes[server] for server in servers
+            )
 
         for server in servers:
-            with suppress(ControlError):  # it has that snapshot already
+            with suppress(ControlError):  # the server already has that snapshot
                 self.cluster.take_snapshot(server)
         self.run(50)
         self.run(COMPACTION_MS, have_compacted)
@@ -230,7 +242,8 @@ class Script:
     def compact_beyond(self, index: Index, server: ServerId, among: Group = ()) -> None:
         """Try to make a server's snapshot end after this index, unless it does already.
 
-        A Raft may decline a snapshot or put it off, so these servers, or all, get more commands.
+        A Raft may decline or postpone a snapshot, so more commands are committed until it takes
+        one. `among` are the servers that must apply them, by default all.
         """
         for _ in range(2 * self.cluster.config.snapshot_every):
             if not self.has_compacted_beyond(index, server):
@@ -262,12 +275,12 @@ class Script:
         """Give a slowed server time to start an election. Returns its requests, which are held."""
         term = self.cluster.view.servers[server].current_term
 
-        def asks(sent: MessageSent) -> bool:
+        def asks_for_votes(sent: MessageSent) -> bool:
             is_request = sent.source == server and not is_reply(sent.message)
             return is_request and self.cluster.view.servers[server].current_term > term
 
         self.cluster.set_clock_rate(server, 1)
-        with self.holding(asks) as requests:
+        with self.holding(asks_for_votes) as requests:
             self.run(2_000, lambda _: requests)
             self.run(SLICE_MS)
         self.cluster.set_clock_rate(server, SLOW_RATE)
@@ -276,7 +289,7 @@ class Script:
     def favour(self, server: ServerId, voters: Group) -> None:
         """Let these servers reach only this one, and give it time to win their votes.
 
-        Nothing may depend on its winning. The next partition or heal ends the cuts.
+        The scenario must not rely on the server winning. The next partition or heal ends the cuts.
         """
         for pair in combinations(voters, 2):
             self.cluster.cut(*pair)
@@ -349,7 +362,8 @@ class Script:
     def expect_deposed_by_reply(self, leader: ServerId) -> None:
         """If this leader is told of a later term, expect it to step down and then to time out.
 
-        That ends with the server cut off. A follower need not answer a leader of an earlier term.
+        The server is left isolated. If no such reply comes, nothing is expected, since a follower
+        need not answer a leader of an earlier term.
         """
         term = self.cluster.view.servers[leader].current_term
 
@@ -361,7 +375,7 @@ class Script:
                 for sent in view.messages.values()
             )
 
-        def asks(view: ClusterView) -> bool:
+        def asks_for_votes(view: ClusterView) -> bool:
             return any(
                 sent.source == leader and isinstance(sent.message, RequestVote | PreVote | Opaque)
                 for sent in view.messages.values()
@@ -369,11 +383,18 @@ class Script:
 
         if not self.run(300, is_told):
             return
-        leads = f"{leader} still leads in term {term}, although it got a reply with a later term"
-        self._wait(NOT_DEPOSED, lambda view: leads if view.servers[leader] in view.leaders else "")
+        still_leads_text = (
+            f"{leader} still leads in term {term}, although it got a reply with a later term"
+        )
+        self._wait(
+            NOT_DEPOSED,
+            lambda view: still_leads_text if view.servers[leader] in view.leaders else "",
+        )
         self.cluster.isolate(leader)
-        waits = f"{leader} has not asked for votes, although it has stepped down and is cut off"
-        self._wait(NO_LEADER, lambda view: "" if asks(view) else waits)
+        no_election_text = (
+            f"{leader} has not asked for votes, although it has stepped down and is cut off"
+        )
+        self._wait(NO_LEADER, lambda view: "" if asks_for_votes(view) else no_election_text)
 
     def expect_message_to(self, crashed: ServerId) -> None:
         """Expect the others to keep trying to reach this server."""
@@ -385,30 +406,30 @@ class Script:
 
         self._wait(GIVEN_UP, why_not)
 
-    def expect_timer_runs(self, held: int) -> None:
+    def expect_timer_runs(self, message_id: int) -> None:
         """Expect an election from a server that hears only this request, which it must refuse."""
-        sent = self.cluster.view.messages[held]
-        if not self._times_out_despite([held], LIMIT_MS):
+        sent = self.cluster.view.messages[message_id]
+        if not self._times_out_despite([message_id], LIMIT_MS):
             server = self.cluster.view.servers[sent.target]
-            steps = [
-                f". {step.sentence}"
-                for step in server.departures
-                if step.rule in TIMER_RULES and step.term == server.current_term
+            explanations = [
+                f". {departure.sentence}"
+                for departure in server.departures
+                if departure.rule in TIMER_RULES and departure.term == server.current_term
             ]
             raise node_error(
                 f"{sent.target} started no election while it heard only {quoted(sent.message)}, "
-                f"which it must refuse (Figure 2){steps[-1] if steps else ''}",
+                f"which it must refuse (Figure 2){explanations[-1] if explanations else ''}",
                 WRONG_TIMER,
             )
 
-    def expect_timer_is_reset(self, held: Sequence[int]) -> None:
+    def expect_timer_is_reset(self, held_ids: Sequence[int]) -> None:
         """Expect no election from a follower that keeps hearing these requests of its leader.
 
-        They must be all that it sent for a while, since a Raft may have separate heartbeats.
+        Pass everything that the leader sent for a while, since a Raft may have separate heartbeats.
         """
-        sent = self.cluster.view.messages[held[0]]
+        sent = self.cluster.view.messages[held_ids[0]]
         term = self.cluster.view.servers[sent.target].current_term
-        if getattr(sent.message, "term", 0) == term and self._times_out_despite(held, 1_000):
+        if getattr(sent.message, "term", 0) == term and self._times_out_despite(held_ids, 1_000):
             raise node_error(
                 f"{sent.target} started an election although it kept hearing "
                 f"{quoted(sent.message)}; each request of its leader must reset its election "
@@ -416,13 +437,13 @@ class Script:
                 WRONG_TIMER,
             )
 
-    def _times_out_despite(self, held: Sequence[int], duration_ms: float) -> bool:
-        """Cut off the receiver, and repeat these messages as often as a heartbeat."""
+    def _times_out_despite(self, held_ids: Sequence[int], duration_ms: float) -> bool:
+        """Isolate the receiver, and repeat these messages at each heartbeat until it times out."""
         cluster = self.cluster
         start_ms = self.cluster.now_ms
-        first = cluster.view.messages[held[0]]
+        first = cluster.view.messages[held_ids[0]]
 
-        def asks(view: ClusterView) -> bool:
+        def asks_for_votes(view: ClusterView) -> bool:
             return any(
                 sent.source == first.target
                 and sent.at_ms > start_ms
@@ -432,9 +453,9 @@ class Script:
 
         while cluster.now_ms < start_ms + duration_ms:
             cluster.set_link(first.source, first.target, up=True)
-            self.repeat(held, 0)
+            self.repeat(held_ids, 0)
             cluster.isolate(first.target)
-            if self.run(cluster.config.heartbeat_ms, asks):
+            if self.run(cluster.config.heartbeat_ms, asks_for_votes):
                 return True
         return False
 
@@ -442,13 +463,13 @@ class Script:
         """Expect each server to have its term on its disk. Call it only after an idle time."""
         if self.is_opaque or NOT_SAVED in self._ignored:  # the lab can't read opaque bytes
             return
-        saved = {
+        saved_terms = {
             event.server: event.current_term
             for event in self.cluster.trace
             if type(event) is Synced
         }
         for server in self.cluster.view.servers.values():
-            if (term := saved.get(server.id, 0)) < server.current_term:
+            if (term := saved_terms.get(server.id, 0)) < server.current_term:
                 raise node_error(
                     f"{server.id} is in term {server.current_term}, but has saved term {term}; "
                     "save each new term (Figure 2)",
@@ -472,7 +493,9 @@ class Script:
         """Submit one command from each new client without waiting. Returns the clients' names."""
         names = [f"C{next(self._client_numbers)}" for _ in range(clients)]
         for name in names:
-            if self.is_opaque:  # it can't redirect a client, and a session is opened at a guess
+            # An opaque node can't redirect a client to the leader, and a write would first have to
+            # open a session at a server chosen by guessing. So send a read directly.
+            if self.is_opaque:
                 self.cluster.submit(Get(name.lower()), client=name, through=leader)
             else:
                 self.cluster.submit("SET x 1", client=name)
@@ -529,24 +552,26 @@ class Script:
 
     def expect_messages(self, limit: float, before: int, when: str) -> None:
         """Expect at most this many messages between servers, apart from the first `before`."""
-        if (sent := self.cluster.totals.messages - before) > limit:
+        message_count = self.cluster.totals.messages - before
+        if message_count > limit:
             raise node_error(
-                f"the servers sent {sent:,} messages {when}, but the limit is {limit:,.0f}",
+                f"the servers sent {message_count:,} messages {when}, "
+                f"but the limit is {limit:,.0f}",
                 TOO_MANY_MESSAGES,
             )
 
     def expect_bytes(self, limit: int, when: str) -> None:
         """Expect all messages between servers to have at most this size, as MessagePack."""
-        sent = sum(
+        byte_count = sum(
             len(msgpack.encode(event.message))
             for event in self.cluster.trace
             if type(event) is MessageSent
             and event.source in self.servers
             and event.target in self.servers
         )
-        if sent > limit:
+        if byte_count > limit:
             raise node_error(
-                f"the servers sent {sent:,} bytes {when}, but the limit is {limit:,}",
+                f"the servers sent {byte_count:,} bytes {when}, but the limit is {limit:,}",
                 TOO_MANY_BYTES,
             )
 
@@ -554,7 +579,7 @@ class Script:
         """Expect these servers, or all, to have dropped most entries that they have applied."""
         why_not = partial(_why_not_compacted, among or self.servers)
         if not self.run(COMPACTION_MS, lambda view: not why_not(view)):
-            # many entries that are applied at once bring only one offer, which it may have put off
+            # Entries that are applied at once cause only one offer, which a Raft may have declined.
             self.commit(2 * self.cluster.config.snapshot_every, among)
         self._wait(NOT_COMPACTED, why_not)
 
@@ -571,12 +596,12 @@ class Script:
 
         def why_not(_view: ClusterView) -> str:
             for server in self.servers:
-                saved = sum(map(len, self.cluster.files(server).values()))
-                if saved > commands * size / 2:
+                disk_bytes = sum(map(len, self.cluster.files(server).values()))
+                if disk_bytes > commands * size / 2:
                     return (
-                        f"{server} still has {saved:,} bytes on its disk, although the store has "
-                        f"offered a snapshot of {commands} commands that each set the same key to "
-                        f"{size:,} bytes; drop a snapshot's entries from the saved log (§7)"
+                        f"{server} still has {disk_bytes:,} bytes on its disk, although the store "
+                        f"has offered a snapshot of {commands} commands that each set the same key "
+                        f"to {size:,} bytes; drop a snapshot's entries from the saved log (§7)"
                     )
             return ""
 
@@ -584,15 +609,18 @@ class Script:
 
     def expect_fast_backup(self, follower: ServerId, limit: int, since_ms: float) -> None:
         """Expect prevLogIndex to fall at most this often in opaque requests to this follower."""
-        tried = dict.fromkeys(
-            value
-            for event in self.cluster.trace
-            if type(event) is MessageSent and event.target == follower and event.at_ms >= since_ms
-            if type(event.message) is Opaque
-            for name, value in event.message.body.items()
-            if type(value) is int and re.fullmatch(r"(?i)pre\w*(index|idx)", name)
-        )
-        if (rounds := sum(later < earlier for earlier, later in pairwise(tried))) > limit:
+        prev_indexes = []
+        for event in self.cluster.trace:
+            if type(event) is not MessageSent or type(event.message) is not Opaque:
+                continue
+            if event.target != follower or event.at_ms < since_ms:
+                continue
+            for name, value in event.message.body.items():
+                if type(value) is int and re.fullmatch(r"(?i)pre\w*(index|idx)", name):
+                    prev_indexes.append(value)
+        distinct_indexes = dict.fromkeys(prev_indexes)
+        rounds = sum(later < earlier for earlier, later in pairwise(distinct_indexes))
+        if rounds > limit:
             raise node_error(
                 f"the leader lowered its nextIndex for {follower} {rounds} times to repair one "
                 f"conflict, but the limit is {limit}; that is safe, but the course's part C needs "
@@ -608,7 +636,7 @@ class Script:
 
 
 def _leader_name(group: Group, view: ClusterView) -> ServerId:
-    """The name of the group's latest leader, or "". Of two in one term, the higher name."""
+    """The name of the group's latest leader, or "". If a term has two, the higher name wins."""
     leader = latest_leader_among(view, sorted(group, reverse=True))
     return leader.id if leader else ""
 
@@ -642,11 +670,12 @@ def _why_not_applied(group: Group, index: int, view: ClusterView) -> str:
 
 
 def _why_not_compacted(group: Group, view: ClusterView) -> str:
-    every = view.config.snapshot_every
+    interval = view.config.snapshot_every
     for server in map(view.servers.__getitem__, group):
-        if (kept := server.last_applied - server.log.base_index) > 2 * every:
+        entry_count = server.last_applied - server.log.base_index
+        if entry_count > 2 * interval:
             return (
-                f"{server.id} has {kept} applied entries that are not in a snapshot, although the "
-                f"store offers a snapshot after every {every} (§7)"
+                f"{server.id} has {entry_count} applied entries that are not in a snapshot, "
+                f"although the store offers a snapshot after every {interval} (§7)"
             )
     return ""

@@ -54,41 +54,44 @@ PARTS = (*dict.fromkeys(scenario.part for scenario in SCENARIOS.values()), RANDO
 MIT_PARTS = {
     lab + letter: part for lab in "23" for letter, part in zip("ABCD", PARTS, strict=False)
 }
-"""What MIT's 6.5840 calls the parts. Raft was its lab 2 until 2023."""
+"""Maps MIT's names of the parts, such as "3A", to ours. Raft was its lab 2 until 2023."""
 
 RUNS = 30
 """The default number of random runs."""
 
-MAX_SHRUNK, MAX_REPLAYS = 4, 150
-"""The maximum number of failures to shrink, and of replays for each. Others are only cut."""
+MAX_SHRUNK = 4
+"""The maximum number of failures to shrink. The other runs are only cut off at their failure."""
+
+MAX_REPLAYS = 150
+"""The maximum number of replays for shrinking one failure."""
 
 ATTEMPTS = 4
-"""With how many seeds a scenario tries to reach its premise."""
+"""How many seeds a scenario may try in order to reach its premise."""
 
 MAX_HANGS = 3
-"""After this many runs in a row in which the node hangs, the rest would probably take as long."""
+"""Testing stops after the node has hung in this many runs in a row, as the rest would hang too."""
 
 MAX_STEPS = 2_500
-"""Of a server in one simulated second of a named scenario. Correct Rafts take up to about 500."""
+"""A server's step limit for each simulated second of a scenario. Correct Rafts need about 500."""
 
 CONFIG = replace(
     PRODUCTION, snapshot_every=0, client_limit_ms=600_000, session_timeout_ms=6_000_000
 )
-"""No client gives up, so each command must get an answer."""
+"""The settings of scenarios. Clients never give up, so each command must get an answer."""
 
 SNAPSHOT_EVERY = 8
 
 COURSE_CONFIG = replace(CONFIG, delay_ms=(0.1, 0.5), sync_ms=0)
-"""About as fast as the reliable network in the tests of MIT's course."""
+"""Settings with a network about as fast as the reliable one in the tests of MIT's course."""
 
 TIMING_FAILURES = NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, TOO_MANY_MESSAGES, TOO_MANY_BYTES
 """The failures that a slow network alone can cause."""
 
 COMPARED_RUNS = 4
-"""With how many seeds a failed scenario is tried on each network."""
+"""How many seeds a failed scenario is tried with on each of the two networks."""
 
 _VALUES = re.compile(r"had last received .*|\([^()]*\)|\{.*|\S{0,100}\d\S*|\b[A-Z]{3,} \S+")
-"""A server's last input, a message's fields, quoted JSON, numbers, servers, and commands."""
+"""Matches what varies between reports of one mistake: inputs, fields, numbers, names, commands."""
 
 
 @public_class
@@ -201,8 +204,8 @@ def check_node(
     """
     rules = with_long_timeout(rules_of(node))
     left_out = Exclusions.of(ignore, min_size)
-    planned = [_planned(*run, rules, left_out) for run in _chosen_runs(only, seed, runs)]
-    jobs = [job for job in planned if job.is_applicable]
+    all_jobs = [_new_job(*run, rules, left_out) for run in _chosen_runs(only, seed, runs)]
+    jobs = [job for job in all_jobs if job.is_applicable]
     count = count_cores(cores)
     with unattended():
         Cluster(3, rules=rules).close()
@@ -216,8 +219,8 @@ def check_node(
         score = f"{sum(result.passed for result in results)} of {len(results)} passed"
         notes = node.recognition.course_notes if isinstance(node, MitRaft) else ()
         show("\n".join([score, *notes]))
-    finished = iter(results)
-    return [next(finished) if job.is_applicable else job for job in planned]
+    remaining_results = iter(results)
+    return [next(remaining_results) if job.is_applicable else job for job in all_jobs]
 
 
 def rules_of(node: NodeType) -> Rulebook:
@@ -233,39 +236,43 @@ def run_scenarios(
     """Run these named scenarios as `check_node` does, but silently and without shrinking."""
     if not names:
         return []
-    planned = [_planned(*run, rules, Exclusions(ignored)) for run in _chosen_runs(names, seed, 0)]
-    jobs = [job for job in planned if job.is_applicable]
-    finished = iter(_results(jobs, _run_all(jobs, count_cores(cores), bool, bool)))
-    return [next(finished) if job.is_applicable else job for job in planned]
+    all_jobs = [_new_job(*run, rules, Exclusions(ignored)) for run in _chosen_runs(names, seed, 0)]
+    jobs = [job for job in all_jobs if job.is_applicable]
+    remaining_results = iter(_results(jobs, _run_all(jobs, count_cores(cores), bool, bool)))
+    return [next(remaining_results) if job.is_applicable else job for job in all_jobs]
 
 
-def _planned(
+def _new_job(
     part: str, name: str, seed: int, rules: Rulebook, left_out: Exclusions
 ) -> ScenarioResult:
-    """The result before the run: a pass, unless the scenario is not applicable."""
+    """Create a job: the result of a run that is still to come. It starts out as a pass."""
     if part != RANDOM:  # a random run may have much faster links and timers
         rules = replace(rules, max_node_steps=MAX_STEPS)
     result = ScenarioResult(part, name, seed, rules, left_out)
     if part != RANDOM and SCENARIOS[name].size < left_out.min_size:
-        why = f"it has fewer than {left_out.min_size} servers"
-    elif part != RANDOM and _named(result).logs and not rules.takes_initial_state:
-        why = "the lab can't write a log for an opaque node"
+        reason = f"it has fewer than {left_out.min_size} servers"
+    elif part != RANDOM and _scenario_of(result).logs and not rules.takes_initial_state:
+        reason = "the lab can't write a log for an opaque node"
     else:
         return result
-    return replace(result, sentence=f"not applicable: {why}", was_run=False, is_applicable=False)
+    return replace(result, sentence=f"not applicable: {reason}", was_run=False, is_applicable=False)
 
 
-def _named(job: ScenarioResult) -> NamedScenario:
-    named = SCENARIOS[job.name]
-    if job.rules.is_opaque and named.without_logs:
-        return named._replace(logs={}, play=named.without_logs)
-    return named
+def _scenario_of(job: ScenarioResult) -> NamedScenario:
+    """The job's scenario, in the variant without initial logs if the node is opaque."""
+    scenario = SCENARIOS[job.name]
+    if job.rules.is_opaque and scenario.without_logs:
+        return scenario._replace(logs={}, play=scenario.without_logs)
+    return scenario
 
 
 def _chosen_runs(only: object, seed: object, runs: object) -> list[tuple[str, str, int]]:
     """The part, name and seed of each selected run."""
-    given = [only] if isinstance(only, str) else as_list(only) or [only]
-    names = [MIT_PARTS.get(one.upper(), one) if isinstance(one, str) else one for one in given]
+    choices = [only] if isinstance(only, str) else as_list(only) or [only]
+    names = [
+        MIT_PARTS.get(choice.upper(), choice) if isinstance(choice, str) else choice
+        for choice in choices
+    ]
     for name in names:
         if not isinstance(name, str) or name not in (*PARTS, *SCENARIOS):
             raise ConfigError(
@@ -273,19 +280,21 @@ def _chosen_runs(only: object, seed: object, runs: object) -> list[tuple[str, st
                 f"{', '.join(PARTS)} (or MIT's 3A to 3D), and the scenarios are "
                 f"{', '.join(SCENARIOS)}"
             )
-    first = as_int(seed)
+    first_seed = as_int(seed)
     count = as_int(runs)
-    if first is None:
+    if first_seed is None:
         raise ConfigError(f"seed={short_repr(seed)} must be a whole number")
     if count is None or count < 0:
         raise ConfigError(f"runs={short_repr(runs)} must be a whole number, 0 or more")
-    named = [
+    scenarios = [
         scenario
         for scenario in SCENARIOS.values()
         if scenario.part in names or scenario.name in names
     ]
-    jobs = [(scenario.part, scenario.name, first) for scenario in named]
-    jobs += [(RANDOM, RANDOM, first + n) for n in range(count if RANDOM in names else 0)]
+    jobs = [(scenario.part, scenario.name, first_seed) for scenario in scenarios]
+    jobs += [
+        (RANDOM, RANDOM, first_seed + offset) for offset in range(count if RANDOM in names else 0)
+    ]
     if not jobs:
         raise ConfigError("runs=0 leaves nothing to test; give 1 or more, or choose another part")
     return jobs
@@ -294,7 +303,7 @@ def _chosen_runs(only: object, seed: object, runs: object) -> list[tuple[str, st
 # ---- running
 
 Outcome = Failure | str | None
-"""A failure, the sentence of an error that has left no run, or None for a pass."""
+"""How a run ended: a failure, the message of an error that left no run to replay, or None."""
 
 
 def _run_all(
@@ -303,22 +312,24 @@ def _run_all(
     show: Callable[[str], object],
     on_first_failure: Callable[[ScenarioResult], object],
 ) -> list[Outcome]:
-    """The outcomes of all jobs, up to MAX_HANGS hangs in a row.
+    """Run the jobs and return their outcomes. This stops early after MAX_HANGS hangs in a row.
 
-    Notes in each job its last attempt, and whether its premise was reached.
+    Each element of `jobs` is updated with its last attempt, and whether its premise was reached.
     """
     outcomes: list[Outcome] = []
     work = partial(_run, tuple(jobs))
     hangs = 0
-    with closing(map_seeds(work, range(len(jobs)), min(cores, len(jobs)))) as finished:
-        for place, (outcome, attempt, is_reached) in finished:
-            jobs[place] = _attempted(jobs[place], attempt, is_reached)
+    with closing(map_seeds(work, range(len(jobs)), min(cores, len(jobs)))) as completions:
+        for position, (outcome, attempt, is_reached) in completions:
+            jobs[position] = _with_attempt(jobs[position], attempt, is_reached)
             outcomes.append(outcome)
-            failed = len(outcomes) - outcomes.count(None)
-            if failed == 1 and outcome is not None:
-                on_first_failure(_results(jobs, outcomes)[place])
-            show(f"{place + 1} of {len(jobs)} run, {failed} failed: {jobs[place].name}")
-            hangs = hangs + 1 if _hangs(jobs[place], outcome) else 0
+            failure_count = len(outcomes) - outcomes.count(None)
+            if failure_count == 1 and outcome is not None:
+                on_first_failure(_results(jobs, outcomes)[position])
+            show(
+                f"{position + 1} of {len(jobs)} run, {failure_count} failed: {jobs[position].name}"
+            )
+            hangs = hangs + 1 if _hangs(jobs[position], outcome) else 0
             if hangs == MAX_HANGS:
                 break
     return outcomes
@@ -331,16 +342,16 @@ def _hangs(job: ScenarioResult, outcome: Outcome) -> bool:
     return job.part == RANDOM or outcome.violation.property != RUNAWAY
 
 
-def _attempted(job: ScenarioResult, attempt: int, is_reached: bool) -> ScenarioResult:
+def _with_attempt(job: ScenarioResult, attempt: int, is_reached: bool) -> ScenarioResult:
     if is_reached:
         return replace(job, attempt=attempt)
     sentence = f"not reached in {attempt + 1} runs: {SCENARIOS[job.name].premise}"
     return replace(job, attempt=attempt, is_reached=False, sentence=sentence)
 
 
-def _run(jobs: Sequence[ScenarioResult], place: int) -> tuple[Outcome, int, bool]:
+def _run(jobs: Sequence[ScenarioResult], position: int) -> tuple[Outcome, int, bool]:
     """Run a job's attempts. Return the outcome, the last attempt's number, and `is_reached`."""
-    job = jobs[place]
+    job = jobs[position]
     is_reached = False
     repeats = 1 if job.part == RANDOM else SCENARIOS[job.name].repeats
     for attempt in range(max(repeats, ATTEMPTS)):
@@ -353,7 +364,7 @@ def _run(jobs: Sequence[ScenarioResult], place: int) -> tuple[Outcome, int, bool
 
 @unattended()
 def _run_once(job: ScenarioResult, config: Config = CONFIG) -> tuple[Outcome, bool]:
-    """The outcome, and whether the premise occurred. A random run needs none."""
+    """Run one attempt. Return its outcome, and whether the scenario's premise occurred."""
     ignored = job.left_out.ignored
     min_size = job.left_out.min_size
     try:
@@ -370,15 +381,15 @@ def _run_once(job: ScenarioResult, config: Config = CONFIG) -> tuple[Outcome, bo
 def _begin(
     job: ScenarioResult, config: Config = CONFIG
 ) -> tuple[Cluster, Callable[[Callable[[], object]], None]]:
-    """A cluster at time 0, and the function that runs it."""
+    """Create the job's cluster at time 0, and the function that runs it."""
     if job.part == RANDOM:
         run = RandomRun(job.seed, job.rules, min_size=job.left_out.min_size)
         return run.cluster, run.run
-    named = _named(job)
-    config = replace(config, snapshot_every=SNAPSHOT_EVERY if named.part == SNAPSHOTS else 0)
+    scenario = _scenario_of(job)
+    config = replace(config, snapshot_every=SNAPSHOT_EVERY if scenario.part == SNAPSHOTS else 0)
     seed = crc32(f"{job.name} {job.seed} {job.attempt}".encode())
-    cluster = Cluster(named.size, seed, config, job.rules, logs=named.logs)
-    return cluster, lambda _stop: named.play(Script(cluster, job.rules, job.left_out.ignored))
+    cluster = Cluster(scenario.size, seed, config, job.rules, logs=scenario.logs)
+    return cluster, lambda _stop: scenario.play(Script(cluster, job.rules, job.left_out.ignored))
 
 
 # ---- failures
@@ -387,14 +398,14 @@ def _begin(
 def _blame_slow_network(
     results: list[ScenarioResult], outcomes: list[Outcome], show: Callable[[str], object]
 ) -> None:
-    """Change the cause of the first failure of each kind, if it needs the lab's slow network."""
+    """Blame the lab's slow network for the first failure of each kind, if it is the cause."""
     kinds = set(TIMING_FAILURES)
-    for place, failure in enumerate(outcomes):
+    for position, failure in enumerate(outcomes):
         if not isinstance(failure, Failure) or failure.kind not in kinds:
             continue
         kinds.remove(failure.kind)
-        show(f"trying {results[place].title} on a faster network")
-        if not _needs_slow_network(results[place], failure):
+        show(f"trying {results[position].title} on a faster network")
+        if not _needs_slow_network(results[position], failure):
             continue
         sentence = (
             "this Raft needs a faster network than the lab's, whose round trip takes 60 to 120 ms "
@@ -405,9 +416,9 @@ def _blame_slow_network(
             sentence += f". In the failed run, {cause.sentence}"
         else:
             cause = Cause(failure.violation.at_ms, sentence)
-        blamed = replace(failure, cause=replace(cause, sentence=sentence, is_likely=True))
-        outcomes[place] = blamed
-        results[place] = _with_failure(results[place], _cut(results[place], blamed))
+        new_failure = replace(failure, cause=replace(cause, sentence=sentence, is_likely=True))
+        outcomes[position] = new_failure
+        results[position] = _with_failure(results[position], _cut(results[position], new_failure))
 
 
 def _needs_slow_network(job: ScenarioResult, failure: Failure) -> bool:
@@ -419,62 +430,66 @@ def _needs_slow_network(job: ScenarioResult, failure: Failure) -> bool:
         outcome, has_premise = _run_once(run, COURSE_CONFIG)
         if outcome is not None or not has_premise:
             return False
-    # any change of the timing would make a rare failure go away
-    failed = 1
+    # A rare failure would vanish with any change of timing, so it must also be a frequent one.
+    failure_count = 1
     for run in runs[1:]:
         outcome, _ = _run_once(run)
-        failed += isinstance(outcome, Failure) and outcome.kind == failure.kind
-        if 2 * failed > COMPARED_RUNS:
+        if isinstance(outcome, Failure) and outcome.kind == failure.kind:
+            failure_count += 1
+        if 2 * failure_count > COMPARED_RUNS:
             return True
     return False
 
 
 def _results(jobs: Sequence[ScenarioResult], outcomes: Sequence[Outcome]) -> list[ScenarioResult]:
+    """Combine each job with its outcome, and mark the failures that are like an earlier one."""
     results = list(jobs)
-    first: dict[object, str] = {}
-    for place, outcome in enumerate(outcomes):
+    first_titles: dict[object, str] = {}
+    for position, outcome in enumerate(outcomes):
         if outcome is None:
             continue
         if isinstance(outcome, Failure):
-            result = _with_failure(results[place], _cut(jobs[place], outcome))
+            result = _with_failure(results[position], _cut(jobs[position], outcome))
         else:
-            result = replace(results[place], sentence=outcome)
+            result = replace(results[position], sentence=outcome)
         evidence = _evidence(outcome)
-        results[place] = replace(result, like=first.get(evidence, ""))
-        first.setdefault(evidence, result.title)
-    ran = results[: len(outcomes)]
-    not_run = results[len(outcomes) :]
+        results[position] = replace(result, like=first_titles.get(evidence, ""))
+        first_titles.setdefault(evidence, result.title)
+    finished_results = results[: len(outcomes)]
+    skipped_jobs = results[len(outcomes) :]
     sentence = f"not run, because {MAX_HANGS} runs in a row ran into a limit"
-    return ran + [replace(job, sentence=sentence, was_run=False) for job in not_run]
+    return finished_results + [
+        replace(job, sentence=sentence, was_run=False) for job in skipped_jobs
+    ]
 
 
 def _evidence(outcome: Failure | str) -> object:
-    """What two failures must share to get one report. Many mistakes violate the same property."""
+    """A key that is equal for failures of one mistake. The property alone would be too coarse."""
     if isinstance(outcome, str):
-        return _statement(outcome)
+        return _stable_words(outcome)
     if isinstance(outcome.violation, RuleFailure) and outcome.violation.line:
         return outcome.signature
     cause = outcome.cause
     if cause and cause.rule:
-        return outcome.signature, _statement(cause.sentence)
-    observed = cause.sentence if cause else ""
-    return outcome.signature, _statement(outcome.violation.sentence), _statement(observed)
+        return outcome.signature, _stable_words(cause.sentence)
+    cause_text = cause.sentence if cause else ""
+    return outcome.signature, _stable_words(outcome.violation.sentence), _stable_words(cause_text)
 
 
-def _statement(sentence: str) -> frozenset[str]:
+def _stable_words(sentence: str) -> frozenset[str]:
     """The words of a sentence, without the values that differ from run to run."""
     return frozenset(re.findall(r"\w+", _VALUES.sub("", sentence)))
 
 
-def _with_failure(result: ScenarioResult, found: Counterexample) -> ScenarioResult:
+def _with_failure(result: ScenarioResult, counterexample: Counterexample) -> ScenarioResult:
     """Attach a failure to the result, with this process's node instead of the worker's copy."""
-    scenario = replace(found.scenario, rules=result.rules.names())
-    found = replace(found, scenario=scenario, rules=result.rules)
-    return replace(result, sentence=str(found.diagnosis), found=found)
+    scenario = replace(counterexample.scenario, rules=result.rules.names())
+    counterexample = replace(counterexample, scenario=scenario, rules=result.rules)
+    return replace(result, sentence=str(counterexample.diagnosis), found=counterexample)
 
 
 def _cut(job: ScenarioResult, failure: Failure) -> Counterexample:
-    """The run up to the moment of its failure."""
+    """Build a counterexample from the run up to its failure, without shrinking it."""
     scenario = failure.full_scenario.until(failure.violation.at_ms)
     actions = len(scenario.actions)
     return Counterexample(
@@ -491,52 +506,56 @@ def _shrink_all(
 ) -> None:
     """Shrink the failures in `results` that are not like an earlier one."""
     failures = {
-        place: outcome
-        for place, outcome in enumerate(outcomes)
-        if isinstance(outcome, Failure) and not results[place].like
+        position: outcome
+        for position, outcome in enumerate(outcomes)
+        if isinstance(outcome, Failure) and not results[position].like
     }
-    places = list(failures)
+    positions = list(failures)
 
-    def show_place(place: int) -> None:
-        show(f"shrinking failure {places.index(place) + 1} of {len(places)}: {jobs[place].title}")
+    def show_position(position: int) -> None:
+        number = positions.index(position) + 1
+        show(f"shrinking failure {number} of {len(positions)}: {jobs[position].title}")
 
-    work = partial(_shrunk, failures, jobs)
-    workers = min(cores, len(places))
-    if workers <= 1 or pack(work) is None:  # a worker process could not call it
-        work = partial(work, show_place=show_place)
-    with closing(map_seeds(work, places, workers, show_place)) as shrunk:
-        for place, found in shrunk:
-            results[place] = _with_failure(results[place], found)
+    work = partial(_shrink_one, failures, jobs)
+    workers = min(cores, len(positions))
+    # Without worker processes, the shrinking runs here and can show its own progress.
+    if workers <= 1 or pack(work) is None:
+        work = partial(work, show_position=show_position)
+    with closing(map_seeds(work, positions, workers, show_position)) as counterexamples:
+        for position, counterexample in counterexamples:
+            results[position] = _with_failure(results[position], counterexample)
 
 
-def _shrunk(
+def _shrink_one(
     failures: dict[int, Failure],
     jobs: Sequence[ScenarioResult],
-    place: int,
-    show_place: Callable[[int], object] = silent,
+    position: int,
+    show_position: Callable[[int], object] = silent,
 ) -> Counterexample:
     """Shrink a failure, and strip its rules so that a worker process can return it."""
-    show_place(place)
-    failure = failures[place]
-    job = jobs[place]
+    show_position(position)
+    failure = failures[position]
+    job = jobs[position]
     shrinkable = [
-        n for n, failed in failures.items() if failed.violation.property not in EXPECTATIONS
+        candidate_position
+        for candidate_position, candidate in failures.items()
+        if candidate.violation.property not in EXPECTATIONS
     ]
-    if place in shrinkable[:MAX_SHRUNK]:
-        found = minimize(
+    if position in shrinkable[:MAX_SHRUNK]:
+        counterexample = minimize(
             job.seed,
             failure,
             job.rules,
-            lambda _: show_place(place),
+            lambda _: show_position(position),
             max_replays=MAX_REPLAYS,
             min_size=job.left_out.min_size,
         )
     else:
-        found = _cut(job, failure)
-        at_ms = found.violation.at_ms
-        # otherwise a replay might not show what the sentence says
-        repeat = partial(repeat_run, found.scenario, at_ms)
-        if sentence := not failure.is_timeout and nondeterministic_node(job.rules, repeat):
+        counterexample = _cut(job, failure)
+        at_ms = counterexample.violation.at_ms
+        # If the node is not deterministic, a replay may not show the failure, so report that.
+        repeat = partial(repeat_run, counterexample.scenario, at_ms)
+        if not failure.is_timeout and (sentence := nondeterministic_node(job.rules, repeat)):
             violation = RuleFailure(NONDETERMINISTIC, at_ms, sentence, (), ())
-            found = replace(found, violation=violation, cause=None)
-    return replace(found, rules=Rulebook())
+            counterexample = replace(counterexample, violation=violation, cause=None)
+    return replace(counterexample, rules=Rulebook())

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 __all__ = ["LiveClient", "LiveCluster"]
 
-# a server needs neither
+# Both classes are imported lazily, because a server process needs neither.
 public_module(
     __name__,
     lazy={"LiveClient": "raftcore.live.client", "LiveCluster": "raftcore.live.live_cluster"},

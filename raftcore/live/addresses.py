@@ -14,13 +14,15 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.errors import ConfigError
 
 CLIENT = "client"
-"""The name in the certificate that all clients share. A server's has its own name."""
+"""The name in the certificate that all clients share. Each server has a certificate of its own."""
 
 AUTHORITY_FILE = "authority.pem"
 
 SILENCE_LIMIT_S = 5.0
-"""How long a machine may acknowledge nothing before the connection ends. By itself, the operating
-system tries less and less often, and so finds a machine that was off only after minutes.
+"""How long a peer may acknowledge nothing before the connection is closed.
+
+By default, the operating system retries less and less often, so it would take minutes to notice
+that a machine is back.
 """
 
 Protocol: TypeAlias = Callable[[], asyncio.Protocol]
@@ -40,7 +42,7 @@ class UnixAddress(Struct, frozen=True):
         return await asyncio.get_running_loop().create_unix_server(protocol, str(self.path))
 
     def open(self, limit_s: float) -> socket.socket:
-        """A connection for code without asyncio. Raises OSError."""
+        """Open a blocking connection, for code without asyncio. Raises OSError."""
         connection = socket.socket(socket.AF_UNIX)
         connection.settimeout(limit_s)
         try:
@@ -52,22 +54,23 @@ class UnixAddress(Struct, frozen=True):
 
 
 class TlsAddress(Struct, frozen=True):
-    """A TCP port. Both sides prove who they are: `server`, and `own`, which is a server or CLIENT.
+    """A TCP port that uses mutual TLS.
 
-    folder: has the certificate of the authority, and that of `own` with its private key.
+    Attributes:
+        server: The name of the server at this address.
+        own_name: Our name: that of a server, or CLIENT.
+        folder: Contains the authority's certificate, and ours with its private key.
     """
 
     host: str
     port: int
     server: ServerId
-    own: str
+    own_name: str
     folder: Path
 
     def check_files(self) -> None:
-        """Raise ConfigError if a certificate is missing: no connection would work, and the others
-        would seem to be down.
-        """
-        for name in (AUTHORITY_FILE, f"{self.own}.pem"):
+        """Raise ConfigError if a certificate is missing, which would make all servers seem down."""
+        for name in (AUTHORITY_FILE, f"{self.own_name}.pem"):
             if not (self.folder / name).exists():
                 raise ConfigError(
                     f"{self.folder} has no {name}; copy it from the directory that "
@@ -82,7 +85,7 @@ class TlsAddress(Struct, frozen=True):
             transport, _ = await asyncio.get_running_loop().create_connection(
                 protocol, self.host, self.port, ssl=context, server_hostname=name
             )
-        if hasattr(socket, "TCP_USER_TIMEOUT"):  # macOS has none
+        if hasattr(socket, "TCP_USER_TIMEOUT"):  # macOS lacks this option
             limit_ms = int(SILENCE_LIMIT_S * 1_000)
             transport.get_extra_info("socket").setsockopt(
                 socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, limit_ms
@@ -96,7 +99,7 @@ class TlsAddress(Struct, frozen=True):
         )
 
     def open(self, limit_s: float) -> socket.socket:
-        """A connection for code without asyncio. Raises OSError."""
+        """Open a blocking connection, for code without asyncio. Raises OSError."""
         connection = socket.create_connection((self.host, self.port), limit_s)
         return self._context(ssl.Purpose.SERVER_AUTH).wrap_socket(
             connection, server_hostname=self.server.lower()
@@ -106,25 +109,26 @@ class TlsAddress(Struct, frozen=True):
         context = ssl.create_default_context(purpose, cafile=str(self.folder / AUTHORITY_FILE))
         context.minimum_version = ssl.TLSVersion.TLSv1_3
         context.verify_mode = ssl.CERT_REQUIRED
-        context.load_cert_chain(self.folder / f"{self.own}.pem")
+        context.load_cert_chain(self.folder / f"{self.own_name}.pem")
         return context
 
 
 ServerAddress: TypeAlias = UnixAddress | TlsAddress
 
 
-def parse_address(text: str, server: ServerId, own: str, folder: Path) -> ServerAddress:
-    """The address in a cluster file: HOST:PORT, [IPv6]:PORT, or the name of a Unix socket in the
-    folder. Raises ConfigError.
+def parse_address(text: str, server: ServerId, own_name: str, folder: Path) -> ServerAddress:
+    """Parse an address from a cluster file. Raises ConfigError.
+
+    The text is HOST:PORT, [IPv6]:PORT, or the name of a Unix socket in the folder.
     """
     host, colon, port = text.rpartition(":")
     if not colon:
         return UnixAddress(folder / text)
     if not host or not port.isdecimal() or not 0 < int(port) < 1 << 16:
         raise ConfigError(f"{short_repr(text)} is not an address; write it as HOST:PORT")
-    return TlsAddress(host.removeprefix("[").removesuffix("]"), int(port), server, own, folder)
+    return TlsAddress(host.removeprefix("[").removesuffix("]"), int(port), server, own_name, folder)
 
 
-def is_of(certificate: dict[str, Any] | None, name: str) -> bool:
+def certificate_has_name(certificate: dict[str, Any] | None, name: str) -> bool:
     """Whether the peer's certificate has this name. A Unix socket needs no certificate."""
     return certificate is None or ("DNS", name.lower()) in certificate.get("subjectAltName", ())

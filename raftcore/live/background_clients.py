@@ -19,28 +19,28 @@ LEADER_LIMIT_MS = 2_000.0
 class BackgroundClients:
     """The clients of the cluster in this data directory.
 
-    Each is created with its first command; the recording has the answers.
+    A client is created for its first command. Answers appear only in the recording.
     """
 
     def __init__(self, data: Path) -> None:
         self._data = data
         self._clients: dict[ClientId, LiveClient] = {}
-        self._running: set[asyncio.Task[None]] = set()
+        self._tasks: set[asyncio.Task[None]] = set()
         self._loop = asyncio.new_event_loop()
         self._thread = Thread(target=self._loop.run_forever, name="raft-clients", daemon=True)
         self._thread.start()
 
     def submit(self, action: Submit) -> None:
-        """Let a client send a command. If it waits for an answer, the command waits too."""
+        """Have a client send a command, as soon as its previous one has been answered."""
         self._loop.call_soon_threadsafe(self._start, action)
 
     def act(self, action: ServerAction, force: bool = False) -> None:
         """Send an action to a server, and wait until it is accepted. Raises ControlError."""
-        asking = asyncio.run_coroutine_threadsafe(self._act(action, force), self._loop)
+        future = asyncio.run_coroutine_threadsafe(self._act(action, force), self._loop)
         try:
-            asking.result()
-        finally:  # after an interrupt, it must not be sent later
-            asking.cancel()
+            future.result()
+        finally:  # after an interrupt, the action must not be sent later
+            future.cancel()
 
     def close(self) -> None:
         """Give up the commands without an answer, and end the thread."""
@@ -53,8 +53,8 @@ class BackgroundClients:
         if action.client not in self._clients:
             self._clients[action.client] = LiveClient(self._data, name=action.client)
         task = self._loop.create_task(self._run(action))
-        self._running.add(task)
-        task.add_done_callback(self._running.discard)
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
 
     async def _run(self, action: Submit) -> None:
         await execute(self._clients[action.client], action.command, action.through)
@@ -64,10 +64,10 @@ class BackgroundClients:
             await client.act(action, force=force)
 
     async def _close(self) -> None:
-        others = asyncio.all_tasks() - {asyncio.current_task()}
-        for task in others:
+        tasks = asyncio.all_tasks() - {asyncio.current_task()}
+        for task in tasks:
             task.cancel()
-        await asyncio.gather(*others, return_exceptions=True)
+        await asyncio.gather(*tasks, return_exceptions=True)
         for client in self._clients.values():
             client.close()
         await asyncio.sleep(0)  # asyncio closes a socket in its next turn

@@ -15,14 +15,16 @@ from raftcore.vocabulary.events import Completed
 
 
 class Measurement(Struct, frozen=True):
-    """The result. Latencies are milliseconds; half of the commands took at most `median_ms`.
+    """The result of a benchmark.
 
     A client submits nothing while it waits, so a stall of the cluster delays only one command of
     each client. The percentiles can miss it, and `slowest_ms` shows it. A command without an answer
     counts with the time until its client gave up.
 
-    per_second: answered commands. commands_per_sync: answered commands, at the server that has
-    synced most often. unanswered: commands without an answer.
+    Attributes:
+        per_second: The number of answered commands per second.
+        commands_per_sync: The answered commands per sync, at the server that synced most often.
+        unanswered: The number of commands without an answer.
     """
 
     commands: int
@@ -35,20 +37,21 @@ class Measurement(Struct, frozen=True):
     unanswered: int
 
     def __str__(self) -> str:
-        lost = f"; {self.unanswered} had no answer" if self.unanswered else ""
+        unanswered_text = f"; {self.unanswered} had no answer" if self.unanswered else ""
         return (
             f"{self.commands:,} commands in {self.seconds:.1f} s: {self.per_second:,.0f} a "
             f"second; median {self.median_ms:.2f} ms, 99 % within {self.p99_ms:.2f} ms, slowest "
-            f"{self.slowest_ms:.2f} ms; {self.commands_per_sync:.1f} commands per sync{lost}"
+            f"{self.slowest_ms:.2f} ms; {self.commands_per_sync:.1f} commands per sync"
+            f"{unanswered_text}"
         )
 
 
 async def measure(
     data: Path, clients: int, seconds: float, limit_ms: float | None = None
 ) -> Measurement:
-    """Let some clients set keys, one command at a time each.
+    """Have this many clients set keys for this long, each with one command at a time.
 
-    limit_ms: how long each waits for an answer.
+    `limit_ms` is how long a client waits for an answer.
     """
     loop = asyncio.get_running_loop()
 
@@ -63,34 +66,33 @@ async def measure(
             f"bench-{number}": await stack.enter_async_context(LiveClient(data, limit_ms))
             for number in range(clients)
         }
-        # opens connections and sessions
+        # Open the connections and sessions before the measurement begins.
         await asyncio.gather(*(execute(client, Set(key, "")) for key, client in writers.items()))
-        synced_before = await syncs(data)
-        began_s = loop.time()
-        until_s = began_s + seconds
-        answers = [
-            *chain.from_iterable(
-                await asyncio.gather(*(write(client, key) for key, client in writers.items()))
-            )
-        ]
-        took_s = loop.time() - began_s
+        syncs_before = await syncs(data)
+        start_s = loop.time()
+        until_s = start_s + seconds
+        answers_by_client = await asyncio.gather(
+            *(write(client, key) for key, client in writers.items())
+        )
+        answers = list(chain.from_iterable(answers_by_client))
+        duration_s = loop.time() - start_s
     latencies_ms = [answer.latency_ms for answer in answers]
-    cuts = quantiles(latencies_ms * 2, n=100)  # it needs at least two values
+    percentiles = quantiles(latencies_ms * 2, n=100)  # doubled, as it needs at least two values
+    syncs_after = await syncs(data)
     most_syncs = max(
-        (after - synced_before.get(server, 0) for server, after in (await syncs(data)).items()),
-        default=0,
+        (count - syncs_before.get(server, 0) for server, count in syncs_after.items()), default=0
     )
     unanswered = sum(answer.ok is None for answer in answers)
-    answered = len(answers) - unanswered
+    answer_count = len(answers) - unanswered
     return Measurement(
-        len(answers),
-        took_s,
-        answered / took_s,
-        cuts[49],
-        cuts[98],
-        max(latencies_ms),
-        answered / max(most_syncs, 1),
-        unanswered,
+        commands=len(answers),
+        seconds=duration_s,
+        per_second=answer_count / duration_s,
+        median_ms=percentiles[49],
+        p99_ms=percentiles[98],
+        slowest_ms=max(latencies_ms),
+        commands_per_sync=answer_count / max(most_syncs, 1),
+        unanswered=unanswered,
     )
 
 

@@ -1,6 +1,6 @@
 """Makes the certificates of a cluster that uses TCP.
 
-The key of their authority is not kept, so nobody can make more.
+The authority's private key is discarded, so nobody can issue further certificates.
 """
 
 from collections.abc import Iterable
@@ -12,7 +12,7 @@ from raftcore.vocabulary.basic_types import ServerId
 
 
 def certificate_files(servers: Iterable[ServerId]) -> dict[str, bytes]:
-    """The authority's certificate, and one with its private key for each server and for clients."""
+    """Create the files, by name: the authority's certificate, each server's, and the clients'."""
     authority = trustme.CA()
     files = {AUTHORITY_FILE: authority.cert_pem.bytes()}
     for name in (*servers, CLIENT):

@@ -74,42 +74,45 @@ POLL_S = 0.02
 CHECK_S = 0.5
 """The time between checks of whether the server of a watch keeps up.
 
-They also wake the event loop: in a notebook, an interrupt has no effect before that.
+The checks also wake the event loop, without which an interrupt in a notebook has no effect.
 """
 
 CLOSED = "this client is closed; create a new one"
 
 
 class _Watch(Struct, eq=False):
-    """A key that is watched: its changes, with None where their reporter was lost.
+    """The state of one call of `LiveClient.watch`.
 
-    committed: the highest commit index that a server had at the last check.
+    Attributes:
+        changes: The changes of the key. None marks the point where the reporter was lost.
+        reporter: The server that reports the changes.
+        commit_index: The highest commit index that any server had at the last check.
     """
 
     key: str
     changes: "asyncio.Queue[Changed | None]"
     reporter: ServerId = ""
-    committed: Index = 0
+    commit_index: Index = 0
 
     def possible_reporters(self, servers: Mapping[ServerId, Status | None]) -> list[ServerId]:
-        """The members that answer and keep up."""
-        answering = [status for status in servers.values() if status]
-        latest = max(answering, key=lambda status: status.commit_index, default=None)
+        """The members that answer, and have applied what was committed at the last check."""
+        statuses = [status for status in servers.values() if status]
+        if not statuses:
+            return []
+        members = max(statuses, key=lambda status: status.commit_index).configuration.members
         return [
             status.server
-            for status in answering
-            if latest
-            and status.server in latest.configuration.members
-            and status.applied_index >= self.committed
+            for status in statuses
+            if status.server in members and status.applied_index >= self.commit_index
         ]
 
     def check(self, servers: Mapping[ServerId, Status | None]) -> bool:
-        """Whether the reporting server is up to date, which only a majority can confirm."""
-        answering = {server: status for server, status in servers.items() if status}
+        """Record the commit index, and return whether a majority shows the reporter keeps up."""
+        statuses = {server: status for server, status in servers.items() if status}
         keeps_up = self.reporter in self.possible_reporters(servers) and is_quorum(
-            answering[self.reporter].configuration, answering
+            statuses[self.reporter].configuration, statuses
         )
-        self.committed = max((status.commit_index for status in answering.values()), default=0)
+        self.commit_index = max((status.commit_index for status in statuses.values()), default=0)
         return keeps_up
 
 
@@ -145,11 +148,9 @@ class LiveClient:
         self._loop = asyncio.get_running_loop()
         directory = open_cluster(data)
         cluster = directory.cluster
-        config = (
-            cluster.config
-            if limit_ms is None
-            else replace(cluster.config, client_limit_ms=limit_ms)
-        )
+        config = cluster.config
+        if limit_ms is not None:
+            config = replace(config, client_limit_ms=limit_ms)
         self._id = name or new_client_name(directory)
         self._random = Random()
         self._limit_s = config.client_limit_ms / 1_000
@@ -159,8 +160,9 @@ class LiveClient:
         self._address_of = directory.address
         self._trace = trace_file(directory, "clients")
         self._post = Post(self.id, clock, self._trace)
-        # other clients of this name send fewer commands than one per microsecond
-        before = int(clock.now_ms * 1_000)
+        # Start the sequence numbers at the time in microseconds, which is above all those that an
+        # earlier client with this name can have used.
+        last_sequence_num = int(clock.now_ms * 1_000)
         self._client = SimClient(
             self.id,
             tuple(cluster.servers),
@@ -168,7 +170,7 @@ class LiveClient:
             clock,
             self._send,
             self._record,
-            before,
+            last_sequence_num,
             backs_off=True,
         )
         self._links = {
@@ -187,10 +189,10 @@ class LiveClient:
         self._turn = asyncio.Lock()  # commands wait here, where they can be cancelled
         self._answer: asyncio.Future[Completed] | None = None
         self._watches: set[_Watch] = set()
-        # oldest first
-        self._statuses: dict[ServerId, deque[asyncio.Future[Status | None]]] = {
+        self._status_requests: dict[ServerId, deque[asyncio.Future[Status | None]]] = {
             server: deque() for server in self._links
         }
+        """The unanswered requests for each server's status, oldest first."""
 
     def __repr__(self) -> str:
         return summary(self, "id")
@@ -246,7 +248,7 @@ class LiveClient:
         for link in self._links.values():
             link.close()
         if self._trace:
-            # the error already says so
+            # If the trace can't be written, `error` already reports that.
             with suppress(OSError) if isinstance(error, OSError) else nullcontext():
                 self._trace.close()
 
@@ -273,15 +275,17 @@ class LiveClient:
 
     async def _execute(self, command: Command | str, through: ServerId | None = None) -> Completed:
         if through is not None:
-            self._address_of(through)
-        checked = parse_command(command) if isinstance(command, str) else check_command(command)
-        if isinstance(checked, Call):
+            self._address_of(through)  # raises ServerNotFound
+        valid_command = (
+            parse_command(command) if isinstance(command, str) else check_command(command)
+        )
+        if isinstance(valid_command, Call):
             raise CommandError(NO_LIVE_COMMANDS)
         async with self._turn:
             self._refuse_if_closed()
             answer: asyncio.Future[Completed] = self._loop.create_future()
             self._answer = answer
-            self._client.submit(checked, through)
+            self._client.submit(valid_command, through)
             try:
                 return await answer
             except asyncio.CancelledError:
@@ -368,20 +372,21 @@ class LiveClient:
         check_command(Get(key))
         watch = _Watch(key, asyncio.Queue())
         self._watches.add(watch)
-        checks = self._loop.create_task(self._check_reporter(watch))
-        latest: object = self  # no value yet
+        check_task = self._loop.create_task(self._check_reporter(watch))
+        last_value: object = self  # a sentinel that equals no value
         try:
             while True:
                 await self._start_watch(watch)
-                now = await self._execute(Get(key, ReadMode.READ_INDEX))  # not older than the watch
-                if now.ok is None:  # there is no leader; later changes would not tell the value now
+                # Read after subscribing, so that no change can fall between the two.
+                first_read = await self._execute(Get(key, ReadMode.READ_INDEX))
+                if first_read.ok is None:  # there is no leader, so the value is still unknown
                     continue
-                if now.value != latest:
-                    latest = now.value
-                    yield value_or_default(now.value, default)
+                if first_read.value != last_value:
+                    last_value = first_read.value
+                    yield value_or_default(first_read.value, default)
                 while change := await watch.changes.get():
-                    if change.index > now.index:
-                        latest = change.value
+                    if change.index > first_read.index:
+                        last_value = change.value
                         yield value_or_default(change.value, default)
                 self._refuse_if_closed()
                 on_gap(
@@ -390,23 +395,24 @@ class LiveClient:
                     "current value as soon as a majority answers"
                 )
         finally:
-            checks.cancel()
+            check_task.cancel()
             self._watches.remove(watch)
 
     async def _start_watch(self, watch: _Watch) -> None:
         """Subscribe to changes at a server that answers and receives the log."""
         while True:
             if reporters := watch.possible_reporters(await self.status()):
-                watch.reporter, watch.changes = reporters[0], asyncio.Queue()
+                watch.reporter = reporters[0]
+                watch.changes = asyncio.Queue()
                 if await self._ask(watch.reporter, WatchRequest(watch.key)):
                     return
             await asyncio.sleep(POLL_S)
 
     async def _check_reporter(self, watch: _Watch) -> None:
-        """Notice a reporter that is paused or cut off: its connection stays open."""
+        """Poll the reporter, since its connection stays open if it is paused or cut off."""
         while True:
             await asyncio.sleep(CHECK_S)
-            changes = watch.changes  # another reporter has another queue
+            changes = watch.changes  # a new reporter may get a new queue while this waits
             try:
                 servers = await self.status()
             except (ControlError, OSError):  # this client is closed, which the watch then raises
@@ -426,7 +432,7 @@ class LiveClient:
         """Send a request that the server answers with its Status."""
         self._refuse_if_closed()
         answer: asyncio.Future[Status | None] = self._loop.create_future()
-        self._statuses[server].append(answer)
+        self._status_requests[server].append(answer)
         self._links[server].send(request)
         await asyncio.wait([answer], timeout=STATUS_LIMIT_S)
         return answer.result() if answer.done() else None
@@ -487,69 +493,76 @@ class LiveClient:
                 new voters can be reached.
         """
         action = ChangeMembership(0.0, sorted_names(voters), sorted_names(learners))
-        asked = await self.act(action, force=force)
+        acceptance = await self.act(action, force=force)
         try:
-            leader = await self._after_change(asked)
-            while leader.term != asked.term and leader.configuration != action.configuration:
-                asked = await self.act(action, force=force)
-                leader = await self._after_change(asked)
+            leader = await self._after_change(acceptance)
+            while leader.term != acceptance.term and leader.configuration != action.configuration:
+                acceptance = await self.act(action, force=force)
+                leader = await self._after_change(acceptance)
         except ControlError as error:
             raise UnknownOutcomeError(
                 f"the change has begun, but its outcome is unknown: {error}"
             ) from None
-        if leader.term == asked.term and leader.given_up == asked.changes:
+        if leader.term == acceptance.term and leader.given_up == acceptance.changes:
             raise ControlError(
                 "the change was abandoned; the voters are "
                 f"{', '.join(leader.configuration.voters)}. A new server did not catch up in "
                 "time; the new servers remain learners"
             )
 
-    async def _after_change(self, asked: Status) -> Status:
-        """The state of the leader when this change has ended. Another one may have followed."""
+    async def _after_change(self, acceptance: Status) -> Status:
+        """Wait until the accepted change has ended, and return the leader's status at that time."""
         leader = await self._leader()
-        while leader.is_changing and (leader.term != asked.term or leader.changes == asked.changes):
+        while leader.is_changing and (
+            leader.term != acceptance.term or leader.changes == acceptance.changes
+        ):
             await asyncio.sleep(POLL_S)
             leader = await self._leader()
         return leader
 
-    async def _leader_that_reaches(self, wanted: Configuration) -> ServerId:
-        """The leader, once a majority of these voters has answered. Raises ControlError.
+    async def _leader_that_reaches(self, configuration: Configuration) -> ServerId:
+        """Return the leader once a majority of the new voters has answered. Raises ControlError.
 
-        A member must answer a heartbeat that is sent from now on. Other servers get none, so they
-        must answer this client; the leader gives them no vote before they have caught up.
+        A current member must answer one of the leader's next heartbeats. A new server gets no
+        heartbeats, so it must answer this client; it can't vote before it has caught up anyway.
         """
-        first = await self._leader()
-        members = first.configuration.members
-        old_round = first.answered[first.server]
-        others = [server for server in wanted.voters if server not in members]
-        reached = {first.server}
-        limit_s = self._loop.time() + self._heartbeat_limit_s
-        while not is_quorum(wanted, reached):
-            if self._loop.time() >= limit_s:
-                silent = ", ".join(server for server in wanted.voters if server not in reached)
+        first_status = await self._leader()
+        members = first_status.configuration.members
+        old_round = first_status.answered[first_status.server]
+        new_servers = [server for server in configuration.voters if server not in members]
+        reachable_servers = {first_status.server}
+        deadline_s = self._loop.time() + self._heartbeat_limit_s
+        while not is_quorum(configuration, reachable_servers):
+            if self._loop.time() >= deadline_s:
+                silent_servers = ", ".join(
+                    server for server in configuration.voters if server not in reachable_servers
+                )
                 raise ControlError(
-                    f"{silent} can't be reached, so the voters {', '.join(wanted.voters)} would "
-                    "have no majority, and the cluster would stop. Nothing was changed; name "
-                    "servers that are running, or force the change (--force, force=True)"
+                    f"{silent_servers} can't be reached, so the voters "
+                    f"{', '.join(configuration.voters)} would have no majority, and the cluster "
+                    "would stop. Nothing was changed; name servers that are running, or force the "
+                    "change (--force, force=True)"
                 )
             await asyncio.sleep(POLL_S)
-            asked = (self._ask(server, StatusRequest()) for server in others)
-            reached |= {status.server for status in await asyncio.gather(*asked) if status}
-            leader = await self._ask(first.server, StatusRequest())
-            if leader is None or leader.term != first.term or not leader.has_committed:
-                return await self._leader_that_reaches(wanted)
-            reached |= {server for server, last in leader.answered.items() if last > old_round}
-        return first.server
+            requests = (self._ask(server, StatusRequest()) for server in new_servers)
+            reachable_servers |= {
+                status.server for status in await asyncio.gather(*requests) if status
+            }
+            leader = await self._ask(first_status.server, StatusRequest())
+            if leader is None or leader.term != first_status.term or not leader.has_committed:
+                return await self._leader_that_reaches(configuration)
+            reachable_servers |= {
+                server for server, last_round in leader.answered.items() if last_round > old_round
+            }
+        return first_status.server
 
     async def _leader(self) -> Status:
-        """The state of the leader, once it has committed an entry, which any change needs.
+        """Wait for a leader that has committed an entry, as any change needs, and get its status.
 
-        Waits for an election.
-
-        Raises ControlError if that takes longer than the answer to a command may take.
+        Raises ControlError if that takes longer than a command may take.
         """
-        limit_s = self._loop.time() + self._limit_s
-        while self._loop.time() < limit_s:
+        deadline_s = self._loop.time() + self._limit_s
+        while self._loop.time() < deadline_s:
             leaders = [
                 status
                 for status in (await self.status()).values()
@@ -566,7 +579,7 @@ class LiveClient:
         try:
             parcels = self._post.pack(envelopes)
         except OSError as error:
-            # the disk is full: without a trace, nothing is sent, and no command would ever end
+            # The trace's disk is full. Nothing may be sent unrecorded, so no command could finish.
             self._close(error)
             return
         for target, parcel in parcels:
@@ -607,16 +620,16 @@ class LiveClient:
 
     def _end_connection(self, server: ServerId) -> None:
         self._client.lose_connection(server)
-        while self._statuses[server]:
+        while self._status_requests[server]:
             self._report(server, None)
         for watch in self._watches:
             if watch.reporter == server:
                 watch.changes.put_nowait(None)
 
     def _report(self, server: ServerId, status: Status | None) -> None:
-        """Answer the oldest request for this server's status: a connection keeps their order."""
-        if self._statuses[server]:
-            self._statuses[server].popleft().set_result(status)
+        """Answer the oldest request for this server's status, as a connection keeps their order."""
+        if self._status_requests[server]:
+            self._status_requests[server].popleft().set_result(status)
 
     def _refuse_if_closed(self) -> None:
         if self._why_closed:

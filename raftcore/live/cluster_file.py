@@ -1,8 +1,7 @@
-"""The file `cluster.json` of a data directory: the servers of a cluster, their addresses and their
-configuration.
+"""Creates and opens a data directory, whose `cluster.json` lists the servers and their settings.
 
 The directory also has a folder for each server on this machine, and its socket or its certificate.
-Only its owner has access to it, which protects them.
+They are protected by the directory's permissions: only its owner has access.
 """
 
 import json
@@ -42,7 +41,7 @@ LONGEST_HEADER_BYTES = 100
 """An upper bound on the size of a trace file's first line."""
 
 NEW = ".new"
-"""The extension of a file that each server has until it starts with a log.
+"""The extension of a marker file that says a server is new. It is deleted after the first save.
 
 Without this file, a server that has no log has lost it.
 """
@@ -51,12 +50,14 @@ LONGEST_SOCKET_PATH = 103
 """The longest path of a Unix socket, in bytes, that every operating system accepts."""
 
 STARTED_S = time.time() - time.clock_gettime(CLOCK)
-"""When this machine was started, in seconds since 1970. If the date is corrected later, as in a
-virtual machine that was suspended, this process still has files that it has written since.
+"""When this machine was booted, in seconds since 1970.
+
+It is computed only once. If the date is corrected later, as in a virtual machine that was
+suspended, the files that this process has written still count as written after the boot.
 """
 
 DATES_AGREE_MS = 3_000.0
-"""By how much the date and a trace may differ.
+"""By how much the system date and the time in a trace may differ and still count as agreeing.
 
 A trace is less exact: a slow disk may delay the writing of an event.
 """
@@ -71,18 +72,18 @@ Its messages and files are larger than in a simulation, where a person looks at 
 
 
 class ClusterFile(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The contents of the file.
+    """The contents of cluster.json.
 
-    cluster_id: distinguishes it from other clusters. It ends with what can't change: the number of
-        first voters, since others could elect a leader without the acknowledged writes, and
-        session_timeout_ms, since servers that replay their logs with another one would take
-        commands that they have acknowledged for commands of expired sessions.
-    created_at_s: in seconds since 1970.
-    servers: the address of each server: the name of its socket in the data directory, or HOST:PORT
-        for TCP with mutual TLS.
-    voters: how many of them are members initially, S1, S2 … The log has every later change of the
-        membership.
-    traced: whether all processes record their events from the beginning.
+    Attributes:
+        cluster_id: Distinguishes this cluster from others. It ends with two settings that must
+            never change. With another number of first voters, servers could elect a leader that
+            lacks acknowledged writes. With another session_timeout_ms, servers that replay their
+            logs would treat acknowledged commands as those of expired sessions.
+        created_at_s: When the cluster was created, in seconds since 1970.
+        servers: The address of each server: the name of its socket in the data directory, or
+            HOST:PORT for TCP with mutual TLS.
+        voters: How many servers, from S1 on, are members at first. Later changes are in the log.
+        traced: Whether all processes record their events from the beginning.
     """
 
     version: int = VERSION
@@ -95,7 +96,7 @@ class ClusterFile(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
 
     @property
     def first_voters(self) -> tuple[ServerId, ...]:
-        # even if somebody has removed a server from the file
+        # These do not depend on `servers`, from which somebody may have removed one.
         return tuple(f"S{number}" for number in range(1, self.voters + 1))
 
     @property
@@ -121,18 +122,18 @@ class DataDirectory(Struct, frozen=True):
     cluster: ClusterFile
 
     def check_server(self, server: ServerId) -> None:
-        if server not in [*self.cluster.servers]:  # a dictionary would refuse to look for a list
+        if server not in [*self.cluster.servers]:  # a list, since `server` may be unhashable
             raise ServerNotFound(
                 f"no server {short_repr(server)}; {self.path} has {', '.join(self.cluster.servers)}"
             )
 
-    def address(self, server: ServerId, own: str = CLIENT) -> ServerAddress:
-        """How to reach a server.
+    def address(self, server: ServerId, own_name: str = CLIENT) -> ServerAddress:
+        """The address of a server. Raises ServerNotFound and ConfigError.
 
-        own: the server that does, or CLIENT. Raises ServerNotFound and ConfigError.
+        `own_name` is who will connect: the name of a server, or CLIENT.
         """
         self.check_server(server)
-        address = parse_address(self.cluster.servers[server], server, own, self.path)
+        address = parse_address(self.cluster.servers[server], server, own_name, self.path)
         if isinstance(address, TlsAddress):
             address.check_files()
         return address
@@ -141,20 +142,18 @@ class DataDirectory(Struct, frozen=True):
     def why_untraced(self) -> str:
         """Why this run is not recorded, or "".
 
-        If events were lost, it would seem to break invariants, so it is not recorded further.
+        A run that has lost events would seem to break invariants, so it is no longer recorded.
         """
         if not self.cluster.traced:
             return "this cluster keeps no trace; create one with LiveCluster(trace=True)"
         for file in trace_files(self.path, self.cluster.servers):
-            found = _first_line(file)
-            if found == self.cluster.trace_header:
+            header = _first_line(file)
+            if header == self.cluster.trace_header:
                 continue
-            is_same_run = found.startswith(self.cluster.cluster_id.encode())
-            fault = (
-                ("was written by a different version")
-                if is_same_run
-                else ("is missing its beginning")
-            )
+            if header.startswith(self.cluster.cluster_id.encode()):
+                fault = "was written by a different version"
+            else:
+                fault = "is missing its beginning"
             return f"{file.name} {fault}, {ONLY_WHOLE_RUNS}"
         for server in self.cluster.servers:
             if _may_lack_its_end(self.path / f"{server}.trace"):
@@ -176,7 +175,7 @@ def _may_lack_its_end(trace: Path) -> bool:
 
 
 def _first_line(trace: Path) -> bytes:
-    """The header of a trace file; b"" if that was removed."""
+    """The header of a trace file; b"" if the file was removed."""
     try:
         with trace.open("rb") as file:
             return file.readline(LONGEST_HEADER_BYTES)
@@ -205,19 +204,19 @@ def start_clock(data: DataDirectory) -> RealClock:
     written_s, file = max(
         ((file.stat().st_mtime, file) for file in data.path.glob("*.trace")), default=(0.0, None)
     )
-    latest = latest_event(file) if file else None
-    by_trace_ms = (
-        latest.at_ms + max(now_s - written_s, 0.0) * 1_000 if latest is not None else by_date_ms
-    )
-    return RealClock(by_date_ms if abs(by_trace_ms - by_date_ms) < DATES_AGREE_MS else by_trace_ms)
+    last_event = latest_event(file) if file else None
+    if last_event is None:
+        return RealClock(by_date_ms)
+    by_trace_ms = last_event.at_ms + max(now_s - written_s, 0.0) * 1_000
+    dates_agree = abs(by_trace_ms - by_date_ms) < DATES_AGREE_MS
+    return RealClock(by_date_ms if dates_agree else by_trace_ms)
 
 
 def new_client_name(data: DataDirectory) -> ClientId:
-    """A name that no other client has now.
+    """Choose a name that no other client has now.
 
-    Recordings need C1, C2 … C9999; in a traced cluster, a file that grows by a byte counts them.
-
-    C1 … C9 are left for clients that are given a name, such as those of a lab.
+    A recording needs names from C1 to C9999. So a traced cluster counts its clients in a file that
+    grows by one byte for each. C1 to C9 are reserved for named clients, such as those of a lab.
     """
     if data.why_untraced:
         return f"C-{token_hex(8)}"
@@ -234,12 +233,10 @@ def create_cluster(
     addresses: Sequence[str] = (),
     voters: int | None = None,
 ) -> DataDirectory:
-    """Make a data directory for a new cluster.
+    """Make a data directory for a new cluster. Raises ConfigError or OSError.
 
-    addresses: HOST:PORT of each server; by default, they use Unix sockets. voters: how many are
-    members initially; by default all.
-
-    Raises ConfigError or OSError.
+    `addresses` has HOST:PORT for each server; without it, they use Unix sockets. `voters` is the
+    number of initial members, by default all servers.
     """
     folder = check_path(path).absolute()
     size = Scenario(size=size, seed=0, config=config).size  # raises ConfigError
@@ -297,25 +294,25 @@ def _check_socket_paths(folder: Path, addresses: Iterable[str]) -> None:
 
 
 def _refuse_earlier_cluster(folder: Path, names: Sequence[ServerId]) -> None:
-    for old in (*(folder / name for name in names), *trace_files(folder, names)):
-        if old.exists():
+    for path in (*(folder / name for name in names), *trace_files(folder, names)):
+        if path.exists():
             raise ConfigError(
-                f"{old} contains the log of an earlier cluster; choose another directory, or "
+                f"{path} contains the log of an earlier cluster; choose another directory, or "
                 "remove it"
             )
 
 
 def _make_directory(folder: Path) -> None:
-    missing = [place for place in (folder, *folder.parents) if not place.exists()]
+    new_folders = [directory for directory in (folder, *folder.parents) if not directory.exists()]
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-    for place in missing:
-        sync_directory(place.parent)  # otherwise a power failure could remove the whole cluster
+    for directory in new_folders:
+        sync_directory(directory.parent)  # otherwise a power failure could remove the whole cluster
     _check_access(folder)
 
 
 def _certificates(names: Sequence[ServerId]) -> dict[str, bytes]:
     try:
-        # needs a package that other clusters do not
+        # Imported here because it needs trustme, which only clusters with TCP require.
         from raftcore.live.certificates import certificate_files  # noqa: PLC0415
     except ModuleNotFoundError as error:
         raise ConfigError(
@@ -349,11 +346,11 @@ def open_or_create(
     config: Config | None,
     traced: bool | None,
     voters: int | None,
-    fitted: Callable[[Config], Config] = lambda config: config,
+    adjust_config: Callable[[Config], Config] = lambda config: config,
 ) -> DataDirectory:
     """Open the cluster in this directory, or create one.
 
-    fitted: applies single settings to a Config, and makes it suit the cluster's nodes.
+    `adjust_config` applies the caller's settings to a Config, and adapts it to the cluster's nodes.
 
     Raises ConfigError if an argument conflicts with the existing cluster, FileError and OSError.
     """
@@ -361,7 +358,7 @@ def open_or_create(
         return create_cluster(
             path,
             3 if size is None else size,
-            fitted(config or DEFAULTS),
+            adjust_config(config or DEFAULTS),
             traced is not False,
             voters=voters,
         )
@@ -376,9 +373,8 @@ def open_or_create(
             f"{path} holds a cluster that began with {data.cluster.voters} voters; use "
             "change_membership"
         )
-    if with_real_links(fitted(config or data.cluster.config)) != with_real_links(
-        data.cluster.config
-    ):
+    requested_config = adjust_config(config or data.cluster.config)
+    if with_real_links(requested_config) != with_real_links(data.cluster.config):
         raise ConfigError(
             f"{path} holds a cluster with a different configuration; stop all servers before you "
             f"change it in {path / FILE_NAME}"
@@ -404,14 +400,17 @@ def _parse(text: bytes, name: Path) -> ClusterFile:
         cluster = msgspec.convert(contents, ClusterFile)
     except UNREADABLE as error:
         raise FileError(f"{name} is not a cluster file: {shortened(error)}") from None
-    wrong = [server for server in cluster.servers if not is_server_name(server)]
-    if wrong or not cluster.servers:
-        raise FileError(f"{name} must name the servers S1, S2 …, but has {short_repr(wrong)}")
+    invalid_names = [server for server in cluster.servers if not is_server_name(server)]
+    if invalid_names or not cluster.servers:
+        raise FileError(
+            f"{name} must name the servers S1, S2 …, but has {short_repr(invalid_names)}"
+        )
     if not 1 <= cluster.voters <= len(cluster.servers):
         raise FileError(
             f"{name} must have a number of voters from 1 to {len(cluster.servers)}, but has "
             f"{cluster.voters}"
         )
+    # The id ends with the settings that must not change. The padding covers a damaged id.
     _, voters, timeout_ms = (*cluster.cluster_id.split("-"), "", "")[:3]
     if voters != str(cluster.voters):
         raise FileError(

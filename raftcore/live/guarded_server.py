@@ -1,7 +1,7 @@
 """The server as it runs behind a socket, where any message can arrive.
 
-Raft trusts its servers (§2), so a message that is plausible but false can destroy data. One that no
-server could have sent is ignored, because the rules would fail on it.
+Raft trusts its servers (§2), so a message that is plausible but false can destroy data. But a
+message that no server could have sent is ignored here, because the rules would fail on it.
 """
 
 import logging
@@ -22,13 +22,13 @@ from raftcore.vocabulary.persistent_state import is_snapshot_data
 LOG = logging.getLogger("raftcore.live")
 
 MAX_NUMBER = 1 << 62
-"""Terms and indexes must be able to grow, and MessagePack has 64 bits for them."""
+"""The highest term or index that is accepted. It leaves room to grow in MessagePack's 64 bits."""
 
 MAX_TERMS_AHEAD = 1 << 32
-"""More elections than a server can miss. After a term of MAX_NUMBER there could be none."""
+"""How far ahead a message's term may be. A jump to MAX_NUMBER would end all elections."""
 
 APPLIED_AT_ONCE = 32
-"""Entries whose results are in memory together: each short APPEND makes a new long value."""
+"""How many entries are applied in one batch, to limit memory: an APPEND copies its whole value."""
 
 _RPCS = frozenset(get_args(Rpc))
 
@@ -36,19 +36,19 @@ _RPCS = frozenset(get_args(Rpc))
 class GuardedNode(RaftNode):
     """A node that ignores impossible messages.
 
-    It judges them when their turn comes, since those before may change the log.
+    A message is checked when it is processed, not on arrival, as earlier ones may change the log.
     """
 
     _complaint = ""
 
     def _dispatch(self, stimulus: Stimulus) -> None:
         is_rpc = type(stimulus) in _RPCS
-        why = why_impossible(self.state, stimulus) if is_rpc else ""  # type: ignore[arg-type]
-        if not why:
+        reason = why_impossible(self.state, stimulus) if is_rpc else ""  # type: ignore[arg-type]
+        if not reason:
             super()._dispatch(stimulus)
-        elif why != self._complaint:
-            LOG.warning("ignored %s: %s", type(stimulus).__name__, why)
-            self._complaint = why
+        elif reason != self._complaint:
+            LOG.warning("ignored %s: %s", type(stimulus).__name__, reason)
+            self._complaint = reason
 
 
 class GuardedServer(Server):
@@ -57,8 +57,8 @@ class GuardedServer(Server):
     node_type = GuardedNode
 
     def _apply(self, first_index: Index, entries: tuple[Entry, ...]) -> None:
-        for begin in range(0, len(entries), APPLIED_AT_ONCE):
-            super()._apply(first_index + begin, entries[begin : begin + APPLIED_AT_ONCE])
+        for start in range(0, len(entries), APPLIED_AT_ONCE):
+            super()._apply(first_index + start, entries[start : start + APPLIED_AT_ONCE])
 
 
 def why_impossible(me: NodeState, message: Rpc) -> str:
@@ -68,7 +68,7 @@ def why_impossible(me: NodeState, message: Rpc) -> str:
     term = getattr(message, "term", 0)
     if term > me.current_term + MAX_TERMS_AHEAD:
         return "its term is too far ahead"
-    if term < me.current_term:  # nothing else of it is used
+    if term < me.current_term:  # the rules read only the term of a stale message
         return ""
     match message:
         case AppendEntries():
@@ -101,8 +101,8 @@ def _why_no_snapshot(me: NodeState, chunk: InstallSnapshot) -> str:
     if not chunk.configuration.voters:
         return "it has a configuration without voters"
     transfer = me.incoming_snapshot
-    received = transfer.data if transfer and transfer.matches(chunk) else b""
-    is_complete = chunk.done and chunk.offset == len(received)
-    if is_complete and not is_snapshot_data(b"".join((received, chunk.data))):
+    earlier_data = transfer.data if transfer and transfer.matches(chunk) else b""
+    is_complete = chunk.done and chunk.offset == len(earlier_data)
+    if is_complete and not is_snapshot_data(b"".join((earlier_data, chunk.data))):
         return "its snapshot is not a store with its sessions"
     return ""

@@ -1,6 +1,6 @@
 """A connection that another server or a client has opened to this server.
 
-Whatever arrives on it can only end the connection.
+Invalid input can at worst close this connection. It never stops the server.
 """
 
 import asyncio
@@ -11,7 +11,7 @@ from typing import Any, Protocol, cast, get_args
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr
-from raftcore.live.addresses import CLIENT, is_of
+from raftcore.live.addresses import CLIENT, certificate_has_name
 from raftcore.live.large_requests import ReadingTurns
 from raftcore.live.wire import (
     HELLO,
@@ -43,21 +43,21 @@ from raftcore.vocabulary.validation import check_command
 LOG = logging.getLogger("raftcore.live")
 
 MAX_UNREAD_BYTES = 16 * MAX_FRAME_BYTES
-"""The limit for replies that wait for all clients. Beyond it, the fullest connections close."""
+"""The limit on all clients' unread replies together. Beyond it, the fullest connections close."""
 
 WRITE_BYTES = 1 << 16
-"""Replies are collected up to this size. TLS counts as unread only what follows a full buffer."""
+"""Replies are batched up to this size. TLS counts as unread only what follows a full buffer."""
 
 MAX_NAMES = 10_000
-"""Clients and watched keys of one connection."""
+"""The maximum number of clients and watched keys on one connection."""
 
 LONGEST_CLIENT_ID = 64
 
 MAX_CONNECTIONS = 500
-"""Connections of clients to one server."""
+"""The maximum number of client connections to one server."""
 
 FOR_SERVERS = 20
-"""Further connections, so that clients can't keep the servers from connecting to each other."""
+"""Extra connections for servers, so that clients can't keep them from reaching each other."""
 
 TOO_MANY = f"this server already has {MAX_CONNECTIONS} connections"
 
@@ -73,9 +73,12 @@ _SENDER_FIELD = {
 class Host(Protocol):
     """What a connection needs from its server.
 
-    connections: all of them. clients: the connection of each client, for replies. watches: those
-    that watch a key. last_refusal: what was logged last of those that were refused, since many are
-    refused again and again. unchecked_bytes: what was written since unread replies were counted.
+    Attributes:
+        connections: All incoming connections.
+        clients: The connection over which each client gets its replies.
+        watches: The connections that watch each key.
+        last_refusal: The last refusal that was logged, so that repetitions are not logged.
+        unchecked_bytes: The bytes written since the unread replies were last counted.
     """
 
     connections: "set[Incoming]"
@@ -105,7 +108,7 @@ class Incoming(asyncio.Protocol):
         self._unsent = bytearray()
         self._source = "a new connection"
         self._clients: set[ClientId] = set()
-        self._watched: set[str] = set()
+        self._watched_keys: set[str] = set()
 
     def send(self, message: Struct) -> None:
         """Queue a reply. Replies are batched, since a system call takes longer than a command."""
@@ -115,7 +118,7 @@ class Incoming(asyncio.Protocol):
             asyncio.get_running_loop().call_soon(self._flush)
         try:
             self._unsent += encode_frame(message)
-        except FrameError as error:  # it repeats what another server has sent
+        except FrameError as error:  # a reply can be too long only if it echoes a peer's data
             self._refuse(str(error))
         if len(self._unsent) >= WRITE_BYTES:
             self._flush()
@@ -154,7 +157,7 @@ class Incoming(asyncio.Protocol):
 
     # ---- called by asyncio
 
-    # as of all streams
+    # The narrower type is safe: every stream has a WriteTransport.
     def connection_made(self, transport: asyncio.WriteTransport) -> None:  # type: ignore[override]
         self._transport = transport
         self._host.connections.add(self)
@@ -172,7 +175,7 @@ class Incoming(asyncio.Protocol):
             self._host.reading_turns.wait(cast("asyncio.Transport", self._transport))
 
     def eof_received(self) -> None:
-        """End the connection. asyncio would keep its replies until they are read."""
+        """Close the connection. Otherwise asyncio would keep its replies until they are read."""
         self.close()
 
     def connection_lost(self, _error: Exception | None) -> None:
@@ -184,7 +187,7 @@ class Incoming(asyncio.Protocol):
         for client in self._clients:
             if self._host.clients.get(client) is self:
                 del self._host.clients[client]
-        for key in self._watched:
+        for key in self._watched_keys:
             self._host.watches[key].discard(self)
             if not self._host.watches[key]:
                 del self._host.watches[key]
@@ -197,7 +200,7 @@ class Incoming(asyncio.Protocol):
             LOG.warning("%s", refusal)
             self._host.last_refusal = refusal
         self._handle = self._ignore
-        self._host.connections.discard(self)  # the next one may be accepted
+        self._host.connections.discard(self)  # makes room for another connection at once
         self.send(Refused(reason))
         self.close()
 
@@ -217,7 +220,9 @@ class Incoming(asyncio.Protocol):
             )
         _check_server_names(hello.target, hello.source or hello.target)
         assert self._transport
-        if not is_of(self._transport.get_extra_info("peercert"), hello.source or CLIENT):
+        if not certificate_has_name(
+            self._transport.get_extra_info("peercert"), hello.source or CLIENT
+        ):
             raise FrameError(f"its certificate does not belong to {hello.source or 'a client'}")
         why_refused = self._host.why_refused(hello)
         if why_refused:
@@ -245,7 +250,7 @@ class Incoming(asyncio.Protocol):
                 self._receive_command(message, len(body))
             case WatchRequest():
                 check_command(Get(message.key))
-                self._remember(self._watched, message.key)
+                self._remember(self._watched_keys, message.key)
                 self._host.watch(message.key, self)
                 self.send(self._host.status())
             case LinkRequest():
@@ -262,7 +267,7 @@ class Incoming(asyncio.Protocol):
         command = message.command
         if isinstance(command, Call):
             raise CommandError(NO_LIVE_COMMANDS)
-        # nothing in a short frame is too long
+        # A short frame can't contain an overlong key or value, so it mostly skips the check.
         if not isinstance(command, OpenSession) and (size_bytes > MAX_KEY_BYTES or not command.key):
             check_command(command)
         if self._host.clients.get(message.client_id) is not self:
@@ -279,7 +284,7 @@ class Incoming(asyncio.Protocol):
         self._host.clients[name] = self
 
     def _remember(self, names: set[str], name: str) -> None:
-        if name not in names and len(self._clients) + len(self._watched) >= MAX_NAMES:
+        if name not in names and len(self._clients) + len(self._watched_keys) >= MAX_NAMES:
             raise FrameError(
                 f"a connection may have at most {MAX_NAMES:,} clients and watched keys"
             )

@@ -8,18 +8,16 @@ from raftcore.vocabulary.basic_types import ServerId
 
 
 class JsonLines(logging.Formatter):
-    """Formats a record as {"time": …, "level": …, "server": …, "message": …}, with "error" for a
-    traceback.
-    """
+    """Formats a record as JSON: time, level, server, message, and error if it has a traceback."""
 
     def __init__(self, server: ServerId) -> None:
         super().__init__()
         self._server = server
 
     def format(self, record: logging.LogRecord) -> str:
-        at = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
+        timestamp = datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds")
         line = {
-            "time": at,
+            "time": timestamp,
             "level": record.levelname.lower(),
             "server": self._server,
             "message": record.getMessage(),

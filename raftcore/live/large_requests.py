@@ -1,4 +1,4 @@
-"""Large requests are read and executed in turns, and all other messages overtake them.
+"""Rations large requests, so that a server handles few at a time, and other messages go first.
 
 A server sends no heartbeat while it reads or writes. If it took all large requests at once, its
 followers would elect another leader.
@@ -14,16 +14,17 @@ from raftcore.vocabulary.commands import LARGE_BYTES, value_bytes
 from raftcore.vocabulary.messages import ClientRequest
 
 MAX_UNCOMMITTED_BYTES = 512 << 10
-"""A leader takes no large request while the values that it has not committed have this size."""
+"""A leader takes no large request while its uncommitted values add up to this size."""
 
 MAX_WAITING_BYTES = 128 << 20
-"""Values that may wait. Further requests are dropped, and their clients send them again."""
+"""The limit on the size of queued values. Further requests are dropped, and clients retry them."""
 
 
 class ReadingTurns:
-    """Of the clients that send a lot, only one is read in each turn of the event loop.
+    """Lets only one client that sends a lot be read in each turn of the event loop.
 
-    A turn also sends only a part of a large AppendEntries, and heartbeats wait behind the rest.
+    Each turn sends only a part of a large AppendEntries, and heartbeats wait behind the rest. So
+    turns must stay short.
     """
 
     def __init__(self) -> None:
@@ -64,15 +65,15 @@ class LargeRequests:
             self._waiting_bytes += size
 
     def take(self, room_bytes: int) -> list[Parcel[ClientRequest]]:
-        """The oldest requests, until this room is used up. The last one may exceed it."""
-        taken = []
+        """Remove and return the oldest requests, until they fill or exceed `room_bytes`."""
+        parcels = []
         while self._waiting and room_bytes > 0:
             parcel = self._waiting.pop(next(iter(self._waiting)))
             size = value_bytes(parcel.message.command)
             self._waiting_bytes -= size
             room_bytes -= size
-            taken.append(parcel)
-        return taken
+            parcels.append(parcel)
+        return parcels
 
 
 def is_large(message: object) -> bool:
@@ -81,7 +82,7 @@ def is_large(message: object) -> bool:
 
 def room_bytes(me: NodeState) -> int:
     """The bytes of large requests that the server may take in its next step."""
-    if me.role is not LEADER:  # it refuses them, unless it is elected in this very step
+    if me.role is not LEADER:  # it will refuse them, unless it is elected in this very step
         return MAX_UNCOMMITTED_BYTES
     uncommitted = me.log.after(me.commit_index, me.log.last_index)
     return MAX_UNCOMMITTED_BYTES - sum(value_bytes(entry.command) for entry in uncommitted)

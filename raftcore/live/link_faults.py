@@ -1,6 +1,4 @@
-"""Faults of the network between real servers: links that are cut, slow or lossy, as in the
-simulation.
-"""
+"""Injects faults into the links between real servers: cuts, delays and losses."""
 
 from asyncio import AbstractEventLoop
 from collections import defaultdict, deque
@@ -36,9 +34,8 @@ def with_real_links(config: Config) -> Config:
 class LinkFaults:
     """Applies the faults of the links from one server to others.
 
-    Messages on a link keep their order.
-
-    carry: sends a message. lose: records that one is lost.
+    Messages on a link keep their order. The callback `carry` really sends a message, and `lose`
+    records that one was lost.
     """
 
     def __init__(
@@ -51,14 +48,14 @@ class LinkFaults:
         self._carry = carry
         self._lose = lose
         self._links: dict[ServerId, Link] = {}
-        # with the times of their arrival
         self._waiting: dict[ServerId, deque[tuple[float, Parcel[Any]]]] = defaultdict(deque)
+        """The delayed messages for each server, each with the time at which it is due."""
         self._random = SystemRandom()
 
     def set_link(self, target: ServerId, link: Link) -> None:
         """Change the link to this server.
 
-        Messages on their way arrive after its new delay at the latest: the next ones wait for them.
+        Delayed messages are due after the new delay at the latest, since later ones wait for them.
         """
         self._links[target] = link
         latest_s = monotonic() + link.delay_ms[1] / 1_000
@@ -78,21 +75,21 @@ class LinkFaults:
         elif link.delay_ms == HEALTHY.delay_ms and not self._waiting[target]:
             self._carry(target, parcel)
         else:
-            waiting = self._waiting[target]
+            queue = self._waiting[target]
             arrival_s = monotonic() + self._random.uniform(*link.delay_ms) / 1_000
-            arrival_s = max(arrival_s, waiting[-1][0]) if waiting else arrival_s
-            waiting.append((arrival_s, parcel))
+            if queue:  # a message must not overtake the previous one
+                arrival_s = max(arrival_s, queue[-1][0])
+            queue.append((arrival_s, parcel))
             self._deliver_at(target, arrival_s)
 
     def _deliver_at(self, target: ServerId, at_s: float) -> None:
         self._loop.call_later(at_s - monotonic(), self._deliver, target, at_s)
 
     def _deliver(self, target: ServerId, until_s: float) -> None:
-        # timers of uvloop count whole milliseconds from the start of an iteration, so they may be
-        # early
+        # uvloop's timers may fire early: they count whole milliseconds from an iteration's start.
         if monotonic() < until_s:
             self._deliver_at(target, until_s)
             return
-        waiting = self._waiting[target]
-        while waiting and waiting[0][0] <= until_s:
-            self._carry(target, waiting.popleft()[1])
+        queue = self._waiting[target]
+        while queue and queue[0][0] <= until_s:
+            self._carry(target, queue.popleft()[1])

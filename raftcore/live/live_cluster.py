@@ -49,10 +49,10 @@ STOP_LIMIT_S = 10.0
 ANSWER_LIMIT_S = 5.0
 
 MAX_SNAPSHOT_OF_NODES = 4_000_000
-"""Bytes. A node takes a snapshot in one message, which must fit into a frame."""
+"""The largest snapshot of a node, in bytes. It travels in one message, which must fit a frame."""
 
-_PROGRAM = Path(__file__).parents[2]
-"""The folder of the package: servers run the same code as this process."""
+_PACKAGE_PARENT = Path(__file__).parents[2]
+"""The folder that contains raftcore. Servers start there, to run the same code as this process."""
 
 
 @public_class
@@ -113,7 +113,7 @@ class LiveCluster(LiveRun):
     )
 
     program: tuple[str, ...] = (sys.executable, "-m", "raftcore")
-    """The program that runs `server`."""
+    """The command that starts a server process, without the arguments `live server …`."""
 
     @takes_settings
     def __init__(
@@ -134,27 +134,28 @@ class LiveCluster(LiveRun):
             raise ConfigError("an opaque node runs only in simulated time; use Cluster(node=…)")
         if book.commands or book.invariants:
             raise ConfigError(NO_LIVE_COMMANDS)
-        self._packed_rules = _packed(book)
+        self._packed_rules = _pack_rules(book)
         self._processes: dict[ServerId, subprocess.Popen[bytes]] = {}
         temporary = None
         if data is None:
             temporary = TemporaryFolder()
             data = temporary.path
-        # even if nobody closes it, and at the end of this process
+        # Clean up even if nobody calls `close`, at the latest when this process ends.
         self._remove = finalize(self, _remove_all, self._processes, temporary)
 
-        def fitted(base: Config) -> Config:
+        def adjust_config(base: Config) -> Config:
             return book.fitted(with_settings(base, settings), MAX_SNAPSHOT_OF_NODES)
 
-        self._data = open_or_create(check_path(data), size, config, trace, voters, fitted)
+        self._data = open_or_create(check_path(data), size, config, trace, voters, adjust_config)
         for server in (*book.by_server, *filter(None, book.nodes)):
             self._data.check_server(server)
         super().__init__(self._data)
         self._paused: set[ServerId] = set()
-        # those that were ready, until their end is seen
-        self._started: dict[ServerId, subprocess.Popen[bytes]] = {}
-        self._starting = Lock()  # a lab and a notebook cell may start the same server
-        self._links: dict[tuple[ServerId, ServerId], Link] = {}  # those that were ever changed
+        self._ready_processes: dict[ServerId, subprocess.Popen[bytes]] = {}
+        """The processes that became ready, and whose end has not been recorded yet."""
+        self._start_lock = Lock()  # a lab and a notebook cell may start the same server
+        self._links: dict[tuple[ServerId, ServerId], Link] = {}
+        """The state of each link that was ever changed, by source and target."""
         self._clients: BackgroundClients | None = None
         self._closed = False
         try:
@@ -192,30 +193,30 @@ class LiveCluster(LiveRun):
             ControlError: A server does not start, or the cluster is closed.
         """
         self._refuse_if_closed()
-        with self._starting:
-            self._record_ends()  # later, they would seem to follow the start
-            started = [
+        with self._start_lock:
+            self._record_ends()  # otherwise earlier crashes would seem to follow this start
+            new_servers = [
                 server
                 for server in dict.fromkeys(servers or self.server_ids)
                 if not self.is_running(server)
             ]
-            unready = {*started}
+            unready_servers = {*new_servers}
 
             def finish(server: ServerId) -> None:
                 self._await_ready(server)
-                self._started[server] = self._processes[server]
-                self._shape_links(server)
-                unready.remove(server)
+                self._ready_processes[server] = self._processes[server]
+                self._send_link_states(server)
+                unready_servers.remove(server)
 
             try:
-                for server in started:
+                for server in new_servers:
                     self._release(server)
                     self._paused.discard(server)
                     self._processes[server] = self._spawn(server)
-                _for_each(started, finish)
+                _for_each(new_servers, finish)
             finally:
-                # after an interrupt, for example: they don't know which links are cut
-                for server in unready & self._processes.keys():
+                # Kill what is not ready, as after an interrupt: it may not know of cut links.
+                for server in unready_servers & self._processes.keys():
                     self._processes[server].kill()
                     self._processes[server].wait()
 
@@ -259,7 +260,7 @@ class LiveCluster(LiveRun):
         running = [server for server in servers or self.server_ids if self.is_running(server)]
         for server in running:
             self._processes[server].terminate()
-            # a paused process would wait with it
+            # A paused process handles SIGTERM only once it continues.
             self._processes[server].send_signal(signal.SIGCONT)
         for server in running:
             try:
@@ -277,21 +278,21 @@ class LiveCluster(LiveRun):
             ControlError: A server is not running, or is already paused.
         """
         check_server_arguments("pause", servers)
-        with self._starting:  # a server that is paused while it starts would never be ready
-            processes = {server: self._running(server) for server in servers}
+        with self._start_lock:  # a server that is paused while it starts would never be ready
+            processes = {server: self._running_process(server) for server in servers}
             for server in servers:
                 if server in self._paused:
                     raise ControlError(f"{server} is already paused; resume it first")
             for server, process in processes.items():
                 self._paused.add(server)
                 process.send_signal(signal.SIGSTOP)
-                os.waitpid(process.pid, os.WUNTRACED)  # it may run on for a moment
+                os.waitpid(process.pid, os.WUNTRACED)  # wait until it has really stopped
                 self.record(Paused(self.now_ms, server))
 
     def resume(self, *servers: ServerId) -> None:
         """Let one or more paused servers continue (SIGCONT)."""
         check_server_arguments("resume", servers)
-        processes = {server: self._running(server) for server in servers}
+        processes = {server: self._running_process(server) for server in servers}
         for server in servers:
             if server not in self._paused:
                 raise ControlError(f"{server} is not paused")
@@ -301,7 +302,7 @@ class LiveCluster(LiveRun):
                 self.record(Resumed(self.now_ms, server))
             finally:  # the disk may be full
                 process.send_signal(signal.SIGCONT)
-            self._shape_links(server)
+            self._send_link_states(server)
 
     def act_now(self, action: act.Action) -> None:
         """Take an action, as a lab does. A crash is always a `kill -9`, without the loss of power.
@@ -319,13 +320,12 @@ class LiveCluster(LiveRun):
             case act.Resume():
                 self.resume(action.server)
             case act.SetLink():
-                self.set_link(
-                    **{
-                        name: value
-                        for name, value in asdict(action).items()
-                        if name != "at_ms" and value is not UNSET
-                    }
-                )
+                arguments = {
+                    name: value
+                    for name, value in asdict(action).items()
+                    if name != "at_ms" and value is not UNSET
+                }
+                self.set_link(**arguments)
             case act.Partition():
                 self.partition(*action.groups)
             case act.Isolate():
@@ -408,8 +408,10 @@ class LiveCluster(LiveRun):
             ServerNotFound: A name is not in this cluster.
             ControlError: The sending server could not be told.
         """
-        if unknown := without_none(duplication=duplication, reordering=reordering):
-            raise ConfigError(f"a live link takes up, loss and delay_ms, not {', '.join(unknown)}")
+        if unsupported_settings := without_none(duplication=duplication, reordering=reordering):
+            raise ConfigError(
+                f"a live link takes up, loss and delay_ms, not {', '.join(unsupported_settings)}"
+            )
         if source == target:
             raise ConfigError(
                 f"a link connects two different servers, not {short_repr(source)} twice"
@@ -430,9 +432,9 @@ class LiveCluster(LiveRun):
             ServerNotFound: A name is not in this cluster.
             ControlError: A server could not be told.
         """
-        checked = check_action(act.Partition(0.0, tuple(sorted_names(group) for group in groups)))
-        assert isinstance(checked, act.Partition)
-        groups = checked.groups
+        action = check_action(act.Partition(0.0, tuple(sorted_names(group) for group in groups)))
+        assert isinstance(action, act.Partition)
+        groups = action.groups
         self._check_servers(*chain.from_iterable(groups))
         group_of = {server: number for number, group in enumerate(groups) for server in group}
         ends = permutations(self.server_ids, 2)
@@ -459,24 +461,20 @@ class LiveCluster(LiveRun):
     def _change_links(self, changes: Mapping[tuple[ServerId, ServerId], Mapping[str, Any]]) -> None:
         """Change these links. A server that is down or paused learns of it when it resumes."""
         self._links |= {
-            ends: replace(self._links.get(ends, HEALTHY), **changed)
-            for ends, changed in changes.items()
+            ends: replace(self._links.get(ends, HEALTHY), **link_settings)
+            for ends, link_settings in changes.items()
         }
         sources = dict.fromkeys(source for source, _ in changes)
-        _for_each(
-            [
-                source
-                for source in sources
-                if self.is_running(source) and source not in self._paused
-            ],
-            self._shape_links,
-        )
+        active_sources = [
+            source for source in sources if self.is_running(source) and source not in self._paused
+        ]
+        _for_each(active_sources, self._send_link_states)
 
     def _check_servers(self, *servers: ServerId) -> None:
         for server in servers:
             self._data.check_server(server)
 
-    def _shape_links(self, source: ServerId) -> None:
+    def _send_link_states(self, source: ServerId) -> None:
         """Tell a server the state of its links, if it runs. Raises ControlError."""
         requests = [
             LinkRequest(target, link)
@@ -485,15 +483,15 @@ class LiveCluster(LiveRun):
         ]
         hello = Hello(VERSION, self._data.cluster.cluster_id, "", source)
         reader = FrameReader()
-        answers = 0
+        answer_count = 0
         try:
             with self._data.address(source).open(ANSWER_LIMIT_S) as connection:
                 connection.sendall(b"".join(map(encode_frame, (hello, *requests))))
-                while answers < len(requests):
+                while answer_count < len(requests):
                     data = connection.recv(1 << 16)
                     if not data:
                         raise ConnectionError
-                    answers += len(reader.feed(data))
+                    answer_count += len(reader.feed(data))
         except OSError:
             if self.is_running(source):
                 raise ControlError(
@@ -509,9 +507,9 @@ class LiveCluster(LiveRun):
     def _record_ends(self) -> None:
         """Record the crashes of servers that were killed from outside."""
         with self._lock:
-            for server, process in [*self._started.items()]:
+            for server, process in [*self._ready_processes.items()]:
                 if process.poll() is not None:
-                    del self._started[server]
+                    del self._ready_processes[server]
                     self.record(Crashed(self.now_ms, server, power_loss=False))
 
     def is_running(self, server: ServerId) -> bool:
@@ -542,7 +540,7 @@ class LiveCluster(LiveRun):
         finally:  # especially if the disk is full
             self._remove()
 
-    def _running(self, server: ServerId) -> "subprocess.Popen[bytes]":
+    def _running_process(self, server: ServerId) -> "subprocess.Popen[bytes]":
         if not self.is_running(server):
             raise ControlError(f"{server} is not running; start it first")
         return self._processes[server]
@@ -550,24 +548,24 @@ class LiveCluster(LiveRun):
     def _spawn(self, server: ServerId) -> "subprocess.Popen[bytes]":
         """Start the process. It ends when its standard input does, so it can't outlive this one.
 
-        In a process group of its own, it gets no Ctrl-C of a terminal or interrupt of a notebook.
-        If it is paused when this process ends, the operating system ends it, because it belongs to
-        the same session.
+        It gets its own process group, so a terminal's Ctrl-C or a notebook's interrupt does not
+        reach it. It stays in the same session, so if it is paused when this process ends, the
+        operating system ends it.
         """
         command = [*self.program, "live", "server", "--until-eof"]
         command += ["--id", server, "--data", str(self.data)]
-        # a file without a name, so that no data directory has code
+        # The rules go through an unnamed file, so that a data directory never contains code.
         with (self.data / f"{server}.log").open("ab") as log, TemporaryFile() as rules:
             rules.write(self._packed_rules)
             rules.seek(0)
-            passed = [rules.fileno()] if self._packed_rules else []
+            descriptors = [rules.fileno()] if self._packed_rules else []
             return subprocess.Popen(  # noqa: S603  the program is this one
-                [*command, *(f"--rules-from={number}" for number in passed)],
-                pass_fds=passed,
+                [*command, *(f"--rules-from={number}" for number in descriptors)],
+                pass_fds=descriptors,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=log,
-                cwd=_PROGRAM,
+                cwd=_PACKAGE_PARENT,
                 process_group=0,
             )
 
@@ -580,11 +578,13 @@ class LiveCluster(LiveRun):
                 f"{server} did not start: it was not ready within {START_LIMIT_S:g} s"
             )
         if process.stdout.readline().decode().strip() != READY:
-            said = last_error(
+            log_error = last_error(
                 (self.data / f"{server}.log").read_text(encoding="utf-8", errors="replace")
             )
-            why = said.removeprefix(f"{server} does not start: ") or "its process has exited"
-            raise ControlError(f"{server} did not start: {why}")
+            reason = (
+                log_error.removeprefix(f"{server} does not start: ") or "its process has exited"
+            )
+            raise ControlError(f"{server} did not start: {reason}")
 
     def _release(self, server: ServerId) -> None:
         """Close the pipes of an ended process."""
@@ -604,8 +604,8 @@ def _refuse_simulated(settings: Iterable[str]) -> None:
             )
 
 
-def _packed(book: Rulebook) -> bytes:
-    """The rules and nodes for a server; nothing for the built-in ones. Raises ConfigError."""
+def _pack_rules(book: Rulebook) -> bytes:
+    """Pickle the rules and nodes for a server; b"" for the built-in ones. Raises ConfigError."""
     if book.server is not Server or book.reference:
         raise ConfigError("a server class and reference rules need a simulated cluster")
     packed = pack(book) if book.names() else b""
@@ -628,12 +628,12 @@ def _remove_all(
         temporary.remove()
 
 
-def _for_each(servers: Iterable[ServerId], act: Callable[[ServerId], None]) -> None:
+def _for_each(servers: Iterable[ServerId], operation: Callable[[ServerId], None]) -> None:
     """Call `act` for every server, and then raise one ControlError with all failures."""
     failures = []
     for server in servers:
         try:
-            act(server)
+            operation(server)
         except ControlError as error:
             failures.append(str(error))
     if failures:

@@ -1,6 +1,4 @@
-"""What happened in a live cluster, with the interface of a simulated one: views, checks and
-recordings.
-"""
+"""Gives a live cluster's run the interface of a simulated one: views, checks and recordings."""
 
 from threading import RLock
 from typing import TYPE_CHECKING
@@ -74,9 +72,9 @@ class LiveRun:
     @property
     def now_ms(self) -> float:
         """The time now, or when the run ended."""
-        return (
-            self._trace.end_ms if self._has_ended else max(self._clock.now_ms, self._trace.end_ms)
-        )
+        if self._has_ended:
+            return self._trace.end_ms
+        return max(self._clock.now_ms, self._trace.end_ms)
 
     @property
     def trace(self) -> Trace:
@@ -116,13 +114,13 @@ class LiveRun:
     def violations(self) -> tuple[Violation, ...]:
         """The first few violations of each invariant so far, oldest first."""
         with self._lock:
-            _ = self.trace  # reads on
+            _ = self.trace  # reading the property merges the new events
             return tuple(self._checks.update_monitor().violations)
 
     @property
     def recording(self) -> "Recording":
         """This run as tables and as a file. It grows with the run."""
-        # imports pandas, which is slow
+        # Imported here because it imports pandas, which is slow.
         from raftcore.recording import Recording  # noqa: PLC0415
 
         if self._recording is None:
@@ -144,7 +142,7 @@ class LiveRun:
 
     def _read_new_events(self) -> None:
         """Add what the processes have recorded since the last call."""
-        with self._lock, Uninterrupted():  # a step of a live run; otherwise events would be lost
+        with self._lock, Uninterrupted():  # an interrupt in the middle would lose events
             if not self._has_ended:
                 for event in self._merger.take(self.now_ms):
                     self._trace.emit(event)

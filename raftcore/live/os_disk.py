@@ -11,21 +11,22 @@ from pathlib import Path
 from raftcore._support.atomic_files import sync_directory
 from raftcore.vocabulary.errors import ControlError, DiskFullError, DiskReadError
 
-_FULL = {ENOSPC, EDQUOT, EFBIG}
+_DISK_FULL_ERRORS = {ENOSPC, EDQUOT, EFBIG}
 
 LOCK_LIMIT_S = 5.0
-"""A server whose parent process was killed hands over its leadership before it ends, and the next
-one may already be starting.
+"""How long to wait for the directory's lock.
+
+A server whose parent process was killed hands over its leadership before it ends, and its
+successor may already be starting.
 """
 
 
 class OsDisk:
-    """The files of one directory, which is created if necessary, and locked as long as this object
-    is open.
+    """The files of one directory, which is created if necessary and locked until `close`.
 
-    A sync returns when it is done. Whatever arrives meanwhile would have to wait for it anyway, and
-    a thread for it would make each command twice as slow. Raises ControlError if another process
-    keeps the lock for LOCK_LIMIT_S.
+    A sync blocks until it is done. Whatever arrives meanwhile would have to wait for it anyway, and
+    a thread for it would make each command twice as slow. The constructor raises ControlError if
+    another process keeps the lock for LOCK_LIMIT_S.
     """
 
     def __init__(self, folder: Path, owner: str) -> None:
@@ -42,25 +43,25 @@ class OsDisk:
                 f"another process is using {folder}; stop it first, or close its LiveCluster "
                 f"({advice})"
             )
-        # others are not the server's
+        # Any other files in the folder do not belong to the server.
         self._names = {entry.name for entry in os.scandir(folder) if entry.name.startswith("wal.")}
-        self._files: dict[str, int] = {}  # open for writing
+        self._files: dict[str, int] = {}  # the descriptors of the files that are open for writing
         self._unsynced: set[str] = set()
         self._names_changed = False
-        self._failed = False
-        self._reserved: int | None = None
+        self._has_failed = False
+        self._spare_descriptor: int | None = None
         self._reserve_file()
         self.syncs = 0
         """How often the disk was synced."""
 
     def _lock(self) -> bool:
         """Lock the directory. Returns whether that was possible."""
-        limit = time.monotonic() + LOCK_LIMIT_S
+        deadline_s = time.monotonic() + LOCK_LIMIT_S
         while True:
             with suppress(BlockingIOError):
                 fcntl.flock(self._directory, fcntl.LOCK_EX | fcntl.LOCK_NB)
                 return True
-            if time.monotonic() >= limit:
+            if time.monotonic() >= deadline_s:
                 return False
             time.sleep(0.02)
 
@@ -86,11 +87,11 @@ class OsDisk:
         if not data:
             return
         file = self._file(name)
-        before = os.lseek(file, 0, os.SEEK_END)
+        old_size = os.lseek(file, 0, os.SEEK_END)
         try:
             write_all(file, data, self._folder / name)
         except OSError:
-            os.ftruncate(file, before)
+            os.ftruncate(file, old_size)
             raise
         self._unsynced.add(name)
 
@@ -122,13 +123,13 @@ class OsDisk:
         return self._files[name]
 
     def _open(self, name: str) -> int:
-        if self._reserved is not None:
-            os.close(self._reserved)
-            self._reserved = None
+        if self._spare_descriptor is not None:
+            os.close(self._spare_descriptor)
+            self._spare_descriptor = None
         try:
             file = os.open(self._folder / name, os.O_WRONLY | os.O_CREAT, 0o600)
         except OSError as error:
-            if error.errno not in _FULL:
+            if error.errno not in _DISK_FULL_ERRORS:
                 raise
             raise DiskFullError(
                 f"the disk is full: {self._folder / name} can't be created"
@@ -141,8 +142,8 @@ class OsDisk:
 
     def _reserve_file(self) -> None:
         """Reserve a file descriptor for the next log file, since connections may use all others."""
-        with suppress(OSError):  # there are too many at this moment
-            self._reserved = self._reserved or os.dup(self._directory)
+        with suppress(OSError):  # too many files are open; the next call tries again
+            self._spare_descriptor = self._spare_descriptor or os.dup(self._directory)
 
     def remove(self, name: str) -> None:
         """Remove the file, if it exists. Until a sync, a power failure may bring it back."""
@@ -161,26 +162,26 @@ class OsDisk:
 
         After a failure, no later sync succeeds.
         """
-        changed = [self._files[name] for name in self._unsynced]
+        descriptors = [self._files[name] for name in self._unsynced]
         if self._names_changed:
-            changed.append(self._directory)
+            descriptors.append(self._directory)
         self._unsynced.clear()
         self._names_changed = False
         self.syncs += 1
-        done(self._sync_all(changed))
+        done(self._sync_all(descriptors))
 
     def _sync_all(self, files: Sequence[int]) -> bool:
         try:
             for file in files:
                 sync_file(file)
         except OSError:
-            # the operating system reports a lost page once, and another sync may cover it
-            self._failed = True
-        return not self._failed
+            # The operating system reports a lost page only once, so a later sync would hide it.
+            self._has_failed = True
+        return not self._has_failed
 
     def close(self) -> None:
         """Close all files and release the lock."""
-        for file in (*self._files.values(), self._directory, self._reserved):
+        for file in (*self._files.values(), self._directory, self._spare_descriptor):
             if file is not None:
                 os.close(file)
         self._files.clear()
@@ -197,16 +198,16 @@ def sync_file(file: int) -> None:
 
 
 def write_all(file: int, data: bytes, path: Path) -> None:
-    """Write all bytes to the open file, whose path an error names.
+    """Write all bytes to an open file. `path` is used only in error messages.
 
-    Raises DiskFullError and OSError, perhaps after a part of them.
+    Raises DiskFullError and OSError, possibly after some of the bytes were written.
     """
     rest = memoryview(data)
     try:
         while rest:
             rest = rest[os.write(file, rest) :]
     except OSError as error:
-        if error.errno not in _FULL:
+        if error.errno not in _DISK_FULL_ERRORS:
             raise OSError(error.errno, error.strerror, str(path)) from None
         raise DiskFullError(
             f"the disk is full: {len(data):,} more bytes for {path} do not fit"

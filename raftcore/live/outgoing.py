@@ -14,14 +14,16 @@ from raftcore.live.wire import FrameError, FrameReader, Hello, Parcel, encode_fr
 LOG = logging.getLogger("raftcore.live")
 
 MAX_WAITING_BYTES = 16 << 20
-"""Bytes that may wait for a slow receiver. Further messages are lost, as Raft allows."""
+"""How many bytes may wait for a slow receiver. Further messages are lost, as Raft allows."""
 
 MAX_WAITING_MESSAGES = 1_000
-"""Messages that may wait for the connection."""
+"""How many messages may wait while the connection is being opened."""
 
 FIRST_PAUSE_S = 0.02
 LONGEST_PAUSE_S = 0.5
-"""A connection that has lasted this long was accepted: a server refuses one at once."""
+"""The longest back-off. A connection that lasts this long counts as accepted, as refusals are
+immediate.
+"""
 
 
 class Outgoing(asyncio.Protocol):
@@ -30,8 +32,12 @@ class Outgoing(asyncio.Protocol):
     It is opened when there is something to send; after a failure, only after a pause that doubles
     each time. A refusal counts as a failure, since the server would refuse again.
 
-    receive: called with the body of each frame that comes back. lose: called with each message that
-    was certainly not sent. end: called when the connection has ended.
+    Args:
+        address: Where the server listens.
+        hello: The first message on each new connection.
+        receive: Called with the body of each frame that comes back.
+        lose: Called with each message that was certainly not sent.
+        end: Called when the connection has ended.
     """
 
     def __init__(
@@ -53,7 +59,7 @@ class Outgoing(asyncio.Protocol):
         self._waiting: list[Struct] = []
         self._pause_s = FIRST_PAUSE_S
         self._retry_at_s = 0.0
-        self._accepted_at_s = 0.0  # if it still exists then
+        self._accepted_at_s = 0.0  # the connection counts as accepted if it lasts until then
         self._complaint = ""
         self._reader = FrameReader()
 
@@ -92,8 +98,8 @@ class Outgoing(asyncio.Protocol):
     def close(self) -> None:
         """Close the connection.
 
-        A Unix socket still delivers what was sent; TLS would wait for the other side, which may be
-        paused.
+        A Unix socket is closed normally, and still delivers what was sent. A TLS connection is
+        aborted, since closing it would wait for the other side, which may be paused.
         """
         if self._connecting:
             self._connecting.cancel()
@@ -118,9 +124,9 @@ class Outgoing(asyncio.Protocol):
             if isinstance(error, SSLError):
                 self.log_unreachable(str(error))
             self._pause()
-            waiting = self._waiting
+            messages = self._waiting
             self._waiting = []
-            for message in waiting:
+            for message in messages:
                 self._lose(message)
         finally:
             self._connecting = None
@@ -131,15 +137,15 @@ class Outgoing(asyncio.Protocol):
 
     # ---- called by asyncio
 
-    # as of all streams
+    # The narrower type is safe: every stream has a WriteTransport.
     def connection_made(self, transport: asyncio.WriteTransport) -> None:  # type: ignore[override]
         """Send the Hello, and then the queued messages."""
         self._transport = transport
         self._reader = FrameReader()
         self._accepted_at_s = self._loop.time() + LONGEST_PAUSE_S
-        waiting = self._waiting
+        messages = self._waiting
         self._waiting = []
-        transport.write(b"".join(map(self._frame, (self._hello, *waiting))))
+        transport.write(b"".join(map(self._frame, (self._hello, *messages))))
 
     def data_received(self, data: bytes) -> None:
         """Pass on each complete frame. An invalid one ends the connection."""

@@ -1,6 +1,4 @@
-"""One server as a process: `raftcore.server.Server` with a real clock, real files and real
-connections.
-"""
+"""Runs one `raftcore.server.Server` as a process, with a real clock, files and connections."""
 
 import asyncio
 import logging
@@ -70,12 +68,10 @@ from raftcore.workers import unpack
 LOG = logging.getLogger("raftcore.live")
 
 MAX_OPEN_FILES = MAX_CONNECTIONS + 400
-"""Files that a server may have open: connections from and to it, those that it is about to refuse,
-and its log.
-"""
+"""How many descriptors a server needs: for connections, even refused ones, and for its log."""
 
 LONGEST_BUFFERED_VALUE = 4_096
-"""Longer ones are recorded at once: one step may apply thousands of APPENDs to a long value."""
+"""An event with a longer value is flushed at once, as one step may apply thousands of APPENDs."""
 
 READY = "ready"
 """The line on standard output when a server accepts connections."""
@@ -93,7 +89,7 @@ class ServerProcess:
         self._address_text = data.cluster.servers[server_id]
         self._cluster_id = data.cluster.cluster_id
         self._lease_settings = data.cluster.lease_settings
-        self._ended: asyncio.Future[int] = self._loop.create_future()
+        self._exit_code: asyncio.Future[int] = self._loop.create_future()
         self.id = server_id
         self.clients: dict[ClientId, Incoming] = {}
         self.watches: dict[str, set[Incoming]] = {}
@@ -110,8 +106,8 @@ class ServerProcess:
             if peer != server_id
         }
         self._disk = OsDisk(data.path / server_id, f"{server_id} of cluster {self._cluster_id}")
-        self._new = data.path / f"{server_id}{NEW}"
-        self._is_new = self._new.exists()
+        self._new_marker = data.path / f"{server_id}{NEW}"
+        self._is_new = self._new_marker.exists()
         self._has_log = bool(generations(self._disk.names()))
         if not self._has_log and not self._is_new:
             raise self._refusal(f"{self.id} has lost its log")
@@ -122,7 +118,8 @@ class ServerProcess:
         self._large_requests = LargeRequests()
         self._role_changed = asyncio.Event()
         self._is_changing = False  # a membership change was accepted and has not ended
-        self._changes = self._given_up = 0
+        self._change_count = 0  # the membership changes that this process has accepted
+        self._abandoned_change = 0  # the number of the last one that was abandoned, or 0
         self._has_nodes = bool(book.nodes)
         self._first_voters = data.cluster.first_voters
         recorder = PrintRecorder(server_id, self._clock, self._emit)
@@ -140,7 +137,7 @@ class ServerProcess:
             book.adapter_factory(server_id, self._emit),
         )
         self._server.reports_applied = self._trace is not None
-        # which this server had saved
+        # A server that is no longer new has saved a term, so a log without one has lost data.
         if self._has_log and not self._is_new and not self._server.node.state.current_term:
             raise self._refusal(f"{self.id} found its log empty")
 
@@ -156,7 +153,7 @@ class ServerProcess:
         return Outgoing(
             address,
             hello,
-            partial(self._refused, peer),
+            partial(self._log_refusal, peer),
             partial(self._lose, peer, reason=Reason.SERVER_DOWN),
         )
 
@@ -168,7 +165,7 @@ class ServerProcess:
         if self._trace and not self._has_events and self.id not in self._first_voters:
             self._trace.emit(Created(self._clock.now_ms, self.id))
         if self._trace and (self._has_log or self._has_events):
-            self._trace.emit(self._restarted())
+            self._trace.emit(self._restart_event())
         self._server.start()
         self._listener = await self._address.listen(lambda: Incoming(self))
         if self._trace:
@@ -179,7 +176,7 @@ class ServerProcess:
         """Serve until a signal arrives or the disk fails. Returns the exit code."""
         sys.stdout.write(f"{READY}\n")
         sys.stdout.flush()
-        exit_code = await self._ended
+        exit_code = await self._exit_code
         if exit_code == 0:
             await self._hand_over()
         self._listener.close()
@@ -218,8 +215,8 @@ class ServerProcess:
             await asyncio.wait_for(self._role_changed.wait(), state.max_timeout_ms / 1_000)
 
     def _end(self, exit_code: int) -> None:
-        if not self._ended.done():
-            self._ended.set_result(exit_code)
+        if not self._exit_code.done():
+            self._exit_code.set_result(exit_code)
 
     def _halt(self, _server: ServerId, reason: str) -> None:
         LOG.error("%s stops: %s", self.id, reason)
@@ -229,14 +226,14 @@ class ServerProcess:
     def _fail(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         """Stop after an unexpected error: memory may be inconsistent, though the disk is not."""
         error = context.get("exception")
-        if isinstance(error, DiskFullError):  # for the trace
-            if not self._ended.done():
+        if isinstance(error, DiskFullError):  # only a write to the trace raises this here
+            if not self._exit_code.done():
                 LOG.error("%s stops: %s", self.id, error)
         elif isinstance(error, RuleError):
             self._halt(self.id, str(error))
         else:
             loop.default_exception_handler(context)
-        # there are too many open files for another connection; asyncio tries again after a second
+        # Failing to accept a connection (too many open files) is harmless: asyncio tries again.
         if "socket" in context:
             return
         self._server.stop()
@@ -248,7 +245,7 @@ class ServerProcess:
         if self._trace:
             self._trace.emit(event)
             if type(event) is SnapshotTaken or type(event) is SnapshotInstalled:
-                # before the sync: if the server is killed then, its log begins with this snapshot
+                # Flush before the sync, after which a restart would begin with this snapshot.
                 self._trace.flush()
             elif type(event) is Applied and len(event.new_value or "") > LONGEST_BUFFERED_VALUE:
                 self._trace.flush()
@@ -259,11 +256,11 @@ class ServerProcess:
         elif type(event) is MembershipChangeEnded:
             self._is_changing = False
             if event.why:
-                self._given_up = self._changes
+                self._abandoned_change = self._change_count
         elif type(event) is Synced and self._is_new and event.current_term:
-            # and nothing that depends on it was sent
+            # The first term is on disk, and no message that depends on it has been sent yet.
             self._is_new = False
-            self._new.unlink(missing_ok=True)
+            self._new_marker.unlink(missing_ok=True)
         elif type(event) is Applied and event.changed_key in self.watches:
             for connection in self.watches[event.changed_key]:
                 connection.send(Changed(event.changed_key, event.new_value, event.index))
@@ -273,16 +270,15 @@ class ServerProcess:
             self._end_watches()
 
     def _end_watches(self) -> None:
-        """End the connections of clients that watch keys, after a snapshot that may have changed
-        them, or when no more changes will arrive.
+        """Close the connections of clients that watch keys, once their requests are answered.
 
-        The clients read the keys again, and watch them at a server that is a member. First they get
-        the answers to their requests.
+        This is needed after a snapshot, which may have changed the keys, and when this server is no
+        longer a member. The clients then read the keys again, and watch them at a member.
         """
         for connection in {*chain.from_iterable(self.watches.values())}:
             self._loop.call_soon(connection.close)
 
-    def _restarted(self) -> Restarted:
+    def _restart_event(self) -> Restarted:
         """The state with which this server starts, as an event."""
         state = self._server.node.state
         log = state.log
@@ -313,7 +309,7 @@ class ServerProcess:
     def _lose(self, target: Address, parcel: Any, reason: Reason) -> None:
         self._post.lose(target, parcel, reason)
 
-    def _refused(self, peer: ServerId, body: bytes) -> None:
+    def _log_refusal(self, peer: ServerId, body: bytes) -> None:
         """Log why a peer has refused this server's connection."""
         self._links[peer].log_unreachable(decode(REFUSED, body).reason)
 
@@ -326,7 +322,7 @@ class ServerProcess:
         if hello.source and hello.source not in self._links:
             return f"this cluster has no other server {hello.source}"
         if hello.source and hello.lease_settings != self._lease_settings:
-            return (  # names no other server: it is logged once for all
+            return (  # the text omits the other server's name, so that it is logged only once
                 f"{self.id} runs with {self._lease_settings}, but another server has different "
                 "values; stop all servers before you change cluster.json, and give them all the "
                 "same file"
@@ -355,12 +351,12 @@ class ServerProcess:
     def _process(self) -> None:
         """Process what has arrived, and as many large requests as one step may have."""
         server = self._server
-        large = self._large_requests
-        if large and server.alive:
-            for parcel in large.take(room_bytes(server.node.state)):
+        large_requests = self._large_requests
+        if large_requests and server.alive:
+            for parcel in large_requests.take(room_bytes(server.node.state)):
                 server.receive(self._post.unpack(parcel.message.client_id, parcel))
         server.resume()
-        if large and server.alive and room_bytes(server.node.state) > 0:
+        if large_requests and server.alive and room_bytes(server.node.state) > 0:
             self._process_soon()
 
     def watch(self, key: str, connection: Incoming) -> None:
@@ -381,7 +377,7 @@ class ServerProcess:
     def act(self, action: ServerAction) -> str:
         """Start this action. Returns why that is not possible, as a sentence, or ""."""
         state = self._server.node.state
-        if self._server.is_full():  # it would drop the proposal
+        if self._server.is_full():  # the server would drop the proposal
             return f"{self.id} has too many requests; try again"
         if self._has_nodes and not isinstance(action, TakeSnapshot):
             return "only the built-in Raft can change its membership or transfer its leadership"
@@ -396,21 +392,21 @@ class ServerProcess:
                     self._server.receive(ProposeTransfer(action.target))
                 return objection
             case ChangeMembership():
-                wanted = action.configuration
-                unknown = [
-                    name for name in wanted.members if name != self.id and name not in self._links
+                configuration = action.configuration
+                unknown_servers = [
+                    name
+                    for name in configuration.members
+                    if name != self.id and name not in self._links
                 ]
-                objection = (
-                    f"this cluster has no server {unknown[0]}"
-                    if unknown
-                    else why_no_change(state, wanted)
-                )
-                if self._is_changing and not objection:  # it still waits for the disk
+                if unknown_servers:
+                    return f"this cluster has no server {unknown_servers[0]}"
+                objection = why_no_change(state, configuration)
+                if self._is_changing and not objection:  # the previous change is not in the log yet
                     objection = CHANGE_IN_PROGRESS
                 if not objection:
                     self._is_changing = True
-                    self._changes += 1
-                    self._server.receive(ProposeConfChange(wanted))
+                    self._change_count += 1
+                    self._server.receive(ProposeConfChange(configuration))
                 return objection
 
     def status(self, objection: str = "") -> Status:
@@ -418,23 +414,23 @@ class ServerProcess:
         configuration = state.configuration
         is_committed = state.log.configuration_index <= state.commit_index
         return Status(
-            self.id,
-            state.role,
-            state.current_term,
-            state.leader_id,
-            state.commit_index,
-            self._server.applied_index,
-            state.log.last_index,
-            state.snapshot_index,
-            configuration,
-            state.role is Role.LEADER and has_committed_in_its_term(state),
-            self._is_changing or configuration.is_joint or not is_committed,
-            self._changes,
-            self._given_up,
-            state.leader_state.answered if state.leader_state else {},
-            self._disk.syncs,
-            os.getpid(),
-            objection,
+            server=self.id,
+            role=state.role,
+            term=state.current_term,
+            leader=state.leader_id,
+            commit_index=state.commit_index,
+            applied_index=self._server.applied_index,
+            last_index=state.log.last_index,
+            snapshot_index=state.snapshot_index,
+            configuration=configuration,
+            has_committed=state.role is Role.LEADER and has_committed_in_its_term(state),
+            is_changing=self._is_changing or configuration.is_joint or not is_committed,
+            changes=self._change_count,
+            given_up=self._abandoned_change,
+            answered=state.leader_state.answered if state.leader_state else {},
+            syncs=self._disk.syncs,
+            process_id=os.getpid(),
+            objection=objection,
         )
 
 
@@ -443,21 +439,19 @@ def allow_connections() -> None:
 
     macOS allows 256 until a process asks for more.
     """
-    allowed, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if 0 <= allowed < MAX_OPEN_FILES:  # -1: there is no limit
-        resource.setrlimit(
-            resource.RLIMIT_NOFILE,
-            (min(MAX_OPEN_FILES, most) if most >= 0 else MAX_OPEN_FILES, most),
-        )
+    soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if 0 <= soft_limit < MAX_OPEN_FILES:  # -1 means that there is no limit
+        new_limit = min(MAX_OPEN_FILES, hard_limit) if hard_limit >= 0 else MAX_OPEN_FILES
+        resource.setrlimit(resource.RLIMIT_NOFILE, (new_limit, hard_limit))
 
 
 async def serve(
     data: DataDirectory, server_id: ServerId, until_eof: bool, rules_from: int | None = None
 ) -> int:
-    """Run a server.
+    """Run a server, and return its exit code: 1 if it can't start or can't trust its disk.
 
-    Returns its exit code: 1 if it can't trust its disk or can't start. until_eof: also end with
-    standard input. rules_from: the descriptor of a file with a pickled Rulebook.
+    With `until_eof`, the server also stops when its standard input ends. `rules_from` is the
+    descriptor of a file with a pickled Rulebook.
     """
     allow_connections()
     try:

@@ -16,13 +16,13 @@ PREFIX = "raft-live-"
 class TemporaryFolder:
     """A new folder, which is locked until it is removed.
 
-    Also removes those of processes that were killed.
+    Creating one also removes the folders that killed processes have left behind.
     """
 
     def __init__(self) -> None:
         for folder in Path(tempfile.gettempdir()).glob(f"{PREFIX}*"):
-            with suppress(OSError):  # it is in use, or somebody else's
-                _remove_left(folder)
+            with suppress(OSError):  # the folder is in use, or belongs to another user
+                _remove_if_abandoned(folder)
         self.path = Path(tempfile.mkdtemp(prefix=PREFIX))
         self._lock = os.open(self.path, os.O_RDONLY)
         fcntl.flock(self._lock, fcntl.LOCK_EX)
@@ -32,8 +32,8 @@ class TemporaryFolder:
         os.close(self._lock)
 
 
-def _remove_left(folder: Path) -> None:
-    """Remove a folder that is not locked. A new one may not be locked yet. Raises OSError."""
+def _remove_if_abandoned(folder: Path) -> None:
+    """Remove a folder unless it is locked, or so new that it may not be yet. Raises OSError."""
     lock = os.open(folder, os.O_RDONLY)
     try:
         if time.time() - os.fstat(lock).st_mtime > LEFT_AFTER_S:

@@ -1,6 +1,4 @@
-"""Merges the trace files of a live cluster into one trace, in which no message arrives before it
-was sent.
-"""
+"""Merges the trace files of a live cluster into one trace in causal order."""
 
 from collections import deque
 from collections.abc import Iterator
@@ -24,7 +22,7 @@ from raftcore.vocabulary.reasons import Reason
 LONGEST_WAIT_MS = 1_000
 """How long the arrival of a message waits for the record of its sending.
 
-Then the sender records nothing, and the message is left out.
+After this time, the sender is assumed not to record, and the message is left out.
 """
 
 
@@ -34,7 +32,7 @@ class _File:
     def __init__(self, path: Path) -> None:
         self._path = path
         self._offset = 0
-        self._rest = b""  # of a line that is not complete yet
+        self._partial_line = b""
         self.events: deque[Event] = deque()
 
     def read_more(self) -> None:
@@ -42,11 +40,11 @@ class _File:
         with self._path.open("rb") as file:
             file.seek(self._offset)
             data = file.read()
-        *lines, rest = (self._rest + data).split(b"\n")
-        header = 0 if self._offset else 1
-        self.events += [*decode_events(lines[header:], self._path)]
+        *lines, partial_line = (self._partial_line + data).split(b"\n")
+        header_lines = 0 if self._offset else 1
+        self.events += [*decode_events(lines[header_lines:], self._path)]
         self._offset += len(data)
-        self._rest = rest
+        self._partial_line = partial_line
 
 
 class TraceMerger:
@@ -61,82 +59,89 @@ class TraceMerger:
         self._folder = folder
         self._files: dict[Path, _File] = {}
         self._now_ms = 0.0
-        self._sent = 0
-        self._latest: dict[Address, int] = {}  # the number of each sender's latest message
-        # By sender and target: the messages that may still arrive, by the sender's number. A
-        # connection delivers in order.
+        self._sent_count = 0
+        self._last_sent_id: dict[Address, int] = {}
+        """The number that each sender gave to its latest message."""
         self._in_flight: dict[tuple[Address, Address], dict[int, MessageSent]] = {}
-        self._down: set[ServerId] = set()
+        """For each source and target, the messages that may still arrive, by sender's number."""
+        self._down_servers: set[ServerId] = set()
 
     def take(self, until_ms: float) -> Iterator[Event]:
-        """The next events, up to this time.
+        """Yield the next events, up to `until_ms`.
 
-        It must have passed, so that the files have all events before it.
+        That time must be in the past, so that the files have all the events before it.
         """
         for path in sorted(self._folder.glob("*.trace")):
             self._files.setdefault(path, _File(path)).read_more()
-        while file := self._earliest(until_ms, awaits_sending=False) or self._earliest(
-            until_ms - LONGEST_WAIT_MS, awaits_sending=True
-        ):
+        while file := self._next_file(until_ms):
             event = file.events.popleft()
             self._now_ms = max(self._now_ms, event.at_ms)
-            yield from self._merged(
-                event if event.at_ms == self._now_ms else replace(event, at_ms=self._now_ms)
-            )
+            if event.at_ms != self._now_ms:
+                event = replace(event, at_ms=self._now_ms)
+            yield from self._merged(event)
 
-    def _earliest(self, until_ms: float, awaits_sending: bool) -> _File | None:
-        """The file with the earliest next event. `awaits_sending` admits arrivals not yet sent."""
-        earliest = None
+    def _next_file(self, until_ms: float) -> _File | None:
+        """The file whose event comes next. An arrival waits LONGEST_WAIT_MS for its sending."""
+        if file := self._earliest(until_ms, allows_unsent=False):
+            return file
+        return self._earliest(until_ms - LONGEST_WAIT_MS, allows_unsent=True)
+
+    def _earliest(self, until_ms: float, allows_unsent: bool) -> _File | None:
+        """The file with the earliest next event, which may be an unsent arrival if allowed."""
+        earliest_file = None
         for file in self._files.values():
-            if (
-                file.events
-                and file.events[0].at_ms <= until_ms
-                and (awaits_sending or not self._awaits_sending(file.events[0]))
-            ):
-                earliest = file
+            if not file.events or file.events[0].at_ms > until_ms:
+                continue
+            if allows_unsent or not self._awaits_sending(file.events[0]):
+                earliest_file = file
                 until_ms = file.events[0].at_ms
-        return earliest
+        return earliest_file
 
     def _awaits_sending(self, event: Event) -> bool:
-        return isinstance(event, MessageDelivered) and event.id > self._latest.get(event.source, 0)
+        return isinstance(event, MessageDelivered) and event.id > self._last_sent_id.get(
+            event.source, 0
+        )
 
     def _merged(self, event: Event) -> Iterator[Event]:
+        """Yield the events of the merged trace that stand for this event of one process."""
         if isinstance(event, MessageSent):
             yield self._send(event)
         elif isinstance(event, MessageDelivered | MessageDropped):
             yield from self._end_flight(event)
         elif isinstance(event, Crashed | Halted):
-            if event.server not in self._down:
+            if event.server not in self._down_servers:
                 yield from self._end_server(event)
         elif isinstance(event, Restarted):
-            if event.server not in self._down:  # something else has ended the process
+            if (
+                event.server not in self._down_servers
+            ):  # the process was killed, and nobody recorded that
                 yield from self._end_server(Crashed(event.at_ms, event.server, power_loss=False))
-            self._down.discard(event.server)
+            self._down_servers.discard(event.server)
             yield event
         else:
             yield event
 
     def _end_server(self, event: Crashed | Halted) -> Iterator[Event]:
         """Yield a server's last event, and drop the messages that it has not received."""
-        self._down.add(event.server)
+        self._down_servers.add(event.server)
         yield event
         for (_, target), flights in self._in_flight.items():
             if target == event.server:
-                for lost in flights.values():
+                for lost_flight in flights.values():
                     yield MessageDropped(
                         event.at_ms,
-                        lost.id,
-                        lost.source,
-                        lost.target,
-                        lost.message,
+                        lost_flight.id,
+                        lost_flight.source,
+                        lost_flight.target,
+                        lost_flight.message,
                         Reason.SERVER_DOWN,
                     )
                 flights.clear()
 
     def _send(self, event: MessageSent) -> MessageSent:
-        self._sent += 1
-        self._latest[event.source] = event.id
-        flight = replace(event, id=self._sent)
+        self._sent_count += 1
+        self._last_sent_id[event.source] = event.id
+        flight = replace(event, id=self._sent_count)
         self._in_flight.setdefault((event.source, event.target), {})[event.id] = flight
         return flight
 
@@ -144,15 +149,20 @@ class TraceMerger:
         """Yield a message's delivery or loss. A delivery drops earlier messages on its link."""
         flights = self._in_flight.get((event.source, event.target), {})
         flight = flights.pop(event.id, None)
-        if flight is None:  # considered lost already
+        if flight is None:  # the message was already reported as lost
             return
         if isinstance(event, MessageDelivered):
             for number in [number for number in flights if number < event.id]:
-                lost = flights.pop(number)
+                lost_flight = flights.pop(number)
                 yield MessageDropped(
-                    event.at_ms, lost.id, lost.source, lost.target, lost.message, Reason.LOST
+                    event.at_ms,
+                    lost_flight.id,
+                    lost_flight.source,
+                    lost_flight.target,
+                    lost_flight.message,
+                    Reason.LOST,
                 )
-        # one copy needs less memory
+        # Share the sender's objects instead of the decoded copies, to save memory.
         yield replace(
             event, id=flight.id, source=flight.source, target=flight.target, message=flight.message
         )

@@ -1,5 +1,4 @@
-"""Writes the events of one process to a file, from which `trace_merger.py` makes the trace of the
-whole run.
+"""Writes the events of one process to a file. trace_merger.py merges those files into one trace.
 
 The first line has the cluster and the version of the format. Each further one is an event as
 MessagePack, in which line breaks and escape characters are escaped. `kill -9` can end a process in
@@ -38,7 +37,7 @@ VERSION = 1
 M = TypeVar("M", bound=Message)
 
 END_BYTES = 1 << 16
-"""An upper bound on a heartbeat's size in a trace. A server records several per second."""
+"""How much of a trace's end is searched for its last event. Heartbeats are small and frequent."""
 
 _DECODER: msgspec.msgpack.Decoder[AnyEvent] = msgspec.msgpack.Decoder(AnyEvent)
 
@@ -55,9 +54,9 @@ def _decode_event(line: bytes) -> Event:
 
 
 def decode_events(lines: Iterable[bytes], file: Path) -> Iterator[Event]:
-    """The events in these lines of a file, without their ends.
+    """Decode these lines of a file, which have no line breaks.
 
-    Incomplete and empty lines have none. Raises FileError for all others.
+    Incomplete and empty lines are skipped. Raises FileError for any other invalid line.
     """
     for line in lines:
         try:
@@ -70,7 +69,7 @@ def decode_events(lines: Iterable[bytes], file: Path) -> Iterator[Event]:
 
 
 def latest_event(file: Path) -> Event | None:
-    """The last event in this trace; None if its end has none."""
+    """The last event in this trace; None if there is none within its last END_BYTES."""
     with file.open("rb") as trace:
         trace.seek(max(trace.seek(0, os.SEEK_END) - END_BYTES, 0))
         for line in reversed(trace.read(END_BYTES).split(b"\n")):
@@ -80,15 +79,13 @@ def latest_event(file: Path) -> Event | None:
 
 
 class TraceWriter:
-    """Events in the order in which they happened here.
+    """Appends events to a trace file. Several processes may append to the same file.
 
-    Several processes may append to the same file.
-
-    They are in the file before a message that was sent after them, so no effect is recorded without
+    Events are flushed before any later message is sent (see Post), so no effect is recorded without
     its cause, even after `kill -9`.
 
-    on_error: called if what was emitted can't be written, and nobody waits for that; None lets the
-        event loop handle it.
+    Attributes:
+        on_error: Called if a background flush fails. If it is None, the event loop gets the error.
     """
 
     def __init__(self, path: Path) -> None:
@@ -117,11 +114,9 @@ class TraceWriter:
             self.on_error(error)
 
     def flush(self) -> None:
-        """Write the events so far.
+        """Write the buffered events. Raises DiskFullError and OSError.
 
-        Those after `close` are lost: the descriptor may now belong to another file.
-
-        Raises DiskFullError and OSError.
+        After `close` they are dropped, since the descriptor may now belong to another file.
         """
         if self._waiting:
             data = b"".join((b"\n", *self._waiting))
@@ -140,7 +135,7 @@ class TraceWriter:
 class Post:
     """Numbers the messages that one address sends, and records what happens to its messages.
 
-    trace: None records nothing.
+    If `trace` is None, nothing is recorded.
     """
 
     def __init__(self, address: Address, clock: Clock, trace: TraceWriter | None) -> None:
@@ -150,7 +145,7 @@ class Post:
         self._number = int(clock.now_ms * 1_000)  # higher than before a restart
 
     def pack(self, envelopes: Iterable[Envelope]) -> list[tuple[Address, Parcel[Message]]]:
-        """The messages as parcels, which may now be sent."""
+        """Wrap the messages in numbered parcels, and record them before the caller sends them."""
         parcels = []
         for target, message in envelopes:
             self._number += 1
@@ -165,7 +160,7 @@ class Post:
         return parcels
 
     def unpack(self, source: Address, parcel: Parcel[M]) -> M:
-        """The message in a parcel that has arrived."""
+        """Record that a parcel has arrived, and return its message."""
         if self._trace:
             self._trace.emit(
                 MessageDelivered(

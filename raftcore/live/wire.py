@@ -1,8 +1,7 @@
-"""How messages travel between processes: as frames, each a length in 4 bytes (big-endian) and a
-message as MessagePack.
+"""The protocol between processes. A frame is a 4-byte big-endian length and a MessagePack message.
 
-A connection begins with a Hello from the side that opened it. What can't be accepted is answered
-with a Refused, and the connection ends.
+A connection begins with a Hello from the side that opened it. Anything that can't be accepted is
+answered with a Refused, and the connection ends.
 """
 
 from struct import Struct as Format
@@ -38,7 +37,9 @@ class FrameError(RaftLabError, ValueError):
 class Hello(Struct, frozen=True, tag=True):
     """The first frame of a connection: who opened it, and whom it wants to reach.
 
-    source: a server, or "" for clients. lease_settings: those of that server.
+    Attributes:
+        source: The name of the server that opened the connection, or "" for a client.
+        lease_settings: That server's `ClusterFile.lease_settings`, which the target must share.
     """
 
     version: int
@@ -55,9 +56,9 @@ class Refused(Struct, frozen=True, tag=True):
 
 
 class Parcel(Struct, Generic[T], frozen=True, gc=False, tag=True):
-    """A message of Raft, and its number, which increases with every message of its sender.
+    """A Raft message with a number, which increases with every message of its sender.
 
-    Recordings need it.
+    A recording uses the number to match a message's arrival with its sending.
     """
 
     number: int
@@ -90,7 +91,7 @@ class WatchRequest(Struct, frozen=True, tag=True):
 class Changed(Struct, frozen=True, tag=True):
     """The server has applied the entry at `index`, which changed a watched key.
 
-    value: None if it was removed.
+    `value` is None if the key was removed.
     """
 
     key: str
@@ -101,15 +102,16 @@ class Changed(Struct, frozen=True, tag=True):
 class Status(Struct, frozen=True, tag=True):
     """The state of one server.
 
-    leader: the one that it knows in its term. has_committed: whether it leads and has committed an
-        entry of its term.
-    is_changing: whether the configuration, or a change of it, is not committed yet. changes: the
-        number of changes that it has begun since it started. given_up: the number of the last one
-        that it gave up, or 0.
-    answered: if it leads, the latest heartbeat round that each server has answered; its own entry
-        is the latest round of all.
-    syncs: how often the server has synced its disk since it started. objection: why it refused a
-        ServerAction, or "".
+    Attributes:
+        leader: The leader of its term, if the server knows it.
+        has_committed: Whether it is the leader and has committed an entry of its term.
+        is_changing: Whether the configuration, or a change of it, is not committed yet.
+        changes: How many membership changes it has begun since it started.
+        given_up: The number of the last change that it abandoned, or 0.
+        answered: For a leader, the latest heartbeat round that each server has answered. Its own
+            entry is the latest round of all.
+        syncs: How often it has synced its disk since it started.
+        objection: Why it refused a ServerAction, or "".
     """
 
     server: ServerId
@@ -145,7 +147,7 @@ ToServer: TypeAlias = (
 ToClient: TypeAlias = Parcel[ClientReply] | Status | Changed | Refused
 """What a client may receive. Servers receive only a Refused on a connection that they opened."""
 
-# numpy.random.choice(cluster.server_ids) is not a plain Python str
+# The hook accepts subclasses of str, such as the result of numpy.random.choice(cluster.server_ids).
 ENCODER = msgspec.msgpack.Encoder(enc_hook=plain_name)
 
 HELLO = msgspec.msgpack.Decoder(Hello)
@@ -180,7 +182,7 @@ class FrameReader:
 
     def __init__(self) -> None:
         self._buffer = bytearray()
-        self._complete_bytes = 0  # this many are needed for the next frame
+        self._next_frame_bytes = 0  # the size of the next frame, if its length has arrived
 
     @property
     def is_within_frame(self) -> bool:
@@ -194,9 +196,9 @@ class FrameReader:
         """
         self._buffer += data
         # a long frame arrives in many parts, and they are copied only once
-        if len(self._buffer) < self._complete_bytes:
+        if len(self._buffer) < self._next_frame_bytes:
             return []
-        self._complete_bytes = 0
+        self._next_frame_bytes = 0
         buffer = bytes(self._buffer)
         bodies = []
         begin = 0
@@ -210,7 +212,7 @@ class FrameReader:
                 )
             end = begin + _LENGTH.size + length
             if size < end:
-                self._complete_bytes = end - begin
+                self._next_frame_bytes = end - begin
                 break
             bodies.append(buffer[begin + _LENGTH.size : end])
             begin = end

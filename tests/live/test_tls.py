@@ -159,7 +159,7 @@ def test_only_members_can_connect(tmp_path: Path):
         assert re.search("certificate.* not .*S2", refused.reason)
 
         shutil.copy(stranger.path / "client.pem", data.path / "stranger.pem")
-        assert answer_to(replace(address, own="stranger"), as_client) == b""
+        assert answer_to(replace(address, own_name="stranger"), as_client) == b""
         with socket.create_connection((address.host, address.port)) as connection:
             connection.sendall(b"no TLS at all" * 10)
         run_async(use(data.path))

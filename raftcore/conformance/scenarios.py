@@ -423,9 +423,8 @@ def _elect_again(script: Script) -> tuple[ServerId, ServerId, list[int]]:
     ) as replies:
         clients += script.add_clients(2, old_leader)
         script.run(100)
-    with script.slowing(
-        old_leader, follower
-    ):  # so that the leader's calls still wait for their replies
+    # Slow their clocks, so that the leader's calls still wait for their replies.
+    with script.slowing(old_leader, follower):
         cluster.partition([old_leader], [follower], clients)
         script.commit(1, majority)
         cluster.partition([follower], clients)

@@ -112,9 +112,8 @@ class TraceMerger:
             if event.server not in self._down_servers:
                 yield from self._end_server(event)
         elif isinstance(event, Restarted):
-            if (
-                event.server not in self._down_servers
-            ):  # the process was killed, and nobody recorded that
+            # If the server is not down, its process was killed and nobody recorded that.
+            if event.server not in self._down_servers:
                 yield from self._end_server(Crashed(event.at_ms, event.server, power_loss=False))
             self._down_servers.discard(event.server)
             yield event

@@ -221,9 +221,8 @@ class PySyncObj(Node):
             self._saved_vote = vote
             self.save_term_and_vote(*vote)
         unchanged_count = min(len(log), len(journal))
-        while (
-            log[unchanged_count - 1] is not journal[unchanged_count - 1]
-        ):  # each write makes a new tuple
+        # Each write makes a new tuple, so identity shows what is unchanged.
+        while log[unchanged_count - 1] is not journal[unchanged_count - 1]:
             unchanged_count -= 1
         if unchanged_count < max(len(log), len(journal)):
             log[unchanged_count:] = journal[unchanged_count:]

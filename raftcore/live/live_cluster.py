@@ -34,13 +34,14 @@ from raftcore.server import Server
 from raftcore.user_code.rulebook import AnyNode, Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import check_action
-from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name
+from raftcore.vocabulary.basic_types import ServerId, is_client_name
 from raftcore.vocabulary.config import SIMULATED_ONLY, Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.server_names import AnyServer, plain_name, plain_names
 from raftcore.vocabulary.validation import check_server_arguments, sorted_names
 from raftcore.workers import pack
 
@@ -231,7 +232,7 @@ class LiveCluster(LiveRun):
                 f"the other servers are running, but {error}", RuntimeWarning, stacklevel=5
             )
 
-    def crash(self, *servers: ServerId, power_loss: bool = True) -> None:
+    def crash(self, *servers: "AnyServer", power_loss: bool = True) -> None:
         """Kill the processes of one or more servers (SIGKILL).
 
         Args:
@@ -239,12 +240,14 @@ class LiveCluster(LiveRun):
             power_loss: Has no effect, since the machine keeps running.
         """
         check_server_arguments("crash", servers)
-        self.kill(*servers)
+        names = [plain_name(server) for server in servers]
+        self.kill(*names)
 
-    def restart(self, *servers: ServerId) -> None:
+    def restart(self, *servers: "AnyServer") -> None:
         """Start one or more crashed servers from their disks."""
         check_server_arguments("restart", servers)
-        self.start(*servers)
+        names = [plain_name(server) for server in servers]
+        self.start(*names)
 
     def kill(self, *servers: ServerId) -> None:
         """Kill these servers, by default all, without warning (SIGKILL)."""
@@ -268,7 +271,7 @@ class LiveCluster(LiveRun):
             except subprocess.TimeoutExpired:
                 self.kill(server)
 
-    def pause(self, *servers: ServerId) -> None:
+    def pause(self, *servers: "AnyServer") -> None:
         """Suspend one or more servers (SIGSTOP). The others can't tell this from a crash.
 
         Args:
@@ -278,9 +281,10 @@ class LiveCluster(LiveRun):
             ControlError: A server is not running, or is already paused.
         """
         check_server_arguments("pause", servers)
+        names = [plain_name(server) for server in servers]
         with self._start_lock:  # a server that is paused while it starts would never be ready
-            processes = {server: self._running_process(server) for server in servers}
-            for server in servers:
+            processes = {server: self._running_process(server) for server in names}
+            for server in names:
                 if server in self._paused:
                     raise ControlError(f"{server} is already paused; resume it first")
             for server, process in processes.items():
@@ -289,11 +293,12 @@ class LiveCluster(LiveRun):
                 os.waitpid(process.pid, os.WUNTRACED)  # wait until it has really stopped
                 self.record(Paused(self.now_ms, server))
 
-    def resume(self, *servers: ServerId) -> None:
+    def resume(self, *servers: "AnyServer") -> None:
         """Let one or more paused servers continue (SIGCONT)."""
         check_server_arguments("resume", servers)
-        processes = {server: self._running_process(server) for server in servers}
-        for server in servers:
+        names = [plain_name(server) for server in servers]
+        processes = {server: self._running_process(server) for server in names}
+        for server in names:
             if server not in self._paused:
                 raise ControlError(f"{server} is not paused")
         for server, process in processes.items():
@@ -357,9 +362,9 @@ class LiveCluster(LiveRun):
         action = act.ChangeMembership(0.0, sorted_names(voters), sorted_names(learners))
         self._clients_for(action).act(action, force)
 
-    def transfer_leadership(self, target: ServerId) -> None:
+    def transfer_leadership(self, target: "AnyServer") -> None:
         """Ask the leader to transfer its leadership to this voter (thesis 3.10)."""
-        self.act_now(act.TransferLeadership(0.0, target))
+        self.act_now(act.TransferLeadership(0.0, plain_name(target)))
 
     def _clients_for(self, action: act.Action) -> BackgroundClients:
         """Validate the action's values and names, and return the background clients."""
@@ -383,8 +388,8 @@ class LiveCluster(LiveRun):
 
     def set_link(
         self,
-        source: Address,
-        target: Address,
+        source: "AnyServer",
+        target: "AnyServer",
         *,
         up: bool | None = None,
         delay_ms: tuple[float, float] | None = None,
@@ -416,10 +421,11 @@ class LiveCluster(LiveRun):
             raise ConfigError(
                 f"a link connects two different servers, not {short_repr(source)} twice"
             )
-        self._check_servers(source, target)
-        self._change_links({(source, target): without_none(up=up, delay_ms=delay_ms, loss=loss)})
+        ends = plain_name(source), plain_name(target)
+        self._check_servers(*ends)
+        self._change_links({ends: without_none(up=up, delay_ms=delay_ms, loss=loss)})
 
-    def partition(self, *groups: Iterable[Address]) -> None:
+    def partition(self, *groups: "Iterable[AnyServer]") -> None:
         """Split the network, so that messages pass only within each group.
 
         Servers in no group form a group of their own. Clients reach every server.
@@ -432,11 +438,13 @@ class LiveCluster(LiveRun):
             ServerNotFound: A name is not in this cluster.
             ControlError: A server could not be told.
         """
-        action = check_action(act.Partition(0.0, tuple(sorted_names(group) for group in groups)))
+        sorted_groups = tuple(sorted_names(plain_names(group)) for group in groups)
+        action = check_action(act.Partition(0.0, sorted_groups))
         assert isinstance(action, act.Partition)
-        groups = action.groups
-        self._check_servers(*chain.from_iterable(groups))
-        group_of = {server: number for number, group in enumerate(groups) for server in group}
+        self._check_servers(*chain.from_iterable(action.groups))
+        group_of = {
+            server: number for number, group in enumerate(action.groups) for server in group
+        }
         ends = permutations(self.server_ids, 2)
         self._change_links(
             {
@@ -445,11 +453,12 @@ class LiveCluster(LiveRun):
             }
         )
 
-    def isolate(self, server: ServerId) -> None:
+    def isolate(self, server: "AnyServer") -> None:
         """Cut all links between this server and the others, in both directions."""
-        self._check_servers(server)
+        name = plain_name(server)
+        self._check_servers(name)
         self._change_links(
-            {ends: {"up": False} for ends in permutations(self.server_ids, 2) if server in ends}
+            {ends: {"up": False} for ends in permutations(self.server_ids, 2) if name in ends}
         )
 
     def heal(self) -> None:

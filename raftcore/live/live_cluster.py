@@ -442,9 +442,8 @@ class LiveCluster(LiveRun):
         action = check_action(act.Partition(0.0, sorted_groups))
         assert isinstance(action, act.Partition)
         self._check_servers(*chain.from_iterable(action.groups))
-        group_of = {
-            server: number for number, group in enumerate(action.groups) for server in group
-        }
+        numbered_groups = enumerate(action.groups)
+        group_of = {server: number for number, group in numbered_groups for server in group}
         ends = permutations(self.server_ids, 2)
         self._change_links(
             {

@@ -35,7 +35,7 @@ from raftcore.user_code.effects import (
     TIMER,
     Effects,
     NewEntries,
-    left,
+    field_effect,
 )
 from raftcore.user_code.errors import rule_title, rule_wrapper, safe_repr
 from raftcore.user_code.state_copy import copy_state
@@ -293,7 +293,7 @@ def _list_effects(
         yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
     if start.is_stale:
         yield (
-            left("next_index"),
+            field_effect("next_index"),
             {peer: progress.next_index for peer, progress in me.progress.items()},
         )
     yield "sent", sorted(me.outbox[start.outbox_length :], key=lambda envelope: envelope[0])
@@ -308,21 +308,21 @@ def _state_effects(me: NodeState) -> Iterator[tuple[str, Any]]:
     config = me.config
     leader_state = me.leader_state
     for name in ("role", "current_term", "voted_for", "commit_index", "snapshot"):
-        yield left(name), getattr(me, name)
+        yield field_effect(name), getattr(me, name)
     for name in LOG_FIELDS:
-        yield left(name), attrgetter(name)(me)
+        yield field_effect(name), attrgetter(name)(me)
     if me.role is CANDIDATE:
-        yield left("votes"), sorted(me.votes)
+        yield field_effect("votes"), sorted(me.votes)
     if me.role is FOLLOWER:
-        yield left("leader_id"), me.leader_id
+        yield field_effect("leader_id"), me.leader_id
     if config.pre_vote:
-        yield left("pre_votes"), sorted(me.pre_votes)
+        yield field_effect("pre_votes"), sorted(me.pre_votes)
     if config.leader_guard or config.pre_vote:
-        yield left("leader_heard_ms"), me.leader_heard_ms
-    yield left("reads"), list(me.reads)
+        yield field_effect("leader_heard_ms"), me.leader_heard_ms
+    yield field_effect("reads"), list(me.reads)
     if leader_state:
         yield (
-            left("match_index"),
+            field_effect("match_index"),
             {peer: progress.match_index for peer, progress in me.progress.items()},
         )
         yield (
@@ -334,10 +334,10 @@ def _state_effects(me: NodeState) -> Iterator[tuple[str, Any]]:
             ],
         )
         for name in LEADER_FIELDS:
-            yield left(name), attrgetter(name)(me)
+            yield field_effect(name), attrgetter(name)(me)
         # Check-quorum and reads both rely on which round each server has answered.
         if config.check_quorum or config.reads is not ReadMode.LOG:
-            yield left("leader_state.answered"), leader_state.answered
+            yield field_effect("leader_state.answered"), leader_state.answered
 
 
 _STATE_EVENTS = (

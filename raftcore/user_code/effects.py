@@ -28,7 +28,7 @@ class NewEntries(NamedTuple):
     entries: tuple[Entry, ...]
 
 
-def left(field: str) -> str:
+def field_effect(field: str) -> str:
     """The name of the effect "the call left `me.<field>` with this value"."""
     return f"left me.{field} ="
 
@@ -51,5 +51,5 @@ _FIELDS = (
     "next_index",
 )
 
-FIELD_OF_EFFECT: Mapping[str, str] = {left(field): field for field in _FIELDS}
+FIELD_OF_EFFECT: Mapping[str, str] = {field_effect(field): field for field in _FIELDS}
 """The field that each effect reports, if its value is a field of the state."""

@@ -49,7 +49,7 @@ from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
 from raftcore.user_code.comparison import REFERENCE_RULE, differences, is_same
-from raftcore.user_code.effects import DECREASED, NEXT_ABOVE_MATCH, Effects, left
+from raftcore.user_code.effects import DECREASED, NEXT_ABOVE_MATCH, Effects, field_effect
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
 FIGURES = "Play the paper's Figures 7 and 8 on all servers"
@@ -347,7 +347,7 @@ class Comparison:
             error = self._solution.own_words(actual["raised"])
             # an invalid write is detected after the call, so its error has no line yet
             field = actual["raised"].field if isinstance(actual["raised"], RuleError) else ""
-            line = self._solution.deciding_line(call, left(field)) if field else ""
+            line = self._solution.deciding_line(call, field_effect(field)) if field else ""
             return f"{error}. {line}".strip()
         if effect not in actual:  # only a server in the right role has it
             effect = next(other for other in self._differences[call] if other in actual)

@@ -12,7 +12,7 @@ from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import RecordedCall
 from raftcore.course.grading.solution import STATE_AFTER
-from raftcore.user_code.effects import NEW_ENTRIES, Effects, left
+from raftcore.user_code.effects import NEW_ENTRIES, Effects, field_effect
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.membership import Configuration
@@ -35,7 +35,7 @@ class Overstep(NamedTuple):
     clause: str
 
 
-WRONG_SNAPSHOT = Overstep(left("snapshot"), "installs a snapshot that Raft does not")
+WRONG_SNAPSHOT = Overstep(field_effect("snapshot"), "installs a snapshot that Raft does not")
 
 
 def oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
@@ -101,7 +101,7 @@ def _vote_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     old_state = call.me
     new_state = actual[STATE_AFTER]
     if new_state.current_term < old_state.current_term:
-        yield Overstep(left("current_term"), "goes back to an earlier term")
+        yield Overstep(field_effect("current_term"), "goes back to an earlier term")
     candidates = set()
     if old_state.voted_for and new_state.current_term == old_state.current_term:
         candidates.add(old_state.voted_for)
@@ -110,19 +110,19 @@ def _vote_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     if new_state.role is CANDIDATE and new_state.id in new_state.votes:
         candidates.add(new_state.id)
     if candidates - {new_state.voted_for}:
-        yield Overstep(left("voted_for"), "forgets a vote, so it can vote twice in a term")
+        yield Overstep(field_effect("voted_for"), "forgets a vote, so it can vote twice in a term")
 
 
 def _election_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     new_state = actual[STATE_AFTER]
-    expected_votes = set(call.expected.get(left("votes"), ()))
+    expected_votes = set(call.expected.get(field_effect("votes"), ()))
     if new_state.role is CANDIDATE and new_state.votes - (expected_votes or call.me.votes) - {
         new_state.id
     }:
-        yield Overstep(left("votes"), "counts a vote that Raft does not")
-    may_lead = LEADER in (call.me.role, call.expected[left("role")])
+        yield Overstep(field_effect("votes"), "counts a vote that Raft does not")
+    may_lead = LEADER in (call.me.role, call.expected[field_effect("role")])
     if new_state.role is LEADER and not may_lead and not call.me.is_quorum(expected_votes):
-        yield Overstep(left("role"), "leads without the votes of a majority")
+        yield Overstep(field_effect("role"), "leads without the votes of a majority")
     log_end = new_state.log.last_term, new_state.log.last_index
     requests = [message for _, message in actual["sent"] if isinstance(message, RequestVote)]
     if any((request.last_log_term, request.last_log_index) > log_end for request in requests):
@@ -134,12 +134,15 @@ def _snapshot_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overste
         return
     old_state = call.me
     new_state = actual[STATE_AFTER]
-    is_unexpected = new_state.snapshot not in (old_state.snapshot, call.expected[left("snapshot")])
+    is_unexpected = new_state.snapshot not in (
+        old_state.snapshot,
+        call.expected[field_effect("snapshot")],
+    )
     has_same_state = call.request.last_included_index == old_state.commit_index
     if is_unexpected and not has_same_state:
         yield WRONG_SNAPSHOT
     if new_state.last_applied < old_state.last_applied:
-        yield Overstep(left("commit_index"), "replaces its state with an older one")
+        yield Overstep(field_effect("commit_index"), "replaces its state with an older one")
     expected = call.expected["returned"]
     is_receiving = not expected.installed and not expected.reason
     stored_bytes = len(new_state.incoming_snapshot.data) if new_state.incoming_snapshot else 0
@@ -148,16 +151,16 @@ def _snapshot_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overste
 
 
 def _has_garbled_snapshot(call: RecordedCall, actual: Effects) -> bool:
-    snapshot = actual.get(left("snapshot"))
+    snapshot = actual.get(field_effect("snapshot"))
     if not isinstance(snapshot, Snapshot) or not isinstance(snapshot.data, bytes | bytearray):
         return False
-    originals = filter(None, (call.me.snapshot, call.expected[left("snapshot")]))
+    originals = filter(None, (call.me.snapshot, call.expected[field_effect("snapshot")]))
     return all(snapshot.data != original.data for original in originals)
 
 
 def _log_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     new_state = actual[STATE_AFTER]
-    effect = left("log.last_index")
+    effect = field_effect("log.last_index")
     expected_end = call.expected[effect]
     if new_state.log.last_index < min(expected_end, _last_undisputed_index(call)):
         yield Overstep(effect, "discards entries that Raft keeps")
@@ -191,9 +194,9 @@ def _first_missing_index(log: Log, request: AppendEntries) -> Index:
 
 
 def _index_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
-    if actual[left("commit_index")] > call.expected[left("commit_index")]:
-        yield Overstep(left("commit_index"), "commits entries that Raft does not")
-    effect = left("match_index")
+    if actual[field_effect("commit_index")] > call.expected[field_effect("commit_index")]:
+        yield Overstep(field_effect("commit_index"), "commits entries that Raft does not")
+    effect = field_effect("match_index")
     for follower, progress in call.me.progress.items():
         limit = max(progress.match_index, call.expected.get(effect, {}).get(follower, 0))
         if actual.get(effect, {}).get(follower, 0) > limit:
@@ -202,9 +205,9 @@ def _index_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
 
 def _read_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     clause = "answers a read too early, so its value may be stale"
-    if len(actual[left("reads")]) > len(call.expected[left("reads")]):
-        yield Overstep(left("reads"), clause)
-    effect = left("leader_state.reads")
+    if len(actual[field_effect("reads")]) > len(call.expected[field_effect("reads")]):
+        yield Overstep(field_effect("reads"), clause)
+    effect = field_effect("leader_state.reads")
     expected_reads = call.expected.get(effect, ())
     for read in actual.get(effect, ()):
         rounds = [other.round for other in expected_reads if other.request == read.request]

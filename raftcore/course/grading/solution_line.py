@@ -8,15 +8,19 @@ from types import CodeType, FrameType
 from typing import Any
 
 from raftcore.user_code.comparison import monotonic_indexes
-from raftcore.user_code.effects import DECREASED, FIELD_OF_EFFECT, NEXT_ABOVE_MATCH, left
+from raftcore.user_code.effects import DECREASED, FIELD_OF_EFFECT, NEXT_ABOVE_MATCH, field_effect
 
 NOTHING = object()
 
 _READERS: dict[str, Callable[[Any], Any]] = {
     DECREASED: monotonic_indexes,
     NEXT_ABOVE_MATCH: lambda me: [progress.next_index for progress in me.progress.values()],
-    left("next_index"): lambda me: [progress.next_index for progress in me.progress.values()],
-    left("match_index"): lambda me: [progress.match_index for progress in me.progress.values()],
+    field_effect("next_index"): lambda me: [
+        progress.next_index for progress in me.progress.values()
+    ],
+    field_effect("match_index"): lambda me: [
+        progress.match_index for progress in me.progress.values()
+    ],
 }
 """How to read the effects that name no field of the state."""
 

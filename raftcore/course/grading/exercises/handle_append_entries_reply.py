@@ -1,7 +1,7 @@
 """Exercise 05: a leader learns what a follower has stored (§5.3)."""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
-from raftcore.user_code.effects import DECREASED, LOWERED, Effects, left
+from raftcore.user_code.effects import DECREASED, LOWERED, Effects, field_effect
 
 
 def is_stale(call: RecordedCall) -> bool:
@@ -86,7 +86,7 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
             "Figure 2, State",
             1,
             is_late_success,
-            (DECREASED, left("match_index")),
+            (DECREASED, field_effect("match_index")),
             lowered_index,
         ),
         Criterion("Raise matchIndex and nextIndex", STORED, "§5.3", 4, is_from_follower),

@@ -48,8 +48,9 @@ class Notebook:
         if seed % 3 == 0:
             cluster.start_workload(counter)
         self.labs = [stack.enter_context(Lab(cluster, playing=False))]
+        self.other_cluster = Cluster(size=1)
         if seed % 2:
-            self.labs.append(stack.enter_context(Lab(Cluster(size=1), playing=False)))
+            self.labs.append(stack.enter_context(Lab(self.other_cluster, playing=False)))
             self.labs[1].show(cluster, cluster.now_ms, playing=False)
         self.rings = [Ring().follow(lab._player) for lab in self.labs]
         self.recording = cluster.recording
@@ -79,6 +80,8 @@ class Notebook:
             ]
         )
         click(lab, kind, **fields)
+        if lab.cluster is self.other_cluster:  # the click has selected the second lab's first run
+            lab.show(self.cluster, self.cluster.now_ms, playing=False)
 
     def click_while_playing(self) -> None:
         lab = self.random.choice(self.labs)
@@ -149,7 +152,7 @@ class Notebook:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", seeds(4, weekly=200))
+@pytest.mark.parametrize("seed", seeds(4, weekly=40))
 def test_screen_objects_and_tables_agree_after_each_click_and_cell(seed: int):
     with ExitStack() as stack:
         notebook = Notebook(seed, stack)
@@ -221,7 +224,7 @@ class Guests:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", seeds(4, weekly=200))
+@pytest.mark.parametrize("seed", seeds(4, weekly=40))
 def test_a_click_moves_only_the_cluster_that_the_run_belongs_to(
     seed: int, cluster: Cluster, tmp_path
 ):

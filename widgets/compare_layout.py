@@ -58,7 +58,8 @@ class CompareLayout(FrameObserver):
     def show(self, frame: Frame) -> None:
         """Show the selected run, and the compared one to the right of it."""
         is_comparing = frame.lab.compared_run is not None
-        if is_comparing == (self._compared_box in self.box.children):
+        shows_comparison = self._compared_box in self.box.children
+        if is_comparing == shows_comparison:
             return
         if is_comparing:
             self.box.add_class("rl-lab-comparing")

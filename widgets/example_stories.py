@@ -3,7 +3,9 @@
     from widgets import raft_in_five_minutes
     raft_in_five_minutes()
 
-Each function first stages a run, and then writes a caption for each moment to show.
+A story is a guided tour of one run. Each function first stages the run, and then lists the steps of
+the tour. A step has a simulated time in milliseconds and a caption. It may also name the views to
+show, the servers and the log entry to highlight, and a task for the reader.
 """
 
 from collections.abc import Collection

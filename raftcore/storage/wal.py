@@ -70,7 +70,8 @@ class WriteAheadLog:
         Older files are removed after the next successful `sync`. Raises DiskFullError if the
         checkpoint does not fit beside them; the log then continues in the current file.
         """
-        generation = self._generation + 1 if self._end else self._generation
+        has_current_file = self._end > 0
+        generation = self._generation + 1 if has_current_file else self._generation
         data = encode_record(checkpoint, generation, owner=self.disk.owner)
         self.disk.append(file_name(generation), data)
         self._generation = generation
@@ -81,9 +82,9 @@ class WriteAheadLog:
     def sync(self, done: Callable[[bool], None]) -> None:
         """Call `done(True)` once all records so far would survive a power failure.
 
-        The call may come before this returns.
+        `done` may be called before `sync` returns.
 
-        `done(False)` means that some may be lost: the server must stop and recover.
+        `done(False)` means that some records may be lost: the server must stop and recover.
         """
         self.disk.sync(partial(self._finish_sync, self._generation, self._end, done))
 
@@ -98,13 +99,17 @@ class WriteAheadLog:
         done(succeeded)
 
     def _remove_before(self, generation: int) -> None:
-        """Remove older files, newest first, so that recovery can never fall back to one of them."""
+        """Remove the files before this generation.
+
+        The newest of them goes first. Recovery falls back only to the file just before the current
+        one, so it never uses an older file, even if a crash interrupts this loop.
+        """
         for old_generation in range(generation - 1, self._oldest - 1, -1):
             self.disk.remove(file_name(old_generation))
         self._oldest = generation
 
     def recover(self) -> Recovered:
-        """Read the newest file with a complete first record, and continue after its last one.
+        """Read the newest file with a complete first record, and continue after its last record.
 
         An empty disk is left as it is.
 
@@ -127,7 +132,8 @@ class WriteAheadLog:
         self._name = file_name(generation)
         self._synced_bytes = contents.synced_bytes
         self._end = contents.synced_bytes + len(contents.unproven)
-        # Erase torn records, or their fragments could look valid among the new records there.
+        # Erase the torn (partly written) records. New records will take their places, and an old
+        # fragment that was left among those could look valid.
         for torn_generation in range(file_generations[-1], generation, -1):
             self.disk.truncate(file_name(torn_generation), 0)
             self.disk.remove(file_name(torn_generation))

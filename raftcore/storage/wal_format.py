@@ -18,31 +18,34 @@ with blocks of one sector):
                         2      length of the payload
                         2      whether the fragment is the first one of its record (1), the last one
                                (2), both (3), or neither (0)
-                        4      checksum of the payload and the padding, seeded with the first one
+                        4      checksum of the payload and padding, seeded with the other checksum
                         length payload: a part of a Record, as MessagePack
                         …      zeros up to the end of the sector, if no further fragment would fit
 
 Numbers are little-endian, checksums are CRC-32. A fragment is valid only at its own place, so
 missing, repeated, displaced and foreign fragments are found, as well as flipped bits. `wal.1` may
-begin with any record. Every later file begins with a Checkpoint, and has no other.
+begin with any record. Every later file begins with a Checkpoint, and has only that one.
 
 A power failure may leave any subset of the sectors that were not synced. A fragment that can't be
 read is *torn* if both conditions hold; otherwise the file is *damaged*:
 
 1. It was not written: the file ends within it, or the bytes at its place are not the tag, give or
    take MOST_FLIPPED_BITS bits.
-2. No later fragment proves, by its third field, that a sync had covered it.
+2. There is no *proof* that a sync had covered it. A proof is a later fragment whose count of synced
+   bytes reaches beyond the start of the unreadable fragment.
 
 No acknowledged record is dropped as torn: a record is acknowledged after a sync that covers it and
 everything before it, and that sync keeps its sectors, unless the disk lies.
 
-No legal result of a power failure is refused, with two exceptions. Disks write whole sectors, so a
-sector that was not written holds zeros, the end of the file, or in a new sector the contents of
-another file: no tag, and no later fragment that a sync had covered it. One exception is a new
-sector with a fragment of an older log file. ext4 can produce it with data=writeback only; its
-default, XFS and APFS can't. The other is a file that ends within a value in which a client has
-forged a fragment for exactly that place. Skipping such a value by its length would let a forged
-length hide real proofs.
+Whatever a power failure leaves behind counts as torn. Disks write whole sectors, so a sector that
+was not written is missing, holds zeros, or holds the old contents of another file. Then there is
+neither a tag nor a proof. There are two exceptions, in which the file is refused as damaged:
+
+- The old contents of a sector are a fragment of an older log file. This can happen on ext4 with
+  data=writeback, but not in ext4's default mode, nor on XFS or APFS.
+- The file ends within a client's value, and that value contains a proof which the client has forged
+  for exactly that place. The reader can't skip the value by its length, because a forged length
+  could then hide real proofs.
 
 Flipped bits leave the tag recognisable, and are refused. So are wrong bytes from the middle of a
 fragment on.
@@ -87,11 +90,12 @@ _HEADER_START = struct.Struct("<8sHH")
 _FRAGMENT = struct.Struct("<IIQHHI")
 _FRAGMENT_BYTES = _FRAGMENT.size
 _PLACE = struct.Struct("<QQHH")
+"""What a fragment's first checksum covers: its offset, the synced bytes, its length and kind."""
 _NAME = b"raft-wal"
 _TAG_BYTES = TAG.to_bytes(4, "little")
 _FIRST = 1
 _LAST = 2
-_WHOLE = 3
+_WHOLE = _FIRST | _LAST
 
 _ENCODER = msgspec.msgpack.Encoder()
 _DECODER: msgspec.msgpack.Decoder[Record] = msgspec.msgpack.Decoder(Record)
@@ -191,8 +195,9 @@ def encode_record(
     """
     payload = _ENCODER.encode(record)
     seed = _seed(generation)
-    # A shortcut for most records, which need only one fragment and no padding.
-    if offset and len(payload) < SECTOR_BYTES - offset % SECTOR_BYTES - 2 * _FRAGMENT_BYTES:
+    # A shortcut for most records, which need no file header, only one fragment and no padding.
+    # Without padding, the sector must have room for the head of this fragment and of the next.
+    if offset > 0 and len(payload) < SECTOR_BYTES - offset % SECTOR_BYTES - 2 * _FRAGMENT_BYTES:
         place_crc = crc32(_PLACE.pack(offset, synced_bytes, len(payload), _WHOLE), seed)
         return (
             _FRAGMENT.pack(
@@ -209,7 +214,7 @@ def encode_record(
     begin = 0
     end = len(payload)
     while begin < end:
-        room = SECTOR_BYTES - offset % SECTOR_BYTES - _FRAGMENT_BYTES
+        room = SECTOR_BYTES - offset % SECTOR_BYTES - _FRAGMENT_BYTES  # `_room`, without a call
         body = payload[begin : begin + room]
         length = len(body)
         kind = (_FIRST if begin == 0 else 0) | (_LAST if begin + length == end else 0)
@@ -368,14 +373,14 @@ def _read_fragment(data: bytes, offset: int, seed: int) -> _Fragment | _Flaw:
         )
     actual_crc = crc32(_PLACE.pack(offset, synced_bytes, length, kind), seed)
     if actual_crc != place_crc:
-        flaw = (
+        reason = (
             f"the head of the record should have the checksum {place_crc:#010x}, "
             f"and has {actual_crc:#010x}"
         )
         return _Flaw(
             offset,
             was_written=True,
-            reason=f"{flaw}, or it does not belong to this place in the file",
+            reason=f"{reason}, or it does not belong to this place in the file",
         )
     end = begin + _padded_bytes(length, _room(offset))
     if end > len(data):

@@ -1,4 +1,8 @@
-"""Distributes jobs over an executor, in batches that take about a quarter of a second each."""
+"""Distributes jobs over an executor, in batches that take about a quarter of a second each.
+
+A job is one run of a campaign, and its result is a row of the campaign's table. `packed_trial` is
+the pickled Trial (trial.py), which holds the user's functions.
+"""
 
 import os
 import platform
@@ -65,7 +69,8 @@ class JobQueue:
                 for future in wait(self._pending_batches, return_when=FIRST_COMPLETED).done:
                     yield from self._finish(future)
         finally:
-            # Dask prints a traceback for each batch that ends while it is cancelled
+            # Cancel the newest batches first, so that few of them start meanwhile. Dask prints a
+            # traceback for each batch that ends while it is being cancelled.
             for future in reversed(self._pending_batches):
                 future.cancel()
 
@@ -78,7 +83,8 @@ class JobQueue:
             self._submit(_Batch(next_jobs))
 
     def _submit(self, batch: _Batch) -> None:
-        future = self._executor.submit(self._work, self._packed_trial, batch.jobs, token_hex(8))
+        nonce = token_hex(8)  # keeps Dask from reusing the result of an equal call
+        future = self._executor.submit(self._work, self._packed_trial, batch.jobs, nonce)
         self._pending_batches[future] = batch
 
     def _finish(self, future: Future[BatchResult]) -> Iterable[Row]:
@@ -89,7 +95,8 @@ class JobQueue:
             raise
         except Exception as error:  # noqa: BLE001  executors report a lost worker in different ways
             return self._retry(batch, error)
-        ideal_size = int(BATCH_S * len(batch.jobs) / max(result.seconds, 1e-6))
+        seconds = max(result.seconds, 1e-6)  # a coarse clock may have measured 0
+        ideal_size = int(BATCH_S * len(batch.jobs) / seconds)
         self._batch_size = max(1, min(ideal_size, MAX_BATCH))
         return result.rows
 

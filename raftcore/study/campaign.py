@@ -1,4 +1,8 @@
-"""Runs a cluster for each seed and each point of the parameters, and tabulates their measures."""
+"""Runs a cluster for each seed and each point of the parameters, and tabulates their measures.
+
+A point is one combination of parameter values, such as `{"size": 3, "loss": 0.1}`. A job is one
+point with one seed, and becomes one row of the table.
+"""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
@@ -31,7 +35,7 @@ NO_PARAMETERS: Sequence[Point] = ({},)
 FIRST_RUNS = 20
 """If this many initial runs all raise an exception, the campaign ends.
 
-With more points than that, each point gets one run.
+If there are more points than that, the number of points is used, so that each point is tried once.
 """
 
 
@@ -77,13 +81,15 @@ def campaign(
     cells = check_points(parameters)
     seed_numbers = check_numbers(seeds)
     packed_trial = pack_trial(run, measure, parameters, limit_s)
-    table = open_table(cells, path, {} if path is None else hash_sources(run, measure, parameters))
+    source_hashes = {} if path is None else hash_sources(run, measure, parameters)
+    table = open_table(cells, path, source_hashes)
     jobs, missing_count = table.missing_jobs(seed_numbers)
     if not missing_count:
         table.finish()
         return table.frame(seed_numbers)
     first_jobs = list(islice(jobs, max(FIRST_RUNS, len(cells))))
-    counter = RunCounter(missing_count, len(cells) * len(seed_numbers) - missing_count, first_jobs)
+    finished_count = len(cells) * len(seed_numbers) - missing_count
+    counter = RunCounter(missing_count, finished_count, first_jobs)
     with (
         given_or_local(executor) as workers,
         progress_callback(on_progress) as show,

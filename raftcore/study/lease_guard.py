@@ -52,8 +52,8 @@ def advance_commit_index(me: NodeState) -> None:
 def predecessor_ms(me: NodeState) -> float:
     """When the latest lease of a predecessor began: with its last entry in this leader's log.
 
-    If the log does not have that entry, because a snapshot covers it or there was no predecessor,
-    the leader's own first entry counts.
+    A snapshot may cover that entry, or there may have been no predecessor. The result is then the
+    time of the leader's own first entry.
     """
     own_first_offset = own_first_index(me) - me.log.base_index - 1
     return me.log.entries[max(own_first_offset - 1, 0)].at_ms
@@ -62,7 +62,7 @@ def predecessor_ms(me: NodeState) -> float:
 def own_first_index(me: NodeState) -> Index:
     """The index of the first entry that this leader has appended and not compacted.
 
-    Its log always ends with one of its own.
+    A leader's log always ends with an entry of its own term.
     """
     _, first_of_term = me.log.conflict_at(me.log.last_index)
     return first_of_term
@@ -76,7 +76,7 @@ def answer_read(me: NodeState, request: ClientRequest) -> ClientReply | None:
         and has_lease(me)
         and not may_have_changed(me, request.command.key)
     ):
-        me.reads.append(request)
+        me.reads.append(request)  # the server answers these reads from its store
         return None
     return reads.answer_read(me, request)
 
@@ -138,6 +138,7 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
     cluster.run_for(LEASE_MS)
     random = Random(seed)
     begin_ms = cluster.now_ms
+    # One command each millisecond until the run ends, with writes and reads in turn.
     for number in range(int(1.5 * LEASE_MS)):
         key = f"k{random.randint(1, KEYS)}"
         command = Get(key) if number % 2 else Set(key, str(number))
@@ -152,7 +153,8 @@ def lose_leader(seed: int, method: tuple[Config, Rules]) -> Cluster:
 def answered(cluster: Cluster) -> dict[str, Value]:
     """Measure the shares of `reads` and `writes` answered since the crash in `lose_leader`.
 
-    Commands that still wait at their client count, but those of the last tenth of that time don't.
+    A command that is still queued at its client counts as unanswered. Commands that were submitted
+    in the last tenth of the time since the crash are left out.
 
     Args:
         cluster: The result of `lose_leader`.
@@ -163,9 +165,7 @@ def answered(cluster: Cluster) -> dict[str, Value]:
             cluster.now_ms - LEASE_MS, cluster.now_ms - LEASE_MS / 10
         )
     ]
-    shares = (
-        (measured_operations["outcome"] == "ok")
-        .groupby(measured_operations["operation"] == "get")
-        .mean()
-    )
+    is_answered = measured_operations["outcome"] == "ok"
+    is_read = measured_operations["operation"] == "get"
+    shares = is_answered.groupby(is_read).mean()
     return {"reads": float(shares[True]), "writes": float(shares[False])}

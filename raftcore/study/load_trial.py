@@ -87,7 +87,7 @@ def _workload_clients(
 
 
 def _connect(cluster: Cluster, clients: Sequence[ClientId]) -> None:
-    """Have each client write once, since the warm-up alone may not use them all."""
+    """Have each client write once, to open its session. The warm-up may not use every client."""
     for client in clients:
         cluster.submit(f"SET warm-up {client}", client=client)
     limit_ms = cluster.now_ms + CONNECT_LIMIT_MS

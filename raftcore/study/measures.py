@@ -56,6 +56,7 @@ def availability(run: Run) -> Measures:
     """
     outages = recording_of(run).outages
     now_ms = run.now_ms
+    # The wait for the first leader is not an outage, unless that leader never came.
     is_startup = (outages["cause"] == "start") & outages["next_leader"].notna()
     startup_ms = float(outages.loc[is_startup, "duration_ms"].sum())
     lengths_ms = outages["duration_ms"][~is_startup]
@@ -104,6 +105,7 @@ def commit_latency(run: Run) -> Measures:
         `commit_p50_ms`, `commit_p95_ms` and `commit_p99_ms`, each None if no command was committed.
     """
     entries = recording_of(run).entries
+    # A client numbers its commands from 1. The requests that open its session have lower numbers.
     commands = entries[entries["client"].notna() & (entries["sequence_num"] > 0)]
     is_measured = commands["committed_at_ms"] >= warm_up_end_ms(run.scenario)
     return _percentiles("commit", commands["commit_latency_ms"][is_measured])
@@ -129,7 +131,8 @@ def client_latency(run: Run) -> Measures:
     """
     operations = _measured_operations(run)
     latencies_ms = operations["latency_ms"].dropna()
-    # Even a healthy run ends with a few commands on their way.
+    # Even a healthy run ends with a few commands on their way. So a pending command is due only
+    # once it has waited longer than the slowest answer took.
     is_pending = operations["outcome"] == "pending"
     is_recent = operations["duration_ms"] <= latencies_ms.max()
     due_count = len(operations[~(is_pending & is_recent)])
@@ -205,13 +208,15 @@ def traffic(run: Run) -> Measures:
         "messages_per_entry": messages_per_entry,
         "messages_per_commit": messages_per_entry,
     }
-    return measures if _measured_seconds(run) > 0 else dict.fromkeys(measures)
+    is_warmed_up = _measured_seconds(run) > 0
+    return measures if is_warmed_up else dict.fromkeys(measures, None)
 
 
 def _measured_operations(run: Run) -> "pd.DataFrame":
     """The commands that lasted beyond the warm-up.
 
-    Selecting them by their submission would leave no answers under heavy overload.
+    They are selected by their end, not by their submission. Under heavy overload, all answered
+    commands may have been submitted during the warm-up.
     """
     operations = recording_of(run).operations
     ends_ms = operations["returned_at_ms"].fillna(run.now_ms)

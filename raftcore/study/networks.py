@@ -19,7 +19,11 @@ STEPS = 200
 
 
 Delays = dict[str, Any]
-"""The fields `delay_ms` and `delay_quantiles` of a Config."""
+"""Some fields of a Config. A distribution has these two:
+
+- `delay_ms`: the shortest and the longest delay.
+- `delay_quantiles`: evenly spaced quantiles, on a scale from 0 (the shortest) to 1 (the longest).
+"""
 
 
 @public_function
@@ -36,6 +40,7 @@ def normal(mean_ms: float, deviation_ms: float) -> Delays:
     """
     check_positive(mean_ms=mean_ms, deviation_ms=deviation_ms)
     delay = NormalDist(mean_ms, deviation_ms)
+    # Use only the part of the distribution above 0 ms.
     negative_share = delay.cdf(0.0)
     return _from_quantiles(
         lambda share: delay.inv_cdf(negative_share + share * (1 - negative_share))
@@ -71,7 +76,8 @@ def empirical(delays_ms: Iterable[float]) -> Delays:
     except TypeError:  # it is not iterable
         numbers = []
     valid_delays = sorted(delay for delay in numbers if delay is not None and 0 <= delay < inf)
-    if len(valid_delays) < max(2, len(numbers)):
+    has_invalid_delay = len(valid_delays) < len(numbers)
+    if has_invalid_delay or len(valid_delays) < 2:
         raise ConfigError(
             f"delays_ms={short_repr(delays_ms)} must be two or more delays in milliseconds"
         )
@@ -120,9 +126,8 @@ def _quantiles_ms(delays: Delays) -> tuple[float, ...]:
         )
     config = Config(**delays)
     shortest, longest = config.delay_ms
-    return tuple(
-        shortest + (longest - shortest) * share for share in config.delay_quantiles or (0.0, 1.0)
-    )
+    shares = config.delay_quantiles or (0.0, 1.0)  # without quantiles, the delays are uniform
+    return tuple(shortest + (longest - shortest) * share for share in shares)
 
 
 def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
@@ -131,7 +136,7 @@ def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
         delays = [quantile((step + 0.5) / STEPS) for step in range(STEPS)]
     except OverflowError:
         delays = [inf]
-    # the last bits of exp and log differ between systems
+    # Round to nine digits, because the last bits of exp and log differ between systems.
     delays = [float(f"{delay:.9g}") for delay in delays]
     shortest = delays[0]
     longest = delays[-1]
@@ -143,6 +148,7 @@ def _from_quantiles(quantile: Callable[[float], float]) -> Delays:
     if shortest == longest:
         return {"delay_ms": (shortest, longest), "delay_quantiles": ()}
     shares = ((delay - shortest) / (longest - shortest) for delay in delays)
+    # The number of decimals that gives the longest delay three significant digits, and at least 1.
     digits = max(1, 2 - floor(log10(longest)))
     rounded_shortest = round(shortest, digits)
     # Rounding the shortest delay shifts all short ones, so allow at most 1% of the median.
@@ -159,6 +165,7 @@ _LATE_MS = [200 + 2_000 * limit * share / 30**2 for limit in range(30) for share
 MIT_NETWORK: Mapping[str, Any] = {
     "delay_ms": (0.0, 26.0),
     "loss": 0.1,
+    # With half as many zeros as late values, a third of the replies get no extra delay.
     **late_replies(empirical([0.0] * (len(_LATE_MS) // 2) + _LATE_MS)),
 }
 """The unreliable network of the labs of MIT's course 6.5840, with long reordering (labrpc.go):

@@ -64,11 +64,9 @@ def _choices(name: str, options: object) -> list[Any]:
         )
     if not values:
         raise ConfigError(f"{name}={short_repr(options)} must have at least one value")
-    return (
-        [Named(str(key), options[key]) for key in values]
-        if isinstance(options, Mapping)
-        else values
-    )
+    if isinstance(options, Mapping):
+        return [Named(str(key), options[key]) for key in options]
+    return values
 
 
 @public_function
@@ -118,8 +116,8 @@ def arguments(point: Point) -> dict[str, Any]:
 def labels(point: Point) -> dict[str, Value]:
     """A point's parameters as cells of the table.
 
-    A range such as (150, 300) is written "150–300", a node by its name, and `node=None` as
-    "built-in".
+    A range such as (150, 300) is written "150–300", a node (another Raft implementation) by its
+    name, and `node=None` as "built-in".
     """
     return {name: _label(name, value) for name, value in point.items()}
 
@@ -159,7 +157,10 @@ def check_value(subject: str, value: object, advice: str) -> Value:
         return value.encode(errors="backslashreplace").decode()
     for convert in (as_bool, as_int, as_float):
         scalar = convert(value)
-        if scalar is not None and (isinstance(scalar, float) or abs(scalar) < 1 << 63):
+        if scalar is None:
+            continue
+        fits_in_column = isinstance(scalar, float) or abs(scalar) < 1 << 63
+        if fits_in_column:
             return scalar
     raise ConfigError(
         f"{subject} is {short_repr(value)}, but a table can only hold numbers, text, True, False "

@@ -75,6 +75,7 @@ def lose_links(
         replace(FIGURE_2, pre_vote=pre_vote, leader_guard=pre_vote, check_quorum=check_quorum),
     )
     shortest, longest = cluster.config.election_timeout_ms
+    # Let the intended leader's timer run out first, so that it wins the first election.
     cluster.set_timers(
         {
             server: shortest + 10 if server == what.leader else longest

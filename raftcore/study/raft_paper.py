@@ -83,7 +83,7 @@ TWO_CANNOT_WIN: Mapping[ServerId, str] = {
     "S4": "1",
     "S5": "1",
 }
-"""The logs of Figure 16: two of the four servers that remain are not eligible."""
+"""The logs of Figure 16: after S1 crashes, the logs of S4 and S5 are too short to win."""
 
 ALL_CAN_WIN: Mapping[ServerId, str] = dict.fromkeys(TWO_CANNOT_WIN, "1")
 
@@ -130,6 +130,8 @@ def crash_leader(
     cluster = Cluster(size, seed, config, rules, trace=False, logs=logs, node=node)
     random = Random(f"{seed} crash")
     cluster.act(Crash(random.uniform(0, shortest / 2), "S1"))
+    # The leader's last heartbeats are not really sent. Instead, draw the time at which each would
+    # arrive, and set that follower's election timer as if it had restarted then.
     heartbeat_arrivals_ms = {
         server: _draw_delay_ms(config, random) for server in cluster.server_ids[1:]
     }
@@ -180,6 +182,7 @@ CALM = replace(FIGURE_2, election_timeout_ms=(5_000.0, 10_000.0), heartbeat_ms=4
 
 def step_back_one_entry(me: NodeState, reply: AppendEntriesReply) -> None:
     """Decrement nextIndex by one after a refusal, as in Figure 2, ignoring the follower's hint."""
+    # Raft's own rule goes back to the hinted index, so give it a hint that is just one entry back.
     handle_append_entries_reply(
         me, replace(reply, conflict_term=0, conflict_index=reply.prev_log_index)
     )

@@ -105,6 +105,8 @@ def election_time(run: Run) -> dict[str, Value]:
 
 
 # ---- the candidate's timer
+# Each variant starts an election as usual, and then replaces its timeout. `me.draw()` is a random
+# number from 0 to 1.
 
 
 def start_with_longer_range(me: NodeState) -> None:
@@ -128,7 +130,10 @@ def start_with_both(me: NodeState) -> None:
 
 
 def lost_elections(me: NodeState) -> int:
-    """The terms without a leader before this candidate's own."""
+    """The number of terms between that of the candidate's last entry and its current term.
+
+    Each leader appends an entry, so as far as the candidate knows, these terms had no leader.
+    """
     return me.current_term - me.log.last_term - 1
 
 

@@ -1,6 +1,9 @@
 """The rows of a campaign, as compact columns in memory.
 
 If the campaign has a path, they are also written to Parquet files, from which it can resume.
+
+A point is one combination of the campaign's parameters, and a job is a point with a seed. The rows
+are kept in parts: each part is an Arrow table, and is written to a file of its own.
 """
 
 import json
@@ -36,6 +39,9 @@ RELEASE = b"raftlab release"
 _POINT = "(point)"
 """A column that is only in memory: the number of the row's point among the parameters."""
 
+_OTHER_POINT = -1
+"""The point number of a row in a file whose parameters are not among those of this campaign."""
+
 _KINDS = {bool: "booleans", float: "numbers", str: "texts"}
 
 DTYPES = {
@@ -65,6 +71,7 @@ class ResultTable:
         self._path = path
         self._sources = sources
         self._measures: list[str] | None = None
+        """The names of the measures, or None until a run has been measured."""
         self._kinds: dict[str, type] = {}
         for cells in labels:
             self._check_kinds("parameter", cells)
@@ -81,7 +88,8 @@ class ResultTable:
     def _read(self, file: Path) -> pa.Table:
         part = read_parquet(file)
         sources = _sources_in(part)
-        has_changed = any(text != self._sources.get(name, text) for name, text in sources.items())
+        shared_names = sources.keys() & self._sources.keys()
+        has_changed = any(sources[name] != self._sources[name] for name in shared_names)
         if not sources or has_changed:
             raise FileError(
                 f"{file} contains runs with different functions or parameters; give this "
@@ -97,17 +105,18 @@ class ResultTable:
                 "runs will be repeated"
             )
         for name in self._measures:
+            # All values of a column have one type, so it is enough to check the first.
             for value in part.column(name).drop_null()[:1].to_pylist():
                 self._check_kinds("measure", {name: value})
         return part.append_column(_POINT, pa.array(self._points_of(part), pa.int64()))
 
     def _points_of(self, part: pa.Table) -> list[int]:
-        """The number of each row's point; -1 where this campaign does not have it."""
+        """The number of each row's point, or _OTHER_POINT."""
         if not self._parameters:
             return [0] * len(part)
         point_of = {tuple(cells.values()): number for number, cells in enumerate(self._labels)}
         columns = [part.column(name).to_pylist() for name in self._parameters]
-        return [point_of.get(cells, -1) for cells in zip(*columns, strict=True)]
+        return [point_of.get(cells, _OTHER_POINT) for cells in zip(*columns, strict=True)]
 
     def _check_kinds(self, column_role: str, cells: Mapping[str, Value]) -> None:
         """Raise ConfigError if a value's type does not fit the earlier values in its column."""
@@ -136,7 +145,9 @@ class ResultTable:
         self._remove_lost(seeds)
         finished_jobs = {Job(*job) for part in self._parts for job in _jobs_of(part)}
         points = range(len(self._labels))
-        finished_count = sum(job.point >= 0 and job.seed in seeds for job in finished_jobs)
+        finished_count = sum(
+            job.point != _OTHER_POINT and job.seed in seeds for job in finished_jobs
+        )
         all_jobs = (Job(point, seed) for seed in seeds for point in points)
         missing_jobs = (job for job in all_jobs if job not in finished_jobs)
         return missing_jobs, len(points) * len(seeds) - finished_count
@@ -148,9 +159,10 @@ class ResultTable:
         """
         for number, file in enumerate(self._earlier_files):
             part = self._parts[number]
+            # A run that was lost has a failure, but no scenario that reproduces it.
             is_lost = pc.and_(pc.is_valid(part[FAILURE]), pc.is_null(part[SCENARIO])).to_pylist()
             is_kept = [
-                not (was_lost and point >= 0 and seed in seeds)
+                not (was_lost and point != _OTHER_POINT and seed in seeds)
                 for was_lost, (point, seed) in zip(is_lost, _jobs_of(part), strict=True)
             ]
             if not all(is_kept):
@@ -216,7 +228,7 @@ class ResultTable:
             self._parts.append(part)
             self._rows = []
             self._watch = Stopwatch()
-            # others may read the folder before the campaign ends
+            # Other programs may read the folder before the campaign ends, so keep its types equal.
             if part.drop_columns(_POINT).schema != self._types_in_files:
                 self._unify_files()
 
@@ -238,7 +250,7 @@ class ResultTable:
         table = concat_tables(self._parts).replace_schema_metadata()
         rows: pd.DataFrame = table.to_pandas(types_mapper=DTYPES.get)
         if self._earlier_files:
-            is_requested = rows[SEED].isin(seeds) & (rows[_POINT] >= 0)
+            is_requested = rows[SEED].isin(seeds) & (rows[_POINT] != _OTHER_POINT)
             rows = rows[is_requested].drop_duplicates([_POINT, SEED], keep="last")
         return rows.sort_values([_POINT, SEED], ignore_index=True).drop(columns=_POINT)
 

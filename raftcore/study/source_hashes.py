@@ -1,6 +1,9 @@
 """Tells whether a dataset belongs to a campaign, by the source text of `run` and `measure`.
 
 A change in a variable or a function that these use is not noticed.
+
+A dataset is the folder of Parquet files from which a campaign resumes. A node is another Raft
+implementation, which a campaign may have among its parameters.
 """
 
 import sys
@@ -22,7 +25,7 @@ from raftcore.user_code.node_plugin import is_node_type
 
 
 def hash_sources(run: object, measure: object, parameters: Sequence[Point]) -> dict[str, str]:
-    """Hash each part of a campaign. A dataset can be resumed if all shared parts are equal.
+    """Hash each part of a campaign. To resume, the parts that the dataset has too must be equal.
 
     Named values and nodes among the parameters are hashed too, since columns show only their names.
     """
@@ -85,6 +88,7 @@ def _source_text(code: CodeType) -> str:
         text = getsource(code)
     except OSError:
         return code.co_name
+    # The body of a lambda reaches from the earliest start of an instruction to the latest end.
     spans = [
         (line, column or 0, end_line, end)
         for line, end_line, column, end in code.co_positions()

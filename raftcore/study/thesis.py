@@ -98,6 +98,12 @@ def expected_downtime(size: int, alive: int, latency: float) -> float:
         >>> round(expected_downtime(5, 4, 0.02), 3)
         0.993
     """
-    split_votes = split_vote_rate(size, alive, latency)
-    one_election = 1 + earliest_timeout(alive) + latency
-    return one_election / (1 - split_votes) + latency - 1 / 4 if split_votes < 1 else inf
+    split_rate = split_vote_rate(size, alive, latency)
+    if split_rate >= 1:
+        return inf
+    election_time = 1 + earliest_timeout(alive) + latency
+    # On average, the leader crashes halfway through a heartbeat interval, which is half the
+    # shortest timeout. The timers have then already run for that long.
+    time_before_crash = 1 / 4
+    # Elections repeat until one succeeds. Its votes take one more latency to reach the winner.
+    return election_time / (1 - split_rate) + latency - time_before_crash

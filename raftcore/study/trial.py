@@ -29,7 +29,7 @@ OWN_COLUMNS = SEED, FAILURE, SCENARIO
 
 
 class Job(Struct, frozen=True):
-    """One run: the number of its point among the parameters, and its seed."""
+    """One run: its seed, and the position of its point (its parameter values) in `Trial.points`."""
 
     point: int
     seed: int
@@ -73,7 +73,7 @@ class Trial(Struct, frozen=True):
                 measures = limited(self.measure, self.limit_s, "the measure")(cluster)
                 violation = _first_violation(cluster)
         except Exception as error:  # noqa: BLE001  it becomes a row
-            cluster = cluster or _cluster_in(error)
+            cluster = cluster or _cluster_in(error)  # if `run` raised, it returned no cluster
             return Row(job, failure=_describe(error), scenario=_scenario(cluster))
         finally:
             if isinstance(cluster, Cluster):
@@ -112,7 +112,7 @@ def _check_measures(measures: object, other_columns: Collection[str]) -> dict[st
 def _first_violation(cluster: Cluster) -> str | None:
     try:
         return next(map(str, cluster.violations), None)
-    except ControlError:  # nothing is checked
+    except ControlError:  # this cluster runs without checks
         return None
 
 
@@ -146,7 +146,7 @@ def _scenario(cluster: Cluster | None) -> str | None:
         return None
     try:
         return cluster.scenario.to_json()
-    except RaftLabError:  # an action that was given to it is invalid
+    except RaftLabError:  # one of the cluster's actions is invalid
         return None
 
 

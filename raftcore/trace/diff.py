@@ -1,4 +1,7 @@
-"""Compares two runs and finds the first event at which they differ."""
+"""Compares two runs and finds the first event at which they differ.
+
+Only behaviour is compared, which means all events except the lines that a user's code printed.
+"""
 
 from collections.abc import Sequence
 from itertools import islice
@@ -58,6 +61,7 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
     cursor_b = Cursor(run_b.trace, 0)
     skipped_events = islice(run_a.trace, min(start, len(run_a.trace)))
     printed_count = sum(not is_behaviour(event) for event in skipped_events)
+    # The two runs may have printed different lines, so skip the same number of other events.
     cursor_b.skip(start - printed_count)
     return advance_to_difference(cursor_a, cursor_b)
 
@@ -91,6 +95,7 @@ class Cursor:
 
 def advance_to_difference(cursor_a: Cursor, cursor_b: Cursor) -> Difference | None:
     """Move both cursors to the next difference and return it; None if both traces end first."""
+    # Skip equal batches quickly, and then compare event by event.
     while (batch := cursor_a.batch()) and batch == cursor_b.batch():
         cursor_a.position += len(batch)
         cursor_b.position += len(batch)

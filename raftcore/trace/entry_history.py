@@ -14,15 +14,15 @@ from raftcore.vocabulary.basic_types import ClientId, Index, ServerId, Term
 
 
 class EntryHistory(Struct, frozen=True, kw_only=True):
-    """The facts from which the fate of every entry follows.
+    """The facts that decide each entry's fate: whether it will survive, and whether it took effect.
 
     An entry is safe if every later leader will have it, even if no server has committed it yet.
     The safe entries form one log (thesis, appendix B).
 
     Attributes:
         given_term: Entries up to this term were in the logs when the run started.
-        saved: For each server, the term and index of the last entry that it saved while it was in
-            that entry's term.
+        saved: For each server, the term and index of the last entry that it synced to its disk
+            while its current term was still the term of that entry.
         safe_term: The term of the last safe entry.
         safe_ends: For each term that has safe entries, the index of the last one.
         commit_index: The highest index that any server has committed.

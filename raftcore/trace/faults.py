@@ -157,7 +157,7 @@ class FaultTracker:
                 self._change_disk(server, event.disk)
             case ev.DiskDamaged():
                 self._set_fault(("data", server), "bit flip", event.what)
-                self._repair(("data", server))
+                self._repair(("data", server))  # a bit flip has no duration, so it ends at once
 
     def _change_disk(self, server: ServerId, disk: DiskState) -> None:
         faulty_settings = asdict(disk).items() - asdict(DiskState(self.config.sync_ms)).items()
@@ -169,6 +169,7 @@ class FaultTracker:
 
     def _change_link(self, event: ev.LinkChanged) -> None:
         ends = event.source, event.target
+        # A link that a partition or an isolation has cut already has its fault.
         if event.link.up:
             self._repair(("up", *ends))
         elif ("up", *ends) not in self.active:
@@ -222,7 +223,9 @@ class FaultTracker:
     def _affect(self, fault: Fault, parts: set[Part], names: set[Address]) -> None:
         """Add parts to a fault, and set the servers and clients that it affects.
 
-        If `names` is empty, they are those that occur in every part, or else those in any part.
+        These are `names`, unless that is empty. Then they are the ones that occur in every part:
+        cuts from S1 to S2 and from S1 to S3 affect S1. If no server or client occurs in every
+        part, the fault affects all that occur in any part.
         """
         fault.parts |= parts
         ends = [set(part[1:]) for part in fault.parts]

@@ -58,7 +58,11 @@ def empty_view(
     has_fates: bool = True,
     rules: Iterable[CustomRule] = (),
 ) -> ClusterView:
-    """The view before the first event. `Scenario.has_fates` explains `has_fates`."""
+    """The view before the first event.
+
+    `has_fates` says whether the lab can tell which entries will survive. That needs Raft's own
+    rules and a complete trace.
+    """
     return ClusterView(
         at_ms=0.0,
         servers={name: ServerView(id=name) for name in server_ids},
@@ -106,6 +110,7 @@ def _committed(view: ClusterView, event: ev.Committed) -> ClusterView:
     commits = view.recent_commits
     if commits and event.index <= commits[-1][0]:
         return view
+    # Each commit is (index, at_ms). Of those older than an election timeout, keep only the last.
     timeout_ago_ms = event.at_ms - view.config.election_timeout_ms[1]
     old_count = bisect_left(commits, timeout_ago_ms, key=itemgetter(1))
     recent_commits = commits[max(0, old_count - 1) :]
@@ -159,7 +164,8 @@ def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
 def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
     view = replace(view, at_ms=event.at_ms, messages=view.messages.set(event.id, event))
     request = event.message
-    if type(request) is not ClientRequest or event.copy_of:
+    is_duplicate = event.copy_of != 0
+    if type(request) is not ClientRequest or is_duplicate:
         return view
     operation = view.pending.get(request.client_id)
     if operation is None:
@@ -245,7 +251,10 @@ def _message_delivered(view: ClusterView, event: ev.MessageDelivered) -> Cluster
 def _with_offer(
     view: ClusterView, target: Address, message: AppendEntries | InstallSnapshot
 ) -> ClusterView:
-    """Update `ServerView.offered`. It is needed only to tell who can win an election."""
+    """Store the message in the receiver's `offered`, if it goes further than the one there.
+
+    That field is needed only to tell who can win an election.
+    """
     server = view.servers.get(target)
     if server is None or view.entry_history is None:
         return view
@@ -265,12 +274,14 @@ def _link_changed(view: ClusterView, event: ev.LinkChanged) -> ClusterView:
     ends = event.source, event.target
     cut_ms = view.cut_ms.delete(ends) if ends in view.cut_ms else view.cut_ms
     if not event.link.carries:
-        cut_ms = cut_ms.set(ends, view.cut_ms.get(ends, event.at_ms))
+        since_ms = view.cut_ms.get(ends, event.at_ms)  # a link that was already cut keeps its time
+        cut_ms = cut_ms.set(ends, since_ms)
     return replace(view, at_ms=event.at_ms, links=view.links.set(ends, event.link), cut_ms=cut_ms)
 
 
 def _config_changed(view: ClusterView, event: ev.ConfigChanged) -> ClusterView:
     """Apply a new Config to the healthy links and to a transfer's deadline."""
+    # A link that is not in `links` follows the current Config, so remove the healthy ones.
     links: Map[tuple[Address, Address], Link] = Map(
         {ends: link for ends, link in view.links.items() if link != view.config.healthy_link}
     )
@@ -303,6 +314,7 @@ def _acted(view: ClusterView, event: ev.Acted) -> ClusterView:
         case StopNemesis():
             return replace(view, nemesis=None)
         case SwapRules(rules=rules, server=server):
+            # After a swap on one server, the other servers may still have their custom rules.
             other_servers_rules = view.replaced_rules if server else ()
             return replace(view, replaced_rules=_rule_names(rules, other_servers_rules))
     return view
@@ -345,7 +357,8 @@ def _completed(view: ClusterView, event: ev.Completed) -> ClusterView:
 def _route(view: ClusterView, event: ev.Completed) -> RouteView | None:
     """The servers that the completed command went through; None if it got no answer."""
     operation = view.pending.get(event.client)
-    if event.ok is None or operation is None:
+    is_outcome_unknown = event.ok is None
+    if is_outcome_unknown or operation is None:
         return None
     last_event = operation.latest
     if type(last_event) is not ev.MessageDelivered or type(last_event.message) is not ClientReply:

@@ -2,6 +2,9 @@
 
 Each takes the history, the view before the event, and the event. It returns the history after the
 event, or None if Raft's guarantees no longer hold.
+
+An entry is safe if every later leader will have it, even if no server has committed it yet. The
+`end` of a log is the term and index of its last entry; a greater end is more up to date (§5.4.1).
 """
 
 from bisect import bisect_right
@@ -27,6 +30,7 @@ def _started(history: EntryHistory, view: ClusterView, event: ev.Started) -> Ent
     """Find the safe entries of the initial logs, once the last server has its log."""
     history = replace(history, given_term=event.current_term)
     other_servers = [server for server in view.servers.values() if server.id != event.server]
+    # All servers start in the same term, so one with an earlier term has not started yet.
     if any(server.current_term < event.current_term for server in other_servers):
         return history
     new_log = view.servers[event.server].log.append(event.entries)
@@ -94,6 +98,7 @@ def _safe_up_to(history: EntryHistory, log: LogView, index: Index) -> EntryHisto
     ends = history.safe_ends
     term = log.term_at(end + 1)
     while term < last_term:
+        # Find the last index of this term.
         end = bisect_right(range(index), term, lo=end + 1, key=log.term_at) - 1
         ends = ends.set(term, end)
         term = log.term_at(end + 1)
@@ -114,6 +119,7 @@ def _applied(history: EntryHistory, view: ClusterView, event: ev.Applied) -> Ent
         return replace(history, last_applied=event.index, skipped=skipped)
     commands = history.latest_commands
     latest_command = commands.get(entry.client_id)
+    # `latest_command` is the sequence number and the index of the client's latest command.
     is_new = latest_command is None or latest_command[0] < entry.sequence_num
     if is_new and _is_carried_out(view, server, entry):
         commands = commands.set(entry.client_id, (entry.sequence_num, event.index))

@@ -105,6 +105,7 @@ class LogView(Struct, frozen=True):
 
     def window(self, first: Index, last: Index) -> tuple[Entry, ...]:
         """The entries from `first` to `last`, as far as the log holds them."""
+        # `begin` and `end` count from 0, as in a slice.
         begin = max(first - 1, self.base_index)
         end = min(last, self.last_index)
         entries: list[Entry] = []

@@ -49,7 +49,11 @@ def known_in(run: Run) -> Facts:
 
 
 def observed_rules_in(run: Run) -> tuple[str, ...]:
-    """The rules for which the steps of all opaque nodes are checked; () without such nodes."""
+    """The rules for which the steps of all opaque nodes are checked; () without such nodes.
+
+    An opaque node is another Raft implementation that has its own formats for messages and saved
+    state. Its steps are checked only if the lab recognises these, as RecognitionStarted reports.
+    """
     rules_by_server: dict[ServerId, tuple[str, ...]] = {}
     for event in run.trace[: run.trace.position_at(0)]:
         if type(event) is NodeStarted and event.known is Facts.OUTCOMES:

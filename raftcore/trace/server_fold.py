@@ -1,4 +1,8 @@
-"""Computes one server's view, with a pure function per event type: (server, event) -> server."""
+"""Computes one server's view, with a pure function per event type: (server, event) -> server.
+
+A node is another Raft implementation that a server runs in place of the built-in one. A server's
+`encoded_store` is its key-value store, with each value as text (vocabulary/values.py).
+"""
 
 from collections.abc import Callable, Mapping
 from math import inf
@@ -129,6 +133,7 @@ def _applied(server: ServerView, event: ev.Applied) -> ServerView:
 
 
 def _called(server: ServerView, event: ev.Called) -> ServerView:
+    """Apply the changes that a user's custom command made to the store."""
     encoded_store = server.encoded_store
     changed_keys = server.changed_keys
     for key, value in event.changes:
@@ -147,12 +152,13 @@ def _moved_to_front(key: str | None, keys: tuple[str, ...]) -> tuple[str, ...]:
     """The keys with this one first, at most MAX_CHANGED_KEYS of them."""
     if key is None:
         return keys
+    # Drop the key from its old position. A new key displaces the last one if the tuple is full.
     drop_position = keys.index(key) if key in keys else MAX_CHANGED_KEYS - 1
     return (key, *keys[:drop_position], *keys[drop_position + 1 :])
 
 
 def _sessions_after(server: ServerView, event: ev.Applied) -> Map[int, SessionView]:
-    """The sessions after an entry was applied. A missing session has expired."""
+    """The sessions after an entry was applied. An expired session is not brought back."""
     # A faulty node may delete a committed entry during the sync that precedes applying it.
     if event.index > server.log.last_index:
         return server.sessions
@@ -177,7 +183,7 @@ def _snapshot_taken(server: ServerView, event: ev.SnapshotTaken) -> ServerView:
     index = event.last_included_index
     term = event.last_included_term
     snapshot = SnapshotView(index, term, event.size_bytes, server.encoded_store, server.sessions)
-    # The snapshot starts a new file, and the damaged one is removed.
+    # The snapshot starts a new file on the disk, so any damage is removed with the old file.
     return replace(
         server,
         log=server.log.compact(index, term),
@@ -272,9 +278,11 @@ def _node_started(server: ServerView, event: ev.NodeStarted) -> ServerView:
 
 
 def _log_saved(server: ServerView, event: ev.LogSaved) -> ServerView:
+    """Update the log that the lab reads from the disk of a node that does not report its log."""
     log = server.saved_log
     base = event.base_index
-    if log is None or event.first_index == base + 1:
+    has_all_entries = event.first_index == base + 1
+    if log is None or has_all_entries:
         log = LogView(base, base_index=base, base_term=event.base_term)
     return replace(server, saved_log=log.truncate(event.first_index - 1).append(event.entries))
 
@@ -375,7 +383,7 @@ def _append_refused(server: ServerView, event: ev.AppendRefused) -> ServerView:
 
 
 def _departed(server: ServerView, event: ev.Departed) -> ServerView:
-    """Record the departure, in place of an earlier one for the same rule and peer."""
+    """Record that a node deviated from a rule. This replaces the record for that rule and peer."""
     other_departures = (
         departure
         for departure in server.departures

@@ -2,6 +2,9 @@
 
 Views, tables and most checks are computed from it. The checks in `checks/state_invariants` are not:
 they read the servers' internal state, which no event shows.
+
+A view is the state of the cluster at one moment. It is computed by folding the events, which means
+applying them one by one to an empty view. A position is a number of events from the start.
 """
 
 from bisect import bisect_left
@@ -45,7 +48,8 @@ class Trace:
         server_ids: The initial servers.
         events: The events so far, for a recorded run.
         config: The initial configuration.
-        has_fates: Whether the run starts with Raft's own rules, and the trace has all its events.
+        has_fates: Whether views can tell which entries will survive. That needs a run that starts
+            with Raft's own rules, and a trace with all its events.
         rules: The custom rules with which the run starts.
     """
 
@@ -63,7 +67,9 @@ class Trace:
         self._rules = rules
         self._own_events = list(events)
         self._events: Sequence[Event] = self._own_events
+        """All events. In a fork, shared chunks may come before `_own_events`."""
         self._chunks: list[EventChunk] = []
+        """The first events in tuples of CHUNK_LENGTH, which a run shares with its forks."""
         self._keyframe_every = KEYFRAME_EVERY
         self._keyframes = [empty_view(self.server_ids, config, has_fates, rules)]
         """Keyframe n is the view after `n * _keyframe_every` events."""
@@ -107,7 +113,7 @@ class Trace:
     def select(self, types: EventTypes, start: int, end: int) -> list[Event]:
         """The events of these types in `trace[start:end]`.
 
-        The trace and its forks remember them, so this is meant for rare types.
+        The trace and its forks keep an index of these events, so use this only for rare types.
         """
         with self._lock:
             selection = self._selections.setdefault(types, Selection(types))
@@ -135,7 +141,7 @@ class Trace:
         """
         chunks = origin.chunks_before(position)
         own_events = [*origin[len(chunks) * CHUNK_LENGTH : position], *self[position:]]
-        self._lock = origin._lock  # both traces' views now share the same chunks of logs
+        self._lock = origin._lock  # the views of both traces will append to shared lists of entries
         with self._lock, Uninterrupted():
             self._chunks = chunks
             self._own_events[:] = own_events  # in place, since `emit` appends to this list

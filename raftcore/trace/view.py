@@ -1,4 +1,8 @@
-"""Immutable views of the cluster at one moment, computed from the trace."""
+"""Immutable views of the cluster at one moment, computed from the trace.
+
+A server may run a node, which is another Raft implementation in place of the built-in one. An
+opaque node has its own formats, and reports only its term, whether it leads, and what it applies.
+"""
 
 from collections.abc import Iterable, Iterator, Mapping
 
@@ -110,7 +114,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
         halted: Why the server stopped by itself, or "".
         killed: Whether it is down because only its process ended, without a power failure.
         role: Its role, or None while it is down.
-        encoded_store: Its store, with each value as the text of `encode_value`.
+        encoded_store: Its store, with each value as text: JSON, but most strings have no quotes.
         changed_keys: The keys that it wrote or removed last, the latest first. They go back at most
             to its start, or to the last snapshot that it received.
         lost_commit_index: The commit index at the time of its crash, or 0 while it runs.
@@ -121,8 +125,8 @@ class ServerView(Struct, frozen=True, kw_only=True):
         granted: The servers that voted for this candidate, even if their votes have not arrived.
         denied: The voters that refused, and why.
         refusal: Its latest refusal of an AppendEntries, or None.
-        offered: Of the messages with entries or a snapshot that reached it since it started, the
-            one that goes furthest in the latest term. It may still be waiting for the disk.
+        offered: A message with entries or a snapshot that it has received since it started: the
+            one with the latest term, and then the highest index. It may not be on the disk yet.
         progress: What this leader knows about each follower.
         quorum_heard_ms: When this leader sent the latest message that a majority answered.
         lease_until_ms: When its read lease ends.
@@ -211,7 +215,10 @@ class ServerView(Struct, frozen=True, kw_only=True):
         return self.snapshots[-1] if self.snapshots else None
 
     def follows(self, leader: "ServerView") -> bool:
-        """Whether it recognises this leader. If that is unknown, being in its term counts."""
+        """Whether it recognises this leader.
+
+        If a server does not report its leader, it is enough that both are in the same term.
+        """
         if self.current_term != leader.current_term:
             return False
         return self.leader == leader.id or not self.reports_role
@@ -279,7 +286,8 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         messages: The messages in flight, by id.
         held_ms: When each held message was put on hold, by id.
         pending: The command that each client is waiting for.
-        completed: The latest results, oldest first. A workload never displaces your own last one.
+        completed: The latest results, oldest first. The results of a workload never displace the
+            last result of a command that the user submitted.
         routes: The route of each client's latest result in `completed`, if the trace shows it.
         last_elected: The winner of the highest term so far, even if it no longer leads, or None.
         last_elected_term: That term, or 0.

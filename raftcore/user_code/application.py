@@ -2,6 +2,10 @@
 
 An exception becomes a result, which is the same on every server. A timeout depends on the machine,
 so it ends the run instead.
+
+A verb is the name of a command in upper case. Servers may have different functions for one verb,
+which are called its versions. A savepoint is a copy of a running simulation, from which a fork can
+start. It shares frozen objects with the run instead of copying them.
 """
 
 import inspect
@@ -53,11 +57,12 @@ MAX_KEYS_SHOWN = 6
 
 def commands_by_server(commands: AnyCommands) -> CommandsByServer:
     """Normalize the `commands` argument of a cluster. Raises ConfigError."""
-    is_by_server = isinstance(commands, Mapping) and any(map(_names_servers, commands))
+    # `commands` has either the functions of all servers, or functions by server name or "*".
+    is_by_server = isinstance(commands, Mapping) and any(map(_is_server_key, commands))
     functions_by_server: Any = commands if is_by_server else {EVERY_SERVER: commands}
     by_server = {}
     for server in sorted(functions_by_server, key=str):
-        if not _names_servers(server):
+        if not _is_server_key(server):
             raise ConfigError(
                 f"{short_repr(server)} is not a server; give commands by server like this: "
                 '{"*": [transfer], "S3": {"transfer": new_transfer}}'
@@ -76,7 +81,7 @@ def invariants_by_name(invariants: AnyInvariants) -> dict[str, Function]:
     return by_name
 
 
-def _names_servers(key: object) -> bool:
+def _is_server_key(key: object) -> bool:
     return key == EVERY_SERVER or is_server_name(key)
 
 
@@ -148,7 +153,7 @@ class _CommandCode(Struct, frozen=True):
 class CommandFunction:
     """One version of a custom command, and its calls in one run."""
 
-    __slots__ = ("_texts", "calls", "code", "outcome_hashes")
+    __slots__ = ("_shared_texts", "calls", "code", "outcome_hashes")
 
     def __init__(
         self, verb: str, function: Function, timeout_s: float, texts: dict[str, str] | None
@@ -156,7 +161,7 @@ class CommandFunction:
         title = f"the command {verb}"
         parameters = Parameters(verb, function)
         self.code = _CommandCode(title, parameters, limited(function, timeout_s, title))
-        self._texts = texts
+        self._shared_texts = texts
         self.calls = 0
         self.outcome_hashes = array("q")
         """A hash of each outcome since the start or the savepoint.
@@ -173,14 +178,17 @@ class CommandFunction:
         return replace(outcome, value=self._intern(outcome.value), changes=changes)
 
     def _intern(self, text: str | None) -> str | None:
-        # sys.intern is not used because it never frees a string on Python 3.12.
         """Return a single shared copy of equal strings, so that the trace stores each only once."""
-        if text is None or self._texts is None:
+        # sys.intern is not used because it never frees a string on Python 3.12.
+        if text is None or self._shared_texts is None:
             return text
-        return self._texts.setdefault(text, text)
+        return self._shared_texts.setdefault(text, text)
 
     def differs_from(self, other: "CommandFunction") -> bool:
-        """Whether any call that both runs have made had different outcomes."""
+        """Whether any call had another outcome in `other`, which is this version in another run.
+
+        Only the calls for which both runs have a hash are compared.
+        """
         first_common_call = max(self.first_call, other.first_call)
         own_hashes = self.outcome_hashes[first_common_call - self.first_call :]
         other_hashes = other.outcome_hashes[first_common_call - other.first_call :]
@@ -195,14 +203,14 @@ class CommandFunction:
 class CommandSet:
     """The custom commands of all servers."""
 
-    __slots__ = ("_texts", "by_server")
+    __slots__ = ("_shared_texts", "by_server")
 
     def __init__(
         self, commands: CommandsByServer, timeout_s: float, *, has_trace: bool = False
     ) -> None:
-        self._texts: dict[str, str] = {}
+        self._shared_texts: dict[str, str] = {}
         """One shared copy of each value that commands have put in the trace."""
-        texts = self._texts if has_trace else None
+        texts = self._shared_texts if has_trace else None
         self.by_server = {
             server: {
                 verb: CommandFunction(verb, function, timeout_s, texts)
@@ -212,13 +220,17 @@ class CommandSet:
         }
 
     def empty_histories(self) -> list[tuple[object, object]]:
-        """Pair each collection that grows with the run with an empty substitute for savepoints."""
+        """Each collection that grows with the run, and the empty one that a savepoint gets."""
         versions = [version for verbs in self.by_server.values() for version in verbs.values()]
-        return [(self._texts, {}), *((version.outcome_hashes, array("q")) for version in versions)]
+        return [
+            (self._shared_texts, {}),
+            *((version.outcome_hashes, array("q")) for version in versions),
+        ]
 
     def of_server(self, server: ServerId) -> dict[str, CommandFunction]:
         """This server's version of each command."""
-        return self.by_server.get(None, {}) | self.by_server.get(server, {})
+        common_commands = self.by_server.get(None, {})
+        return common_commands | self.by_server.get(server, {})
 
     def differing_from(self, origin: "CommandSet") -> dict[str, Function]:
         """The commands whose calls in this replay had other outcomes than in `origin`, by title."""
@@ -313,7 +325,7 @@ class StoreInvariants:
             try:
                 problem = _find_problem(function, store)
             except MissingKeyError as error:
-                if name not in self._holds:  # the store is not set up
+                if name not in self._holds:  # no verdict so far: its keys may not be written yet
                     continue
                 problem = _Problem(describe_error(error))
             holds = problem is None
@@ -353,7 +365,7 @@ class StoreInvariants:
 def _find_problem(invariant: Function, store: Store) -> _Problem | None:
     """Run an invariant, and return its problem, or None if it holds.
 
-    An invariant may only assert and return None, which counts as holding.
+    An invariant that consists of asserts returns None. That counts as holding.
     """
     try:
         answer = invariant(store)

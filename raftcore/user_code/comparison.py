@@ -8,6 +8,10 @@ leader gives a new entry, and in the order of messages to different servers: the
 differences.
 
 A comparison takes about as long as two calls of a custom rule (0.07 ms), however long the log is.
+
+What a call does is collected as its effects: a dict by names such as "returned" and "sent". For a
+call that raises an exception, the only effect is "raised". `expected` has the effects of the
+reference, and `actual` those of the custom rule.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -117,11 +121,13 @@ def difference_table(expected: Effects, actual: Effects) -> tuple[ComparedValue,
     """A row for each difference, except for those that two correct rules may have."""
     if "raised" in expected or "raised" in actual:
         return (ComparedValue("has an error", str("raised" in actual), str("raised" in expected)),)
-    # Some effects exist only in one role, and a wrong role has its own row.
+    # Skip the effects that the custom rule lacks. Some exist only in one role, such as a leader's
+    # match_index, and a wrong role already has its own row.
     differing_effects = [effect for effect in differences(expected, actual) if effect in actual]
     expected_answer = expected.get("returned")
     actual_answer = actual.get("returned")
     if type(actual_answer) is type(expected_answer) and isinstance(expected_answer, _REPLIES):
+        # Take the fields that are not compared from the expected reply, so that they get no row.
         actual_fields = {
             name: getattr(actual_answer, name) for name in _compared_fields(expected_answer)
         }
@@ -259,8 +265,11 @@ def _refused_next_index(me: NodeState, reply: AppendEntriesReply) -> tuple[Serve
     is_current = reply.term == me.current_term and reply.reason is not STALE_TERM
     if progress is None or progress.state is SNAPSHOT or reply.success or not is_current:
         return None
-    is_latest = progress.match_index < reply.prev_log_index == progress.next_index - 1
-    return (reply.follower_id, progress.next_index) if is_latest else None
+    is_just_before_next = reply.prev_log_index == progress.next_index - 1
+    is_unconfirmed = reply.prev_log_index > progress.match_index
+    if is_just_before_next and is_unconfirmed:
+        return reply.follower_id, progress.next_index
+    return None
 
 
 def _list_effects(
@@ -278,6 +287,8 @@ def _list_effects(
     if me.role is not LEADER:
         yield TIMER, me.deadline_ms != start.deadline_ms
     log = me.log
+    # `changed_from` is the first index written in this step, or 0. The rule has rewritten older
+    # entries if it has moved that index to before `new_index`.
     has_rewritten = (
         log.changed_from
         and log.changed_from < start.new_index
@@ -286,12 +297,13 @@ def _list_effects(
     yield "wrote the log from index", log.changed_from if has_rewritten else start.new_index
     new_entries = log.after(max(start.new_index - 1, log.base_index), start.entry_count)
     if me.role is LEADER:
+        # Two correct rules may give a new entry different times.
         new_entries = tuple(replace(entry, at_ms=0.0) for entry in new_entries)
     yield NEW_ENTRIES, NewEntries(start.new_index - 1, new_entries)
     if start.refused_next_index:
         follower, next_index = start.refused_next_index
         yield LOWERED, follower in me.progress and me.progress[follower].next_index < next_index
-    if start.is_stale:
+    if start.is_stale:  # a reply of an earlier term must leave every nextIndex as it is
         yield (
             field_effect("next_index"),
             {peer: progress.next_index for peer, progress in me.progress.items()},
@@ -372,6 +384,7 @@ def is_same(expected: Any, actual: Any) -> bool:
 
 
 def _compared_fields(reply: Struct) -> list[str]:
+    """The fields of this reply on which all correct rules agree."""
     if getattr(reply, "reason", None) is STALE_TERM:
         return [name for name in reply.__struct_fields__ if name in _VERDICT]
     # once a snapshot is installed, the leader sends no more chunks and ignores the offset

@@ -6,6 +6,9 @@ A student writes only what Figure 2 describes. This Raft also needs the followin
 - A leader pipelines entries, so it tracks which entries and heartbeats were answered.
 
 No field of Figure 2 is ever changed here. Rules that can't be exercises get no such help.
+
+A field that the rule left out is 0 or None. So `reply.round or request.round` keeps a value that
+the rule has set, and otherwise fills it in.
 """
 
 from typing import Any
@@ -80,7 +83,8 @@ def _count_answer(me: NodeState, reply: AppendEntriesReply, before: ReportedStat
 def _hear_leader(me: NodeState, request: AppendEntries, previous_leader: ServerId | None) -> None:
     """Record when the leader was heard from, and in which of its heartbeat rounds."""
     is_current = request.term == me.current_term and request.leader_id == me.leader_id
-    if is_current and me.leader_heard_ms != me.now_ms:
+    is_recorded = me.leader_heard_ms == me.now_ms
+    if is_current and not is_recorded:
         me.on_leader_heard(request.round, is_new=request.leader_id != previous_leader)
 
 

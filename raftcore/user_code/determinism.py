@@ -1,6 +1,9 @@
 """Finds custom rules that are not deterministic: a run with such a rule can't be repeated.
 
 The run is repeated with every call recorded. The first call whose result differs is the culprit.
+
+A rule's title is its name in error messages. A node is another Raft implementation, which is
+checked in the same way. `repeat` is a function that runs the scenario again with a given rulebook.
 """
 
 from collections.abc import Callable, Mapping
@@ -26,7 +29,7 @@ REPETITIONS = 10
 """How often a run is repeated, since a rule may differ in only a few of its calls."""
 
 RuleCall = tuple[str, int]
-"""The rule, and a hash of its result."""
+"""The title of a rule, and a hash of what it returned and did to the state."""
 
 Suspects = Mapping[str, Callable[..., Any]]
 """Custom rules by title, one of which is not deterministic."""
@@ -40,7 +43,7 @@ def nondeterministic_rule(rules: Rulebook, repeat: Callable[[Rulebook], object])
     for _ in range(REPETITIONS):
         for first_call, repeated_call in zip_longest(first_calls, _recorded_calls(rules, repeat)):
             if first_call != repeated_call:
-                title = (first_call or repeated_call)[0]
+                title, _ = first_call or repeated_call  # one is None if its run had fewer calls
                 return {title: rules.custom_code()[title]}
     return {}
 
@@ -58,7 +61,7 @@ def nondeterministic_node(rules: Rulebook, repeat: Callable[[Rulebook], object])
         return ""
     for _ in range(REPETITIONS):
         for first_step, repeated_step in zip(first_steps, recorded_steps(), strict=False):
-            if first_step.given != repeated_step.given:  # not this node's fault
+            if first_step.given != repeated_step.given:  # the runs diverged before this step
                 break
             if first_step.output != repeated_step.output:
                 return _different_output_message(first_step, repeated_step)

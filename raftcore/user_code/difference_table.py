@@ -1,4 +1,8 @@
-"""Builds the table that compares a custom rule with Raft's own: a row for each difference."""
+"""Builds the table that compares a custom rule with Raft's own: a row for each difference.
+
+An effect is one thing that a rule's call did, under a name such as "returned" (effects.py).
+`expected` has the effects of Raft's own rule, and `actual` those of the custom rule.
+"""
 
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
@@ -51,7 +55,7 @@ _CONSEQUENCES = (DECREASED, "emitted")
 def compared_values(
     expected: Effects, actual: Effects, differing_effects: Sequence[str]
 ) -> Iterator[ComparedValue]:
-    """The rows for these effects, which both rules have."""
+    """The rows for `differing_effects`, each of which must be in both `expected` and `actual`."""
     causes = [effect for effect in differing_effects if effect not in _CONSEQUENCES]
     for effect in causes or differing_effects:
         if effect == "sent":

@@ -1,4 +1,9 @@
-"""Says in words what a custom rule did, and what Raft does instead."""
+"""Says in words what a custom rule did, and what Raft does instead.
+
+An effect is one thing that a rule's call did, under a name such as "returned" (effects.py).
+`expected` has the effects of Raft's own rule, and `actual` those of the custom rule. `request` is
+the last argument of the call.
+"""
 
 from collections.abc import Sequence
 from enum import Enum
@@ -60,6 +65,7 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
         )
     if effect == NEW_ENTRIES:
         have_same_terms = _terms(actual_value.entries) == _terms(expected_value.entries)
+        # The terms are enough to show the difference, unless they are equal.
         describe = value_text if have_same_terms else _terms
         return (
             f"left {describe(actual_value.entries)} after index "
@@ -75,6 +81,7 @@ def difference_text(request: Any, expected: Effects, actual: Effects, effect: st
     if effect == NEXT_ABOVE_MATCH:
         names = ", ".join(sorted(set(expected_value) ^ set(actual_value)))
         return f"left the nextIndex of {names} at or below its matchIndex; Raft keeps it above"
+    # The names of the remaining effects read as the start of a sentence: "left me.role =".
     verb = "leaves " if effect in FIELD_OF_EFFECT else ""
     return f"{effect} {value_text(actual_value)}; Raft {verb}{value_text(expected_value)}"
 
@@ -149,15 +156,17 @@ def _contrast_answers(request: Any, expected: Any, actual: Any) -> str:
             entries = f"the entries after index {request.prev_log_index}"
             return f"{did} {entries} from {request.leader_id}; Raft {does} them"
         return f"{did} a heartbeat from {request.leader_id}; Raft {does} it"
-    return f"answered {_fields(actual, expected)}; Raft answers {_fields(expected, actual)}"
+    return (
+        f"answered {_fields_text(actual, expected)}; Raft answers {_fields_text(expected, actual)}"
+    )
 
 
-def _fields(answer: Any, other: Any) -> str:
+def _fields_text(answer: Any, other: Any) -> str:
     """The fields in which `answer` differs from `other`, or all of it if their types differ.
 
-    >>> _fields(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True))
+    >>> _fields_text(RequestVoteReply(2, "S1", True), RequestVoteReply(3, "S1", True))
     'term=2'
-    >>> _fields(RequestVoteReply(2, "S1", True), None)
+    >>> _fields_text(RequestVoteReply(2, "S1", True), None)
     "RequestVoteReply(term=2, voter_id='S1', vote_granted=True)"
     """
     if not isinstance(answer, Struct) or type(answer) is not type(other):
@@ -192,8 +201,8 @@ def _contrast_messages(
             return f"sent nothing to {target}; Raft sends {type(message).__name__}"
         if actual[target] != message:
             return (
-                f"sent {target} {_fields(actual[target], message)}; "
-                f"Raft sends {_fields(message, actual[target])}"
+                f"sent {target} {_fields_text(actual[target], message)}; "
+                f"Raft sends {_fields_text(message, actual[target])}"
             )
     extra_target = next((target for target, _ in actual_envelopes if target not in expected), None)
     if extra_target:

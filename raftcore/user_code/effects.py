@@ -1,6 +1,7 @@
 """Names the effects of a rule's call, which are compared with those of Raft's own rule.
 
-The names look like fragments of sentences, but they are only dictionary keys. Never parse one:
+An effect is one thing that the call did, such as returning a reply or changing a field. The names
+look like fragments of sentences, but they are only dictionary keys. Never parse one:
 FIELD_OF_EFFECT gives the field that it stands for.
 """
 

@@ -1,6 +1,7 @@
 """Error messages for custom rules: one sentence that names the line, and a short traceback.
 
-Exceptions and values that a rule created may fail even when they are converted to text.
+Even `str` and `repr` may raise an exception for a value that a rule created, so use `safe_repr`.
+A node is a user's whole Raft implementation. Its errors are worded here too.
 """
 
 from collections import Counter
@@ -93,7 +94,7 @@ FROZEN_ERROR_PREFIX = "immutable type: "
 RECURSIVE_CALLS = 10
 """A line of an endless recursion is on the stack at least this many times.
 
-A decorator's wrapper may be there a few times without one.
+The line of a decorator's wrapper may be on the stack a few times without any recursion.
 """
 
 MAX_CALLS = 8
@@ -162,7 +163,7 @@ def _call_chain(trace: TracebackType, last_frame: TracebackType) -> str:
 def _recursive_call(trace: TracebackType) -> TracebackType:
     """The user's frame where a recursion begins.
 
-    Where it ends depends on the depth of the caller's stack, so a replay would differ.
+    The frame where it ends depends on the depth of the caller's stack, and may differ in a replay.
     """
     frames = [
         frame for frame in frames_of(trace) if is_user_code(frame.tb_frame.f_code.co_filename)

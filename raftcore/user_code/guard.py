@@ -85,6 +85,7 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
     def checked_rule(me: NodeState, *arguments: Any) -> Any:
         failure = None
         answer = None
+        # Remember the state, to find out afterwards what the rule has changed, added or replaced.
         before = reported_state(me)
         last_applied = me.last_applied
         event_count = len(me.events)
@@ -115,12 +116,12 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         if me.events is not events or len(events) < event_count:
             flaw = "removed events from me.events; add events with me.emit(event)"
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
-        answer = complete(me, name, arguments, answer, before)
+        answer = complete(me, name, arguments, answer, before)  # adds the fields beyond Figure 2
         emit_lost_votes(me, before, event_count, votes)
         emit_inferred_events(me, before, event_count)
         if me.outbox is not outbox:  # the rule replaced the list, so check all of it
             outbox_length = 0
-        for flaw in _flaws_emitted(me, event_count, outbox_length):
+        for flaw in _flaws_emitted(me, event_count, outbox_length):  # only the first is reported
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
         return answer
 
@@ -158,6 +159,7 @@ def _write_to_reserved_field(me: NodeState, last_applied: Index) -> InvalidWrite
             "me.become_follower(term)"
         )
         return InvalidWrite(f"wrote me.role = {member_name(me.role)}; {advice}", "role")
+    # Only installing a leader's snapshot may move last_applied.
     if me.last_applied != last_applied and me.installed_snapshot is None:
         advice = "set me.commit_index instead, and the server will apply the entries"
         return InvalidWrite(f"wrote me.last_applied; {advice}", "last_applied")
@@ -197,7 +199,7 @@ def _flaw_of_message(me: NodeState, target: Address, message: Any) -> str:
 
 
 def _flaw_of_chunk(me: NodeState, target: Address, chunk: InstallSnapshot) -> str:
-    """What is wrong with a chunk that does not come from a snapshot of this server.
+    """The flaw of a chunk whose bytes are not from one of this server's snapshots; otherwise "".
 
     A follower must not install a state that never existed.
     """

@@ -2,7 +2,9 @@
 
 The state's methods (become_follower, vote_for, count_vote …) emit events themselves, and Raft's own
 rules use them. A custom rule need not: the state before and after it is compared, and missing
-events are added. The node itself emits commits (node.py).
+events are added. Committed events are not added here, since ready_builder.py emits them.
+
+`before` describes the state before the rule ran, and `event_count` is how many events it had then.
 """
 
 from collections.abc import Iterator
@@ -87,7 +89,11 @@ def emit_inferred_events(me: NodeState, before: ReportedState, event_count: int)
 def emit_lost_votes(
     me: NodeState, before: ReportedState, event_count: int, votes: set[ServerId]
 ) -> None:
-    """Emit the votes that the rule counted before a role change reset `me.votes`."""
+    """Emit the votes that the rule counted before a role change replaced `me.votes`.
+
+    `votes` is the set that `me.votes` was before the rule, with the votes that the rule added. The
+    events are inserted before those of the rule, since the votes came before the role change.
+    """
     if me.votes is not votes:
         vote_events = [
             VoteCounted(me.now_ms, me.id, voter, before.term)

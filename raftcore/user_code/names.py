@@ -1,6 +1,9 @@
 """Converts custom rules to names and back: a scenario contains names, and a run contains functions.
 
 A scenario file may come from anybody, so only raftcore's own rules are imported by name.
+
+A name is a CustomRule: the server, the rule that is replaced, and the function as "module:name". It
+may also stand for a server class, or for a node, which is another Raft implementation.
 """
 
 from collections.abc import Callable, Collection
@@ -54,16 +57,14 @@ def import_rule(name: CustomRule) -> Any:
             f"which can't be imported here ({error}); "
             f"{_ADVICE}"
         ) from None
-    if name.rule == SERVER_CLASS and not (
-        isinstance(function, type) and issubclass(function, Server)
-    ):
+    names_server_class = name.rule == SERVER_CLASS
+    is_class = isinstance(function, type)
+    if names_server_class and not (is_class and issubclass(function, Server)):
         raise UnknownRulesError(
             f"{_rule_subject(name)} was {name.display_name}, "
             f"which is not a subclass of Server; {_ADVICE}"
         )
-    if not is_definition_of(name, function) or (
-        name.rule != SERVER_CLASS and isinstance(function, type)
-    ):
+    if not is_definition_of(name, function) or (is_class and not names_server_class):
         raise UnknownRulesError(
             f"{_rule_subject(name)} was {name.display_name}, "
             "which is not a function defined there; "
@@ -125,15 +126,16 @@ def refuse_foreign(names: Collection[CustomRule], swapped: bool = False) -> None
     foreign_rules = [name for name in names if not name.is_builtin]
     if not foreign_rules:
         return
+    shown_rules = foreign_rules[:3]
     description = ", ".join(
-        f"{_rule_subject(name)} was {name.display_name}" for name in foreign_rules[:3]
+        f"{_rule_subject(name)} was {name.display_name}" for name in shown_rules
     )
     code_names = RuleNames(trusted=True)
     imports = "".join(
-        f"{code_names.definition(name)}; " for name in foreign_rules[:3] if name.has_valid_name
+        f"{code_names.definition(name)}; " for name in shown_rules if name.has_valid_name
     )
     functions = ", ".join(
-        f"{short_repr(name.function)}: {code_names.of(name)}" for name in foreign_rules[:3]
+        f"{short_repr(name.function)}: {code_names.of(name)}" for name in shown_rules
     )
     rules = f"Rulebook(functions={{{functions}}})" if swapped else rules_code(names, code_names)
     raise UnknownRulesError(

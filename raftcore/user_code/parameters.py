@@ -1,4 +1,8 @@
-"""The parameters of a custom command, and how its arguments become text and back."""
+"""The parameters of a custom command, and how its arguments become text and back.
+
+Arguments are stored as text, in the encoding of vocabulary/values.py: JSON, except that most
+strings have no quotes. A word is one such argument of a command, as in `TRANSFER ada bo 30`.
+"""
 
 import inspect
 from collections.abc import Callable, Mapping, Sequence
@@ -55,7 +59,7 @@ class Parameters:
         texts = []
         for position, value in enumerate(self._by_position(arguments, keywords)):
             text = encode_value(value)
-            parameter = min(position, len(self._names) - 1)
+            parameter = min(position, len(self._names) - 1)  # extra arguments go to *args
             if not _has_type(decode_value(text), self._types[parameter]):
                 raise self._wrong_type(parameter, value)
             texts.append(text)
@@ -68,6 +72,7 @@ class Parameters:
         if has_too_many or len(words) < self._required_count:
             amount = "many" if has_too_many else "few"
             raise CommandError(f"{self._verb} got too {amount} arguments; write {self._usage}")
+        # Extra words all go to the last parameter, which is *args.
         return [self._argument(min(position, last), word) for position, word in enumerate(words)]
 
     def _by_position(
@@ -156,6 +161,7 @@ def _type_of(verb: str, function: Callable[..., Any], parameter: Parameter) -> A
     namespace = getattr(inspect.unwrap(function), "__globals__", {})
     with suppress(NameError, AttributeError, SyntaxError, TypeError):
         kind = get_type_hints(annotated, namespace)[parameter.name]
+        # msgspec calls a type that it can't convert to a CustomType.
         if kind is object or not isinstance(
             msgspec.inspect.type_info(kind), msgspec.inspect.CustomType
         ):

@@ -1,6 +1,9 @@
 """Generates the Python code that names, imports and passes the custom rules of a scenario.
 
 A scenario may come from anybody, so rules of other packages are imported only if they are trusted.
+
+A CustomRule names a rule (`rule`) and the function that replaces it (`module` and `name`). The same
+class also names server classes, nodes (other Rafts), commands, invariants and client programs.
 """
 
 from collections.abc import Callable, Collection, Iterable, Mapping
@@ -113,6 +116,7 @@ class RuleNames:
         """The rule's name, such as "mine" or "my_answer_request_vote"."""
         if not self.is_imported(rule):
             return self._reserve(f"my_{rule.rule}", rule.function)
+        # For a name such as "Class.method", only the first part is imported and needs to be unique.
         root, dot, rest = rule.name.partition(".")
         return self._reserve(root, f"{rule.module}:{root}") + dot + rest
 
@@ -192,13 +196,14 @@ def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
             parts["server"] = rule_names.of(rule)
         elif rule.rule != NODE:
             tables.setdefault(rule.server, []).append(rule)
-    if None in tables:
+    if None in tables:  # the rules of every server
         parts["everywhere"] = table_code(tables.pop(None), rule_names)
     if tables:
         items = (f"{server!r}: {table_code(rules, rule_names)}" for server, rules in tables.items())
         parts["by_server"] = "{" + ", ".join(items) + "}"
     if rule_names.reference is not None:
         parts["reference"] = table_code(rule_names.reference, rule_names)
+    # `rules=` accepts either of these two alone, without a Rulebook around it.
     if len(parts) == 1 and parts.keys() <= {"everywhere", "by_server"}:
         return next(iter(parts.values()))
     arguments = ", ".join(f"{name}={part}" for name, part in parts.items())
@@ -208,7 +213,7 @@ def rules_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
 def node_code(custom: Iterable[CustomRule], rule_names: RuleNames) -> str:
     """Code for the argument `node`; "" for the built-in Raft."""
     nodes = {rule.server: rule_names.of(rule) for rule in custom if rule.rule == NODE}
-    if None in nodes:
+    if None in nodes:  # the same node on every server
         return nodes[None]
     by_server = ", ".join(f"{server!r}: {node}" for server, node in nodes.items())
     return "{" + by_server + "}" if nodes else ""

@@ -2,6 +2,10 @@
 
 A table is one `Rules` object, with a function for each rule. A rulebook assigns tables and nodes to
 servers, wraps custom rules in their checks, and converts them to and from the names in a scenario.
+
+A node is another Raft implementation, which a server runs in place of the built-in one. It is
+opaque if it has its own formats for messages and saved state. A scenario holds no code, so it names
+each custom function with a CustomRule.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -273,7 +277,7 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     @property
     def takes_initial_state(self) -> bool:
-        """Whether the lab knows the format on disk, so that it can write a first log and term."""
+        """Whether servers can be given an initial log and term. That needs a known disk format."""
         return self.known >= Facts.FIGURE_2
 
     def node_of(self, name: ServerId) -> NodeType | None:
@@ -325,7 +329,8 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     def note_server_error(self, error: RaftLabError) -> None:
         """Mark an error as having interrupted a step, if the server class is custom.
 
-        Such a class may raise any RaftLabError, which StepGuard would take for a refused action.
+        Such a class may raise any RaftLabError. Without the mark, StepGuard would take that for a
+        refused action, which changes nothing, and would let the run continue.
         """
         if self.server is not Server:
             error.is_mid_step = True
@@ -347,7 +352,8 @@ class Rulebook(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         for server, table in sorted(self.by_server.items()):
             names += _custom_names(server, table)
             if not table.custom and self.everywhere != RAFT:
-                # A replay gives `everywhere` to a server that is not named, so name any one rule.
+                # This server has Raft's own rules, but a replay gives `everywhere` to each server
+                # that the scenario does not mention. So mention it, with one of Raft's own rules.
                 rule = Rules.__struct_fields__[0]
                 names.append(name_rule(server, rule, getattr(table, rule)))
         names += [plugin_of(node).name_in_scenario(server) for server, node in self.nodes.items()]

@@ -62,7 +62,7 @@ class EntriesView:
 
     def __delitem__(self, key: slice) -> None:
         start, stop, _ = key.indices(len(self))
-        if stop < len(self):  # a compaction; a list would copy the remaining entries too
+        if stop < len(self):  # a compaction, which copies the remaining entries as a list would
             self._shared_entries = self[:start] + self[stop:]
             self._shared_count = len(self._shared_entries)
             self._own_entries = []
@@ -86,7 +86,7 @@ def copy_state(me: NodeState) -> NodeState:
     """
     state = _copy_fields(me, STATE_FIELDS)
     state.log = _copy_log(me.log)
-    state.draw = lambda: 0.5
+    state.draw = lambda: 0.5  # in place of a random number from 0 to 1
     state.votes = set(me.votes)
     state.pre_votes = set(me.pre_votes)
     state.reads = list(me.reads)

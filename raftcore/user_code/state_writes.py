@@ -1,4 +1,8 @@
-"""Checks what a custom rule wrote into the state."""
+"""Checks what a custom rule wrote into the state.
+
+A flaw is a clause that says what is wrong, or "" if nothing is. `log.changed_from` is the first
+index that the current step has written, or 0 if it has written none.
+"""
 
 from collections.abc import Mapping
 from operator import attrgetter
@@ -73,7 +77,10 @@ class StateWrites:
         log = self._log
         self._written_from = log.changed_from
         if self._changed_from and log.entries is self._entries:  # otherwise the log was reset
-            log.changed_from = min(self._written_from or self._changed_from, self._changed_from)
+            if self._written_from:
+                log.changed_from = min(self._written_from, self._changed_from)
+            else:
+                log.changed_from = self._changed_from
 
     def first_invalid(
         self, me: NodeState, received_entries: tuple[Entry, ...]
@@ -109,6 +116,7 @@ class StateWrites:
 
 
 def _flaw_of_field(me: NodeState, name: str, old_value: Any, new_value: Any) -> str:
+    # The log, the outbox and the events are not in FIELD_TYPES, and must keep their type.
     kind = FIELD_TYPES.get(name) or type(old_value)
     if isinstance(new_value, LeaderState):  # a custom rule may use a subclass
         kind = type(new_value)

@@ -41,7 +41,7 @@ Small runs get a lower limit because a runaway rule takes a minute to reach MAX_
 PER_CATCH_UP_MESSAGE = 10
 """How many extra calls are allowed for each entry or chunk that a follower may lack.
 
-Without delays, it receives all of them in one instant.
+On a network without delays, the follower receives all of them in one instant.
 """
 
 
@@ -63,7 +63,8 @@ def blame(rules: Mapping[str, Callable[..., Any]], error: BaseException) -> Rule
     code = frame.tb_frame.f_code
     kind = type(error).__name__
     server_class = next((title for title, rule in rules.items() if isinstance(rule, type)), None)
-    if server_class and is_user_code(code.co_filename) and frame.tb_next is None:
+    is_raised_by_user = is_user_code(code.co_filename) and frame.tb_next is None
+    if server_class and is_raised_by_user:
         return raised_error(server_class, error)
     place = line_of(code.co_filename, frame.tb_lineno)
     if not is_user_code(code.co_filename):
@@ -131,7 +132,7 @@ class RuleSupervisor:
         Args:
             now_ms: The simulated time.
             pending: The number of messages in flight and timers.
-            limit: The maximum number of calls that the clock has made since the last check.
+            limit: The clock's limit on calls since the last check. That many calls are counted.
             causes: The number of the run's actions and links.
             heartbeat_ms: The length of a heartbeat interval.
         """
@@ -153,6 +154,7 @@ class RuleSupervisor:
                 "advancing"
             )
         max_pending = min(SCHEDULED_AT_FIRST + SCHEDULED_PER_CAUSE * causes, MAX_SCHEDULED)
+        # In a storm, this interval has also had more calls than normal traffic explains.
         is_storm = interval_calls > min(max_pending, PER_INTERVAL_AND_CAUSE * causes)
         if pending > max_pending and is_storm:
             raise self._runaway_error(f"{max_pending:,} messages and timers are pending")

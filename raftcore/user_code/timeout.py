@@ -39,9 +39,10 @@ RULE_TIMEOUT_S = 2.0
 """Processor time for one call of a custom rule."""
 
 WAITING = 2.0
-"""A call may last this many times its timeout while it sleeps, or waits for the processor."""
+"""A call that sleeps, or waits for the processor, may take this many timeouts of real time."""
 
 TICK_S = 0.05
+"""The interval at which the watchdog looks at the running calls."""
 
 IDLE_TICKS = 20
 """The watchdog's thread ends after this many ticks without a call."""
@@ -94,7 +95,7 @@ class TimedCall:
 
     def _error(self, frames: list[FrameType]) -> RuleError:
         code = self._code
-        after_s = round(self._waited_s) or self._timeout_s
+        after_s = round(self._waited_s) or self._timeout_s  # never say "for 0 s"
         sentence = f"{self._title} has not returned for {after_s:g} s"
         error = error_at(sentence, running_place(frames, code))
         name = code.co_name if code and is_user_code(code.co_filename) else self._title
@@ -224,7 +225,7 @@ def limited(rule: Callable[..., Any], timeout_s: float, title: str) -> Callable[
             WATCHDOG.end(call)  # a timeout or an interrupt may have aborted the `end` above
             if isinstance(error, SystemExit):
                 failure = raised_error(title, error)
-            elif not call.error:
+            elif not call.error:  # after a timeout, `call.error` replaces any exception
                 raise
         failure = call.error or failure
         if failure:  # raised here, so that it keeps no frame of the rule

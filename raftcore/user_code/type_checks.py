@@ -2,6 +2,10 @@
 
 Types must match exactly: True is not an int here, and neither is a NumPy number, which would be
 written differently to disk.
+
+A check is a function that takes a value, and returns a Mismatch, or None if the value is valid.
+`kind` is the type annotation for which a check is built, and its origin is its container: the
+origin of `list[int]` is `list`.
 """
 
 from collections import deque
@@ -148,7 +152,8 @@ _TYPE_CHECKS: dict[type, TypeCheck] = {int: _check_int, str: _check_str}
 
 _SERVER_FIELDS = ("server", "leader", "candidate", "voter", "follower", "voted_for")
 _FIELD_CHECKS: dict[str, TypeCheck] = {
-    **{name: _check_server_name for server in _SERVER_FIELDS for name in (server, f"{server}_id")},
+    **dict.fromkeys(_SERVER_FIELDS, _check_server_name),
+    **{f"{name}_id": _check_server_name for name in _SERVER_FIELDS},
     "client_id": _check_client_name,
     "sequence_num": _check_signed_int,  # negative in requests for a session
 }
@@ -177,7 +182,7 @@ def _container_check(kind: Any, origin: type) -> TypeCheck:
     """Check a container's type and items. In a list or deque, check only the first and last."""
     parts = get_args(kind)
     mismatch = _must_be(kind)
-    if origin is tuple and parts[-1] is not ...:
+    if origin is tuple and parts[-1] is not ...:  # a fixed length, as in tuple[str, int]
         return _tuple_check(kind)
     check_part = type_check(parts[0] if origin is tuple else parts[-1])  # for a dict, the values
     checked_items = _CHECKED_ITEMS.get(origin, iter)
@@ -231,7 +236,7 @@ def _struct_check(kind: type[Struct]) -> TypeCheck:
             part_checks.extend(
                 (name, type_check(hint))
                 for name, hint in get_type_hints(kind).items()
-                if name != "sequence_num"
+                if name != "sequence_num"  # it may be negative, unlike other integers
             )
             part_checks.extend(
                 (name, _FIELD_CHECKS[name])

@@ -11,6 +11,8 @@ Each action validates its own fields (`checked_fields`) and provides its own tex
   theirs in `widgets/text/commands.py`, which formats commands and timing for the whole lab.
 
 docs/develop/how_to_add.md lists the steps to add an action.
+
+A workload is a group of clients that keep sending commands. A nemesis causes random faults.
 """
 
 import inspect
@@ -399,6 +401,7 @@ def describe_partition(
     >>> describe_partition(Partition(0.0, (("C2",),)), ["S1"], [("C1", "S1"), ("C2", "S1")])
     'C1 can reach the servers again; C2 is still cut off from the servers'
     """
+    # A side is the servers of one group. The servers that no group names form the last side.
     named_addresses = {name for group in partition.groups for name in group}
     sides = [[name for name in group if name in servers] for group in partition.groups]
     sides.append([name for name in servers if name not in named_addresses])
@@ -411,6 +414,7 @@ def describe_partition(
     elif any(source in servers and target in servers for source, target in cut):
         clauses.append("the cut links between servers are restored")
 
+    # Now describe the clients. Each reaches the servers of its group, or all if it is in no group.
     reachable_by_address = {
         name: side for group, side in zip(partition.groups, sides, strict=False) for name in group
     }
@@ -786,7 +790,8 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
             raise ConfigError(
                 f"programs={short_repr(self.programs)} must be a list of names of client programs"
             )
-        if self != StartWorkload(self.at_ms, self.clients, programs=self.programs):
+        with_defaults = StartWorkload(self.at_ms, self.clients, programs=self.programs)
+        if self != with_defaults:
             raise ConfigError(
                 "client programs choose their own commands and pace; leave out requests, rate, "
                 "read_share and keys"
@@ -861,6 +866,7 @@ class StartNemesis(TimedAction, frozen=True, tag=True):
     leader_share: float = 0.5
 
     def checked_fields(self) -> dict[str, Any]:
+        # A single kind may be given without a list. An empty list is refused in the loop.
         kinds: list[object] = as_list(self.kinds) or [self.kinds]
         for kind in kinds:
             if not isinstance(kind, str) or kind not in FAULT_KINDS:
@@ -980,6 +986,7 @@ def method_name(kind: type) -> str:
     >>> method_name(TakeSnapshot), method_name(SetLink)
     ('take_snapshot', 'set_link')
     """
+    # Put an underscore wherever a capital letter follows a small one.
     return re.sub("(?<=[a-z])(?=[A-Z])", "_", kind.__name__).lower()
 
 

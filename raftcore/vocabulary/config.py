@@ -285,6 +285,7 @@ def _check_whole_number(name: str, value: object, minimum: int) -> int:
 
 
 def _check_quantiles(values: object) -> tuple[float, ...]:
+    """Check `delay_quantiles`, which must be empty, or rise from exactly 0 to exactly 1."""
     shares = _as_quantiles(values)
     if shares is None or (shares and (shares[0], shares[-1]) != (0.0, 1.0)):
         raise ConfigError(

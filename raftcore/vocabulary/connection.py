@@ -65,9 +65,9 @@ def _is_late(config: Config, delay_ms: float, receiver_clock_rate: float) -> boo
 
 
 def _median_delay_ms(config: Config, link: Link) -> float:
-    """The link's typical delay. The shortest is rare, since messages wait for earlier ones."""
+    """The link's typical delay. Its shortest delay is rare, as messages wait for earlier ones."""
     shortest_ms, longest_ms = link.delay_ms
-    share = median(config.delay_quantiles or (0.0, 1.0))
+    share = median(config.delay_quantiles or (0.0, 1.0))  # without quantiles, delays are uniform
     return shortest_ms + (longest_ms - shortest_ms) * share
 
 
@@ -84,4 +84,5 @@ def _loses_too_much(config: Config, request_link: Link, reply_link: Link) -> boo
     """Whether most election timeouts pass without an answered heartbeat."""
     answer_probability = (1 - request_link.loss) * (1 - reply_link.loss)
     heartbeats_per_timeout = config.election_timeout_ms[1] / config.heartbeat_ms
-    return math.pow(1 - answer_probability, heartbeats_per_timeout) > 0.5
+    silence_probability = math.pow(1 - answer_probability, heartbeats_per_timeout)
+    return silence_probability > 0.5

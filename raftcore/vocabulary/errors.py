@@ -1,6 +1,8 @@
 """The errors that this project raises for invalid input.
 
 Each message says what was wrong and what would be right.
+
+A node is a user's own Raft implementation, which a server runs in place of the built-in one.
 """
 
 from msgspec import DecodeError
@@ -133,8 +135,8 @@ class RuleError(RaftLabError, TypeError):
     finding = ""
     """The fuzzer's label for an error that occurs only in some runs.
 
-    An example is "ZeroDivisionError in mine". Empty if it must be fixed before any run can be
-    checked.
+    An example is "ZeroDivisionError in mine". The label is empty if the error must be fixed before
+    any run can be checked.
     """
     place = ""
     """The line at which the rule raised or was stopped, or "" if unknown."""

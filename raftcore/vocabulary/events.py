@@ -2,6 +2,10 @@
 
 Events are in chronological order. gc=False keeps them out of the garbage collector, so millions of
 them do not slow it down.
+
+Some events concern a server's node, which here means another Raft implementation that it runs in
+place of the built-in one. An opaque node has its own formats for messages and saved state. The lab
+can check its steps only while it recognises those formats, which is called recognition.
 """
 
 from typing import TypeAlias
@@ -42,7 +46,7 @@ class ServerEvent(Event, frozen=True, gc=False, tag=True):
     server: ServerId
 
 
-# ---- Raft nodes
+# ---- consensus
 
 
 class RoleChanged(ServerEvent, frozen=True, gc=False, tag=True):

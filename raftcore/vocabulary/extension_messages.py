@@ -1,6 +1,8 @@
 """The RPCs of pre-vote, snapshots and leadership transfer.
 
 They follow the conventions that are described at the top of messages.py.
+
+A leader numbers its rounds of heartbeats. `round` is that number, and a reply repeats it.
 """
 
 from typing import TypeAlias

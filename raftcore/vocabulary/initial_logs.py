@@ -153,6 +153,7 @@ def _terms_of(name: ServerId, log: object, size: int) -> list[Term]:
 
 
 def _is_term(word: str) -> bool:
+    # The length is checked first, because `int` raises an error for thousands of digits.
     is_short_number = word.isascii() and word.isdecimal() and len(word) <= 13
     return is_short_number and 0 < int(word) <= LATEST_TERM
 
@@ -160,8 +161,9 @@ def _is_term(word: str) -> bool:
 def _check_leaders(logs: Mapping[ServerId, list[Term]]) -> None:
     """Raise ConfigError if two leaders must have appended the entries of one term.
 
-    All logs must have the same entries before the first entry of a term. It is enough to compare
-    the index and the term of the last of those, since earlier terms have already been checked.
+    All logs that have entries of a term must be equal before the first of these entries. It is
+    enough to compare the index and the term of the entry just before it, since earlier terms have
+    already been checked.
     """
     # For each term: the first server seen with that term, and the index and term that precede it.
     term_starts: dict[Term, tuple[ServerId, Index, Term]] = {}

@@ -78,8 +78,11 @@ def suggestion(word: str, known: Collection[str]) -> str:
 
 def similar_names(word: str, known: Collection[str]) -> list[str]:
     """The known names that the user may have meant."""
-    return (
-        [name for name in ARTICLE_NAMES.get(word, ()) if name in known]
-        or [name for name in known if f"_{word}_" in f"_{name}_"]
-        or get_close_matches(word, known, n=1, cutoff=0.75)
-    )
+    synonyms = [name for name in ARTICLE_NAMES.get(word, ()) if name in known]
+    if synonyms:
+        return synonyms
+    # The word may be a part of a name, as "timeout" is of "election_timeout_ms".
+    longer_names = [name for name in known if f"_{word}_" in f"_{name}_"]
+    if longer_names:
+        return longer_names
+    return get_close_matches(word, known, n=1, cutoff=0.75)

@@ -10,6 +10,8 @@ The `term` of a reply is the term of its request, and the reply counts only in t
 exception is a refusal for a stale term (§5.1), which carries the later term and nothing else: its
 receiver may lead that term by the time it arrives, and must not mistake the reply for one to a
 current request.
+
+An opaque node is another Raft implementation with its own message formats. `Opaque` wraps these.
 """
 
 from typing import Any, TypeAlias, final

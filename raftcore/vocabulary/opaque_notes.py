@@ -1,11 +1,13 @@
 """Reads the notes that say what an opaque message means.
 
 An opaque message has a format of another Raft's own choosing. If the adapter of that Raft
-recognises the message, it may add these keys to the body:
+recognises the message, it may add notes, which are these extra keys in the body:
 
 - `_terms`: the term of each entry in a request.
 - `_commands`: the commands of its first few entries.
-- `_reply`: what kind of request a reply answers, the term of that request, and the result.
+- `_reply`: what kind of request a reply answers, the term of that request, and the result. It is
+  `["append", term, success, prev_log_index, entry count]`, `["vote", term, is_granted]` or
+  `["snapshot", term]`.
 """
 
 from typing import TypeAlias
@@ -32,7 +34,7 @@ def read_reply(message: Opaque, sender: ServerId) -> Reply | None:
             return AppendEntriesReply(term, sender, success, match_index, prev_log_index=index)
         case ["vote", term, is_granted]:
             return RequestVoteReply(term, sender, is_granted)
-        case ["snapshot", term]:  # the course's reply does not say whether it was installed
+        case ["snapshot", term]:  # this reply does not say whether the snapshot was installed
             return InstallSnapshotReply(term, sender, 0)
     return None
 

@@ -50,11 +50,12 @@ def public_module(
         name: The module's `__name__`.
         lazy: The module of each name that is imported on first use, so that programs start faster.
         deprecated: The old names that still work with a warning, each with its new name.
-            One that is also in `lazy` keeps its own value.
+            An old name that is also in `lazy` is imported from there, under the old name.
     """
     module = sys.modules[name]
 
     def find(attribute: str) -> object:
+        """The module's `__getattr__`, which Python calls for a name that the module lacks."""
         new_name = deprecated.get(attribute) if deprecated else None
         if new_name:
             message = f"{name}.{attribute} is deprecated; use {name}.{new_name}"
@@ -86,7 +87,7 @@ def public_function(function: Function, extra_keywords: Collection[str] = ()) ->
     keywords = _accepted_keywords(function, extra_keywords)
     parameters = inspect.signature(function).parameters
     takes_servers = not SERVER_PARAMETERS.isdisjoint(parameters)
-    first_argument = 1 if "self" in parameters else 0  # a client's `self` must not become a name
+    first_argument = 1 if "self" in parameters else 0  # never replace `self` with its name
 
     @wraps(function)
     def call(*args: Any, **kwargs: Any) -> Any:
@@ -137,7 +138,8 @@ def public_class(owner: Class) -> Class:
 
     if not hasattr(owner, "__getattr__"):  # otherwise a base class already has the hooks
         hooks: dict[str, object] = {"__dir__": public_members, "__getattr__": _refuse_attribute}
-        if owner.__dictoffset__:  # slots refuse unknown names by themselves
+        has_instance_dict = owner.__dictoffset__ != 0
+        if has_instance_dict:  # a class with slots refuses unknown names by itself
             hooks["__setattr__"] = _assign
         for name, hook in hooks.items():
             setattr(owner, name, hook)
@@ -184,7 +186,8 @@ def _advice(name: str, known_names: Collection[str]) -> str:
 def _refuse_attribute(instance: object, name: str) -> object:
     """Suggest a member in place of an unknown one."""
     if name.startswith("_") or hasattr(type(instance), name):
-        # If a property raised AttributeError, Python has discarded that error. This repeats it.
+        # Python also calls this hook when a property raises AttributeError, and discards that
+        # error. Reading the attribute again raises the original one.
         return object.__getattribute__(instance, name)
     try:
         raise _read_error(instance, name)

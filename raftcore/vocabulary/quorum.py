@@ -68,6 +68,7 @@ def majority_index(voters: Collection[ServerId], indexes: Mapping[ServerId, Inde
     """
     if not voters:
         return inf
+    # If n voters are a majority, that many have reached the nth highest index.
     return sorted([indexes.get(voter, 0) for voter in voters])[-majority(len(voters))]
 
 

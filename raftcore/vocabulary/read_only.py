@@ -1,7 +1,8 @@
 """Read-only objects for a server's state. A write raises an error that suggests using a client.
 
 The lists and dicts are subclasses of Python's own, so that `==`, json and pandas work. Functions
-that bypass a list's methods, such as `heapq.heappop`, are not refused. They change only that copy.
+that bypass a list's methods, such as `heapq.heappop`, are not refused. They change only a copy of
+the state, never the server.
 """
 
 from typing import Any, NoReturn

@@ -43,7 +43,7 @@ def as_float(value: object) -> float | None:
     """
     if type(value) is float:
         return value
-    # NumPy registers its durations as numbers, but they have a unit of their own
+    # NumPy registers its durations (kind "m") as numbers, but they have a unit of their own.
     if isinstance(value, bool) or not isinstance(value, Real) or _dtype_kind(value) == "m":
         return None
     try:
@@ -89,9 +89,11 @@ def check_probability(name: str, value: object) -> float:
 
 def check_positive(**numbers: object) -> None:
     """Raise ConfigError unless each keyword argument is a finite number above 0."""
-    for name, number in numbers.items():
-        if not 0.0 < (as_float(number) or 0.0) < inf:
-            raise ConfigError(f"{name}={short_repr(number)} must be a finite number above 0")
+    for name, value in numbers.items():
+        number = as_float(value)
+        is_valid = number is not None and 0.0 < number < inf
+        if not is_valid:
+            raise ConfigError(f"{name}={short_repr(value)} must be a finite number above 0")
 
 
 def check_count(name: str, value: object) -> int:

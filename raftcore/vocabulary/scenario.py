@@ -1,11 +1,12 @@
 """A scenario: Config, seed and actions.
 
 The same scenario produces the same trace, byte for byte.
+
+A gesture is one call or click of the user. It may take several actions, which Undo treats as one.
 """
 
 import warnings
 from collections.abc import Iterable, Mapping, Sequence
-from itertools import count
 from pathlib import Path
 
 import msgspec
@@ -105,7 +106,11 @@ class Scenario(
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, Scenario):
             return NotImplemented
-        return asdict(self) | {"gestures": other.gestures} == asdict(other)
+        own_fields = asdict(self)
+        other_fields = asdict(other)
+        del own_fields["gestures"]
+        del other_fields["gestures"]
+        return own_fields == other_fields
 
     def __ne__(self, other: object) -> bool:  # Struct's own method would compare all fields
         return not self == other
@@ -289,8 +294,12 @@ def number_gestures(gestures: Iterable[object]) -> tuple[int, ...] | UnsetType:
     ((0, 0, 2, 3, 0), UNSET)
     """
     first_positions: dict[object, int] = {}
-    numbers = tuple(map(first_positions.setdefault, gestures, count()))
-    return numbers if len(first_positions) < len(numbers) else UNSET
+    numbers = []
+    for position, gesture in enumerate(gestures):
+        first_positions.setdefault(gesture, position)
+        numbers.append(first_positions[gesture])
+    has_shared_gesture = len(first_positions) < len(numbers)
+    return tuple(numbers) if has_shared_gesture else UNSET
 
 
 def gesture_numbers(scenario: Scenario) -> Sequence[int]:
@@ -431,7 +440,10 @@ FORMAT = "raftlab scenario"
 VERSION = 3
 
 _RANDOM_CLIENT_VERSION = 2
-"""This version has the same layout, but its workloads also chose clients that were busy."""
+"""The oldest version that can be read.
+
+It has the same layout as VERSION, but its workloads chose clients at random, even busy ones.
+"""
 
 
 class _FileHeader(Struct):

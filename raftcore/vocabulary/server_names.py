@@ -49,6 +49,7 @@ def plain_name(value: Any) -> Any:
     """A server's name, or a string subclass converted to `str`; any other value unchanged."""
     if isinstance(value, Named):
         return value.id
+    # Unlike `str(value)`, `str.__str__` ignores a subclass's own `__str__`.
     return str.__str__(value) if isinstance(value, str) else value
 
 

@@ -1,4 +1,8 @@
-"""The rules of Figures 2 and 13 against which each step of a node is checked (nodes/steps)."""
+"""The rules of Figures 2 and 13 against which each step of a node is checked (nodes/steps).
+
+A node is another Raft implementation, and a step is its reaction to one input. An opaque node has
+its own formats for messages and saved state, so fewer rules can be checked.
+"""
 
 from collections.abc import Sequence
 from enum import StrEnum

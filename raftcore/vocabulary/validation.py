@@ -64,7 +64,8 @@ def check_command(command: Command) -> Command:
             f"{short_repr(command)} is not a command; give one such as Set('x', '1'), or pass "
             f"its text to a client's run: {EXAMPLES}"
         )
-    plain_command = type(command)(*map(_check_field, command.__struct_fields__, astuple(command)))
+    field_values = map(_check_field, command.__struct_fields__, astuple(command))
+    plain_command = type(command)(*field_values)
     if not plain_command.key:
         raise CommandError(f"the key is empty; write one: {command.verb.example}")
     return plain_command
@@ -79,7 +80,7 @@ def _check_call(call: Call) -> Call:
             f"the arguments {short_repr(call.arguments)} must be a tuple, such as ('ada', '30')"
         )
     arguments = tuple(_check_field("argument", argument) for argument in call.arguments)
-    _check_field("list of arguments", " ".join(arguments))
+    _check_field("list of arguments", " ".join(arguments))  # their total size has a limit too
     return Call(name.upper(), arguments)
 
 
@@ -116,7 +117,7 @@ def _check_field(field: str, text: object) -> Any:
         raise CommandError(
             f"the {name} is {length_bytes:,} bytes long; the limit is {limit_bytes:,}"
         )
-    return str.__str__(text)
+    return str.__str__(text)  # a plain str, even if a subclass has its own `__str__`
 
 
 # ---- times, seeds and names

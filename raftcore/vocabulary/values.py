@@ -1,8 +1,16 @@
 """Converts values to and from the text that the engine, files and tables hold.
 
-The text of a value is its compact JSON. A string has no quotes, unless it would then be the text of
-another value. So each value has one text, and each text is one value: 12 is a number, "12" is a
-string, and so is 007, because no number is written like that.
+In this file, `value` is a Python value, and `text` is its encoded form. The encoding is compact
+JSON, except that a string has no quotes unless it could be mistaken for another value:
+
+    value       text
+    12          12
+    [1, "a"]    [1,"a"]
+    "Oslo"      Oslo
+    "12"        "12"      without quotes, it would be read as a number
+    "007"       007       no number is written like that
+
+So each value has exactly one text, and each text stands for exactly one value.
 """
 
 import re
@@ -33,6 +41,7 @@ BRACKETS = ("[", "{")
 _TOO_LARGE = 10**MAX_DIGITS
 _JSON_TYPES = frozenset({str, int, float, bool, NoneType, list, dict})
 _MAY_BE_JSON = re.compile(r'["\[{]|(?:-?[0-9][0-9.e+-]*+|true|false|null)\Z')
+"""Matches a text that begins with a quote or a bracket, or looks like -1.5, true, false or null."""
 
 
 def encode_value(value: object) -> str:
@@ -90,11 +99,12 @@ def is_string(text: str) -> bool:
 
 def encode_string(string: str) -> str:
     """The text of a string, without a limit on its length."""
-    return string if decode_value(string) == string else _to_json(string)
+    needs_quotes = decode_value(string) != string
+    return _to_json(string) if needs_quotes else string
 
 
 def as_string(text: str) -> str:
-    """The value with this text as a string: a string itself, and any other value as JSON.
+    """Decode the text if it stands for a string. For any other value, return the text unchanged.
 
     >>> as_string("12"), as_string('"12"')
     ('12', '12')

@@ -24,7 +24,8 @@ def count_cores(cores: int | None) -> int:
     """
     if cores is None:
         affinity_count = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
-        return min([affinity_count or os.cpu_count() or 1, *map(ceil, _quotas())])
+        available_count = affinity_count or os.cpu_count() or 1
+        return min([available_count, *map(ceil, _quotas())])
     count = as_int(cores)
     if count is None or count < 1:
         raise ConfigError(
@@ -37,6 +38,7 @@ def count_cores(cores: int | None) -> int:
 def _quotas() -> Iterator[float]:
     """The quotas, in cores, of this process's cgroup and of those above it."""
     for line in _read(OWN_CGROUPS).splitlines():
+        # A line looks like "0::/user.slice" in cgroup v2, and like "4:cpu,cpuacct:/docker" in v1.
         _, controllers, name = line.split(":", 2)
         if not controllers:  # cgroup v2
             root = CGROUPS

@@ -77,9 +77,10 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]  # it has no types
     )
 
     def reducer_override(self, value: object) -> object:
-        """Refer by name to the random generators of libraries, and to classes of msgspec."""
+        """Refer by name to libraries' random generators, and to importable Struct classes."""
         if isinstance(value, StructMeta) and value.__module__ != "__main__":
-            return NotImplemented  # cloudpickle would copy it without its fields
+            # Leave it to plain pickle, since cloudpickle would copy the class without its fields.
+            return NotImplemented
         for module, name in GENERATORS.items():
             generator = getattr(sys.modules.get(module), name, None)
             if generator is not None and value is generator:

@@ -19,10 +19,10 @@ from raftcore.vocabulary.errors import RuleError
 Result = TypeVar("Result")
 
 Outcome: TypeAlias = tuple[object, Exception | None]
-"""The result of a call, or its exception. A worker sends that, or None as a heartbeat."""
+"""The result of a call, or its exception. A worker sends an Outcome, or None as a heartbeat."""
 
 SPAWN = get_context("spawn")
-"""A forked worker could wait forever for a lock that another thread of this process held."""
+"""Workers are spawned: a forked one could wait forever for a lock that another thread held."""
 
 HEARTBEAT_S = 1
 """Interval at which a worker sends a heartbeat, and checks that its parent process is alive."""
@@ -62,6 +62,7 @@ class Worker:
     def _await_outcome(self) -> Outcome:
         silent_s = 0
         while not self._has_started or silent_s <= SILENCE_LIMIT_S:
+            # Check this before polling, so that an outcome sent just before the end is not missed.
             had_ended = not self.is_alive
             try:
                 if self._connection.poll(HEARTBEAT_S):
@@ -127,9 +128,9 @@ def _serve(connection: Connection, cells: dict[str, str]) -> None:
         target=_heartbeat_until_orphaned, args=(connection, send_lock, is_working), daemon=True
     ).start()
     with suppress(EOFError, OSError):  # the parent has ended
-        connection.send(None)
+        connection.send(None)  # the first heartbeat tells the parent that this process has started
         while True:
-            connection.poll(None)
+            connection.poll(None)  # waits for the next call
             is_working.set()  # before unpickling, whose imports can take long on a slow machine
             work = connection.recv()
             outcome = _outcome_of(work)

@@ -59,7 +59,7 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
     was_playing = lab.playing
     lab.pause()
     run = _fork_for_try(lab.cluster)
-    with simulation_of(run).one_gesture():
+    with simulation_of(run).one_gesture():  # so that one Undo takes back both swaps
         if server is not None:
             run.swap_rules(Rules())  # the others may still follow rules of an earlier try
         run.swap_rules(rule_table, server)
@@ -77,9 +77,8 @@ def try_it(server: ServerId | None = None, **rules: Callable[..., Any]) -> None:
             f"Your {', '.join(rules)} behaves like Raft in the lab's current run, "
             "so the lab shows another one, in which it does not."
         )
-        lab.show(
-            other_run, other_run.now_ms, playing=was_playing
-        )  # unrelated, so the cluster keeps its run
+        # Unlike `switch_lab`, `show` leaves the user's cluster on its own run.
+        lab.show(other_run, other_run.now_ms, playing=was_playing)
     text = f"{text} The lab pauses at the first difference from Raft."
     if needs_search and other_run is None:
         text = f"{text} A short search found none, but `grade` also tries rarer situations."
@@ -118,6 +117,7 @@ def _differs_soon(run: Cluster) -> bool:
 def _fork_for_try(cluster: Cluster) -> Cluster:
     """A fork that compares custom rules with Raft's own."""
     difference = cluster.rule_difference
+    # Fork at the last moment before an earlier try's difference, if there was one.
     at_ms = nextafter(difference.at_ms, 0.0) if difference else cluster.now_ms
     try:
         # Cluster.fork would round this time up to that of the difference.
@@ -135,8 +135,8 @@ def _fork_for_try(cluster: Cluster) -> Cluster:
 def _open_lab() -> Lab:
     """The latest open lab that shows a cluster.
 
-    If none is visible, dock the latest whose pane was closed, or else a new one. Stories are
-    left out, because their captions would be false for another run.
+    If no such lab is visible, this docks the latest one again, or a new one if there is none. A lab
+    that tells a story is never used, because its captions would be false for another run.
     """
     labs = [
         output
@@ -146,4 +146,7 @@ def _open_lab() -> Lab:
     labs = [lab for lab in labs if not isinstance(lab, StoryLab)]
     if not labs:
         return Lab(Cluster(config=FIGURE_2), playing=False).dock()
-    return next((lab for lab in labs if lab.may_be_visible), None) or labs[0].dock()
+    for lab in labs:
+        if lab.may_be_visible:
+            return lab
+    return labs[0].dock()

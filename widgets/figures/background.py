@@ -12,7 +12,7 @@ from widgets.models.timeline import period as span_text
 
 
 class Background(Struct, frozen=True):
-    """Leaders and faults up to `end_ms`. Rival leaders get separate lanes."""
+    """Leaders and faults up to `end_ms`. Leaders that overlap in time get separate lanes (rows)."""
 
     end_ms: float
     faults: tuple[FaultBand, ...]
@@ -54,6 +54,7 @@ def fault_bars(
             name=name, orientation="h", base=begins, x=lengths, y=y, width=width, showlegend=False
         )
 
+    # Each label is the text of a transparent bar.
     return [
         bars("faults", label_span[0], bottom_y).update(
             marker={"color": RED, "opacity": 0.1, "line_width": 0}, hoverinfo="skip"

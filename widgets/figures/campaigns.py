@@ -1,4 +1,7 @@
-"""The results of campaigns: how a measure depends on a parameter, and how it is distributed."""
+"""The results of campaigns: how a measure depends on a parameter, and how it is distributed.
+
+A campaign repeats a run for many seeds and parameters. Its table has one row for each run.
+"""
 
 from collections.abc import Iterable, Sequence
 from itertools import cycle
@@ -129,6 +132,7 @@ def _share(values: "pd.Series[bool]") -> tuple[float, float, float]:
         / (1 + Z_95**2 / count)
         * np.sqrt(share * (1 - share) / count + Z_95**2 / (4 * count**2))
     )
+    # Rounding errors could otherwise put a share of 0 or 1 just outside its interval.
     return min(centre - half_width, share), share, max(centre + half_width, share)
 
 
@@ -169,7 +173,7 @@ def distributions(
         shares = np.linspace(0, 100, min(POINTS, 4 * len(values)))
         line = {
             "x": np.percentile(values, shares),
-            "y": shares * len(values) / len(runs),
+            "y": shares * len(values) / len(runs),  # runs without a value keep it below 100 %
             "line": {"color": colour, "width": 2},
         }
         traces.append(go.Scatter(**line, name=label, legendgroup=label, mode="lines"))

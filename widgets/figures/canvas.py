@@ -15,7 +15,7 @@ Props: TypeAlias = dict[str, Any]
 Numbers: TypeAlias = NDArray[np.float64]
 Span: TypeAlias = tuple[float, float]
 
-# These colours are readable on light and dark backgrounds. The last is Okabe and Ito's.
+# These colours are readable on light and dark backgrounds. BLUE is from the Okabe–Ito palette.
 GREY = "#77838f"
 RED = "#d0453b"
 BLUE = "#56b4e9"
@@ -62,8 +62,8 @@ TEMPLATE = go.layout.Template(
 )
 """The plotly template of the lab's figures.
 
-It is transparent, suits light and dark themes, and draws lines in colours that no term has. Use it
-in your own figures with `px.line(…, template=TEMPLATE)`.
+It is transparent, suits light and dark themes, and draws lines in colours that no Raft term has.
+Use it in your own figures with `px.line(…, template=TEMPLATE)`.
 """
 
 TIME_AXIS: Props = {"showgrid": False, "ticksuffix": " ms", "nticks": 8}

@@ -1,4 +1,9 @@
-"""The commit indexes of all servers over time, with the leaders and faults that explain them."""
+"""The commit indexes of all servers over time, with the leaders and faults that explain them.
+
+Each leadership and each fault is a band: a horizontal bar above the lines. Bands lie in rows called
+lanes. They share the y axis with the lines, so heights in pixels are converted to units of that
+axis, which are log indexes. A line is a list of (time, index), with NaN while its server is down.
+"""
 
 from collections.abc import Iterator, Sequence
 from itertools import dropwhile, pairwise
@@ -95,7 +100,7 @@ class CommitIndexes(Lines):
             index for at_ms, index in points if from_ms <= at_ms <= to_ms and not isnan(index)
         ]
         low = min(values, default=0)
-        high = max([low + 4, *values])
+        high = max([low + 4, *values])  # the axis spans at least 4, so its ticks are whole numbers
         lanes = _lanes(series, from_ms, to_ms)
         lines_px = room.scaled(max(self._lines_px, ROW_PX * len(lines), 2 * LANE_PX * len(lanes)))
         right_px = number_px(high) + NAMES_PX
@@ -104,6 +109,7 @@ class CommitIndexes(Lines):
         units_per_px = (high - low) / (lines_px - 2 * PADDING_PX)
         bottom = low - PADDING_PX * units_per_px
         top = high + PADDING_PX * units_per_px
+        # The lanes are stacked above the lines, the first one highest. Each y is a lane's middle.
         lanes_by_y = {
             top + (len(lanes) - place - 0.5) * lane_px * units_per_px: lane
             for place, lane in enumerate(lanes)
@@ -144,6 +150,7 @@ class CommitIndexes(Lines):
 def _lanes(series: TimelineSeries, from_ms: float, to_ms: float) -> list[Sequence[CommitBar]]:
     """The lanes of leaders and of faults in this time span, from top to bottom."""
     bars_by_kind = commit_bars(series, from_ms, to_ms)
+    # Bands that end by `since_ms` are left out, and one band with OMISSION_LABELS stands for them.
     omitted_starts_ms = [bar.begin_ms for bars in bars_by_kind for bar in bars[:-MAX_BANDS]]
     since_ms = max([series.since_ms, *omitted_starts_ms])
     leaders, faults = ([bar for bar in bars if bar.end_ms > since_ms] for bars in bars_by_kind)
@@ -202,6 +209,8 @@ def _band_labels(
     """The labels that fit the bands up to `to_ms`, on a time axis with the range `time_span`."""
     from_ms = time_span[0]
     width_px = max(room.width_px - LEFT_PX - room.scaled(right_px), 1)
+    # The milliseconds per pixel. Labels are measured in the smallest text size, so with larger
+    # text each pixel counts for more.
     pixel_ms = (time_span[1] - from_ms) / width_px * room.text_px / SMALLEST_TEXT_PX
     props: Props = {"x": [], "y": [], "text": [], "textfont.color": []}
     for y, lane in lanes_by_y.items():
@@ -219,7 +228,8 @@ def step_line(steps: Sequence[Step], end_ms: float) -> Line:
     """A server's steps as a line up to `end_ms`."""
     line: Line = []
     for at_ms, index in (*steps, (end_ms, steps[-1][1])):
-        if index is None and line:  # plotly draws nothing towards a gap
+        # Plotly draws nothing towards a gap, so first extend the line to the moment of the crash.
+        if index is None and line:
             line.append((at_ms, line[-1][1]))
         line.append((at_ms, nan if index is None else index))
     return line
@@ -249,6 +259,7 @@ def server_labels(
     digits = len(str(max(commits.values(), default=0)))
     units_per_label_px = units_per_px * text_px / SMALLEST_TEXT_PX
     props: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
+    # `commit_labels` works in pixels that grow downwards, with 0 at the index `low`.
     for label in commit_labels(commits, lambda index: (low - index) / units_per_label_px, bottom=0):
         middle = label.y + ROW_PX * (len(label.rows) - 1) / 2
         props["x"].append(end_ms)
@@ -261,7 +272,7 @@ def _label_text(label: CommitLabel, digits: int) -> str:
     """A label in plotly's markup. Spaces as wide as a digit align the names of all rows."""
     rows = []
     for row, names in enumerate(label.rows):
-        number = "" if row else str(label.index)
+        number = str(label.index) if row == 0 else ""
         column = number.rjust(digits, "\N{FIGURE SPACE}")
         rows.append(f"\N{NO-BREAK SPACE}<b>{column}</b> {plain(' '.join(names))}")
     return "<br>".join(rows)
@@ -284,6 +295,7 @@ def restart_rings(lines: dict[str, Line]) -> PlotlyTrace:
 
 def _ticks(low: float, high: float) -> list[int]:
     """Up to five round numbers for the y axis. Plotly's own ticks would extend into the lanes."""
+    # The step is the smallest of 1, 2, 5, 10, 20 … that covers the range in four steps.
     power = 10 ** int(log10((high - low) / 4))
     step = next(power * factor for factor in (1, 2, 5, 10) if 4 * power * factor >= high - low)
     return list(range(ceil(low / step) * step, int(high) + 1, step))

@@ -56,12 +56,14 @@ class Challenge(Lab):
         if spec.allowed != ALL_ACTIONS:
             self._available_commands = tuple(kind.__name__ for kind in spec.allowed)
         super().__init__(cluster if attempt is None else attempt, playing=False, layout=layout)
-        # A link has only the challenge's name. For any other challenge it opens an ordinary lab.
+        # A shared link holds only the challenge's name, so it works only for those in CHALLENGES.
+        # For another challenge, or a run with another start, the link opens an ordinary lab.
         if CHALLENGES.get(spec.name) is spec:
             self._player.challenge_of = lambda run: "" if why_other_start(start, run) else spec.name
 
     def _create_views(self, run: Run) -> None:
-        self._player.hide_fates(inf)  # entries' fates would give several solutions away
+        # Never show which entries will survive (their fates), as that gives several solutions away.
+        self._player.hide_fates(inf)
         super()._create_views(run)
         self._panel = ChallengePanel(self._start, self._seed).follow(self._player)
         narration, *other_views = self._narration.children

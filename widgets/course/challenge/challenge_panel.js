@@ -1,4 +1,5 @@
-// A challenge in the sentence's row: its goal and the progress. A popover has the whole text.
+// Shows a challenge's goal and the student's progress, in the row where the lab narrates the run.
+// A popover has the whole text, the hints, and the lesson that appears once it is solved.
 
 import { button, html, setAttributes, setAvailability, setHidden } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";

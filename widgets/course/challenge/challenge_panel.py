@@ -54,6 +54,7 @@ class ChallengePanel(View):
     def _judgement(self, frame: Frame) -> Judgement:
         branches = self._player.playhead.branches if self._player else []
         runs = {branch.number: branch.run for branch in branches}
+        # Forget the attempts whose runs the lab no longer has.
         self._attempts = {
             number: attempt for number, attempt in self._attempts.items() if number in runs
         }
@@ -71,7 +72,7 @@ class ChallengePanel(View):
 
     def _restart(self, player: Player) -> None:
         challenge = self._start.challenge
-        # The prefix tells this run apart from a recipe with the same name.
+        # The prefix tells this run apart from a recipe (a ready-made run) with the same name.
         show_from_start(player, challenge.start(self._seed), f"Challenge: {challenge.name}")
 
     def release_trace(self) -> None:

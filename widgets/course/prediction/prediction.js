@@ -1,5 +1,8 @@
 // A question about a run, the answer that the student commits to, and then whether it is right. All
 // text comes from the kernel.
+//
+// The `kind` of an answer is one option ("choice"), any number of options ("several"), all options
+// in sequence ("order"), or a "number". `given` and `verdict` are null until the student answers.
 
 import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -130,12 +133,13 @@ class Prediction {
   /** @param {string} option */
   toggle(option) {
     if (this.state.verdict) return;
-    const otherOptions = this.chosenOptions.filter((chosenOption) => chosenOption !== option);
-    if (this.state.kind === "choice") this.chosenOptions = [option];
-    else
-      this.chosenOptions = this.chosenOptions.includes(option)
-        ? otherOptions
-        : [...otherOptions, option];
+    if (this.state.kind === "choice") {
+      this.chosenOptions = [option];
+    } else if (this.chosenOptions.includes(option)) {
+      this.chosenOptions = this.chosenOptions.filter((chosenOption) => chosenOption !== option);
+    } else {
+      this.chosenOptions = [...this.chosenOptions, option];
+    }
     this.draw();
   }
 
@@ -166,7 +170,8 @@ class Prediction {
     else if (typeof given === "string") this.chosenOptions = [given];
     else if (given !== null) this.number.value = String(given);
     setAttributes(this.title, {
-      // after the answer, the lab may play this cluster too
+      // The longer title says that the picture is not the lab's cluster. That may be false after
+      // the answer, when the lab can play the question's cluster too.
       text: state.has_picture && !verdict ? PREDICTION.titleWithPicture : PREDICTION.title,
     });
     setAttributes(this.question, { text: state.question });

@@ -32,7 +32,9 @@ from widgets.views.static_output import StaticOutput
 
 
 class PredictionWidget(Unsendable, VBox):
-    """A prediction, below a picture of its situation unless a lab or the question shows that.
+    """A question about a run, with a picture of the cluster above it.
+
+    There is no picture if the question describes the cluster in words, or a lab already shows it.
 
     The answer is saved in the notebook's folder.
     """
@@ -55,14 +57,20 @@ class PredictionWidget(Unsendable, VBox):
     def ask(self, prediction: Prediction) -> None:
         """Show this prediction, with the answer that was given earlier, if there is one."""
         self.prediction, notice = _with_saved_answer(prediction, self._file, self._cell or "")
-        is_shown = self.prediction.question.in_words or _lab_showing(self.prediction.cluster)
-        self._view.ask(self.prediction, notice, has_picture=not is_shown)
+        needs_picture = not (
+            self.prediction.question.in_words or _lab_showing(self.prediction.cluster)
+        )
+        self._view.ask(self.prediction, notice, has_picture=needs_picture)
         self._hide_fates_until_answered()
-        self._arrange([self._view] if is_shown else [situation(self.prediction), self._view])
+        self._arrange([situation(self.prediction), self._view] if needs_picture else [self._view])
 
     def _hide_fates_until_answered(self) -> None:
-        """Keep a lab that shows the same run from giving the answer away."""
-        until_ms = self.prediction.at_ms if self.prediction.given is None else -inf
+        """Keep a lab that shows the same run from giving the answer away.
+
+        A lab marks each entry with its fate, which says whether the entry will survive.
+        """
+        is_answered = self.prediction.given is not None
+        until_ms = -inf if is_answered else self.prediction.at_ms  # -inf hides nothing
         for player in players_showing([self.prediction.cluster]):
             player.hide_fates(until_ms)
 
@@ -172,6 +180,7 @@ def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[P
         )
         if saved_answer is None:
             return prediction, ""
+        # If the saved answer was given for another run or moment, show that situation again.
         if (saved_answer.at_ms, saved_answer.scenario) != (prediction.at_ms, prediction.scenario):
             return saved_answer.restore(), ""
         prediction.commit(saved_answer.given)

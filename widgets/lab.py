@@ -156,7 +156,10 @@ class Lab(Unsendable, VBox, PlayerTraits):
         self._docking_execution: str | None = None
         """The id of the cell execution that called `dock` last."""
         self._cell_to_leave: str | None = None
-        """The lab's cell, if it ran again in another tab. The lab closes once it is hidden."""
+        """The id of the lab's cell, if that cell has run again in another browser tab.
+
+        The lab then closes as soon as no browser shows it.
+        """
         try:
             with LIFECYCLE_LOCK:
                 _replace_predecessors(self, run)
@@ -376,10 +379,11 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
     def _leave_cell(self, cell: str) -> None:
         """Stop the lab because its cell runs again. Remove it unless another cell shows it."""
-        if self._cells <= {cell}:
-            self.remove()
-        else:
+        other_cells = self._cells - {cell}
+        if other_cells:
             self.close()
+        else:
+            self.remove()
 
     def remove(self) -> None:
         """Stop the lab, and remove its widgets from the kernel and the browser."""
@@ -395,7 +399,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
             self._leave_cell(cell)
 
     def _set_unless_visible(self, visibility: _Visibility) -> None:
-        """Change the visibility, unless it is VISIBLE: only a browser's report ends that."""
+        """Change the visibility, unless it is VISIBLE: only `_watch` may change it then."""
         with LIFECYCLE_LOCK:
             if self._visibility is not _Visibility.VISIBLE:
                 self._visibility = visibility
@@ -455,9 +459,8 @@ def _replace_predecessors(lab: Lab, run: Run) -> None:
     if cell is not None:
         cell_outputs.register_output(_LabInCell(lab, cell), ("lab", cell), execution)
     for output in cell_outputs.all_outputs():
-        if (
-            isinstance(output, Lab) and not output.is_closed and has_run(output, run)
-        ):  # even as a fork
+        # The other lab closes even if this run is only one of its forks.
+        if isinstance(output, Lab) and not output.is_closed and has_run(output, run):
             output.close()
     cell_outputs.register_output(lab, ("lab", id(run)), lab)
 

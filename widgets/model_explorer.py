@@ -77,7 +77,8 @@ class ModelExplorer(Unsendable, VBox):
     def _show_latest_state(self) -> None:
         """Show the latest state.
 
-        Each frame is a discontinuity: a choice also decides when an earlier message arrives.
+        Each frame is marked as a discontinuity, so that the views redraw instead of animating. A
+        choice can change what they already show, such as when an earlier message arrives.
         """
         model_path = self.model_path
         self._frame_number += 1

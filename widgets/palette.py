@@ -10,6 +10,7 @@ from widgets.assets import read_assets
 
 STYLE = read_assets("js/runtime.css")
 
+# The style sheet has a rule such as `.rl-t1 { --term: #56b4e9; }` for each colour, term 0 first.
 NO_TERM, *TERMS = re.findall(r"\.rl-t\d+ \{\s*--term: (#\w{6});\s*\}", STYLE)
 TINT_PERCENT = int(re.findall(r"--term-tint: .* (\d+)%", STYLE)[0])
 

@@ -1,7 +1,7 @@
 """Shows a cluster or a view as a small picture when it ends a notebook cell.
 
 A sentence comes first, as an output of its own: JupyterLab shows the first line of a collapsed
-output, and that of an SVG is markup.
+output, and the first line of an SVG would be raw markup.
 """
 
 from contextlib import suppress

@@ -69,6 +69,7 @@ class Story:
                 f"steps={short_repr(steps)} must be a list of one or more steps, such as "
                 '[Step(0, "Five servers start.")]'
             )
+        # A lab can switch the user's cluster to another run, but `_run` stays with this one.
         self._user_run = run
         self._run = fixed_run(run)
         self.steps = tuple(step_list)
@@ -152,7 +153,8 @@ def _step_problem(run: Run, step: Step, earliest_ms: float) -> str:
     unknown_names = [name for name in step.servers if name not in servers]
     if unknown_names:
         return f"names the server {short_repr(unknown_names[0])}; choose from {', '.join(servers)}"
-    last_index = max(servers[name].log.last_index for name in step.servers or servers)
+    highlighted_names = step.servers or tuple(servers)  # without names, all logs are meant
+    last_index = max(servers[name].log.last_index for name in highlighted_names)
     if step.entry and step.entry > last_index:
         return (
             f"highlights entry {step.entry}, but the logs of its servers end at index {last_index}"

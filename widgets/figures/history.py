@@ -3,6 +3,10 @@
 A filled bar is a write, a hollow one a read or a failed write. The discs are linearization points,
 in order. The operation that contradicts the others is red, and operations without a place in the
 order are pale.
+
+An operation's `began` and `ended` are positions in the history, which `_time_of` turns into times.
+Its `ok` is None if the client never learnt the outcome. In the checker's result, `longest_prefix`
+is the longest valid order, and `cannot_follow` is the operation that contradicts it, if any.
 """
 
 from collections.abc import Iterable, Sequence
@@ -99,6 +103,7 @@ def _shown_operations(
         return operations
     wanted_end = len(operations)
     if result.cannot_follow:
+        # Show a few operations after the contradiction too.
         wanted_end = operations.index(result.cannot_follow) + MAX_OPERATIONS // 10
     end = min(max(wanted_end, MAX_OPERATIONS), len(operations))
     return operations[end - MAX_OPERATIONS : end]
@@ -133,6 +138,7 @@ class _HistoryPlot:
         else:
             self._end_ms = self._time_of(last_position)
         self._begin_ms = self._time_of(visible_operations[0].began) if visible_operations else 0.0
+        # A lane is a row of leaders. There are several if leaders overlap in time.
         self._lane_count = len(background.lanes)
         clients = dict.fromkeys(operation.client for operation in visible_operations)
         self._row_of = {client: self._lane_count + row for row, client in enumerate(clients)}
@@ -184,6 +190,7 @@ class _HistoryPlot:
             return []
         begin = self._time_of(operation.began)
         end = self._time_of(operation.ended)
+        # This compares the middle of the bar with the middle of the figure.
         is_in_right_half = begin + end > self._begin_ms + self._end_ms
         placement = (
             {"x": begin, "xanchor": "right"} if is_in_right_half else {"x": end, "xanchor": "left"}
@@ -356,7 +363,7 @@ class _HistoryPlot:
         return self._background.time_of(position) if position < inf else self._end_ms
 
     def _y_of(self, operation: Operation) -> float:
-        """The y value of an operation's bar. One without an outcome lies below the others."""
+        """The y value of an operation's bar: mid-row, or at the bottom if it has no outcome."""
         return self._row_of[operation.client] + (0.46 if operation.ok is not None else 0.9)
 
     def _is_pale(self, operation: Operation) -> bool:

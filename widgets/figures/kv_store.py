@@ -20,6 +20,7 @@ from widgets.models.shapes import Picture, Space
 from widgets.models.store_layout import StoreLayout
 from widgets.models.stores import StoreKeys
 
+# The number of lines of text that the panel has room for.
 LINES = 20
 COMPACT_LINES = 8
 
@@ -56,7 +57,7 @@ class StoreCell(Struct, frozen=True):
 
 
 class Stores(ShapesPanel):
-    """A row for each key, and a column for each server. If `compact`, it has fewer rows."""
+    """A row for each key, and a column for each server. `compact` shows fewer keys."""
 
     name = "kv_store"
 

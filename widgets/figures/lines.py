@@ -1,4 +1,8 @@
-"""Numbers of a run over time, as lines with their names at their ends."""
+"""A panel that plots numbers over time, with each line's name at its end.
+
+The numbers come from a measure: the user's function, which takes a view of the cluster and returns
+named numbers. A sample is its result at one moment. A line may be named after a server.
+"""
 
 from collections.abc import Container, Mapping
 from itertools import chain, islice
@@ -64,9 +68,11 @@ class Lines(Panel):
         servers = frame.view.servers
         values = [0.0, *(value for line in lines.values() for _, value in line if not isnan(value))]
         height_px = room.scaled(max(HEIGHT_PX, LABEL_PX * len(lines)))
-        label_distance = (max(values) - min(values) or 2) * room.scaled(LABEL_PX) / height_px
+        value_range = max(values) - min(values) or 2  # plotly's axis is -1 to 1 if all values are 0
+        label_distance = value_range * room.scaled(LABEL_PX) / height_px
         names = ", ".join(lines)
-        if lines.keys() <= servers.keys():
+        is_by_server = lines.keys() <= servers.keys()
+        if is_by_server:
             subject = self._subject or "value"
             title = f"{subject} by server"
             right_px = SERVERS_PX
@@ -146,6 +152,7 @@ def line_traces(lines: dict[str, Line]) -> list[PlotlyTrace]:
 
 
 def step_trace(name: str, line: Line, stroke: Props, **style: object) -> PlotlyTrace:
+    # Split the points into times and values. `reshape` makes this work for an empty line too.
     x, y = np.array(line).reshape(-1, 2).T
     base_style = {"type": "scatter", "mode": "lines", "line": {"shape": "hv", **stroke}}
     return PlotlyTrace(plain(name), {**base_style, "cliponaxis": False, **style}, {"x": x, "y": y})
@@ -166,6 +173,7 @@ def end_labels(
     for name, line in lines.items():
         end = next((point for point in reversed(line) if not isnan(point[1])), None)
         if end:
+            # All servers have the same group, so only their end points tell them apart.
             group = "" if name in servers else name
             groups.setdefault((*end, group), []).append(name)
     now_ms = max((line[-1][0] for line in lines.values()), default=0.0)

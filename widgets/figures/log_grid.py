@@ -17,6 +17,7 @@ from widgets.models.shapes import Picture, Space
 from widgets.text.commands import command_text
 from widgets.text.format import LONGEST
 
+# The number of lines of text that the panel has room for.
 LINES = 10
 COMPACT_LINES = 4
 

@@ -3,6 +3,9 @@
 A static figure is updated once, and a live plot again and again. An update changes only data, so
 the styles that the user gave the figure stay. Panels return plain data, since plotly's validation
 of a whole figure would take longer than all other work of a frame.
+
+An elastic panel, such as the logs, uses extra height to show more content. Outside `run.trace`,
+"trace" is plotly's word for one series of points or bars.
 """
 
 from abc import ABC, abstractmethod
@@ -132,7 +135,7 @@ class Rectangle(Struct, frozen=True):
 
 
 class Panel(ABC):
-    """One part of a figure. `name` identifies its rows in the column `part`."""
+    """One part of a figure. In the figure's table, its rows have `name` in the column `part`."""
 
     name: str
     samples: Sequence[Sample] = ()
@@ -168,7 +171,10 @@ class PanelFigure:
         self._view = ClusterView(at_ms=0.0, servers={})
         """The moment that the latest update showed."""
         self._latest_props: dict[str, Props] = {}
-        """The properties that the latest update set: under "layout", and each trace's `meta`."""
+        """The properties that the latest update set. The keys are "layout" and the traces' `meta`.
+
+        `meta` is a free property of a plotly trace, which we use as its id.
+        """
         self._left_px = min(panel.left_px for panel in panels)
         self.figure: Figure = go.Figure(layout=LAYOUT)
         self.figure.layout.margin.l = self._left_px
@@ -233,7 +239,8 @@ class PanelFigure:
         layout = self.figure.layout
         width_px = int(layout.width or width_px or DEFAULT_WIDTH_PX)
         text_px = SMALLEST_TEXT_PX + bisect_right(LARGER_TEXT_FROM_PX, width_px)
-        if layout.font.size in (None, self._text_px) and layout.font.size != text_px:
+        is_size_automatic = layout.font.size in (None, self._text_px)
+        if is_size_automatic and layout.font.size != text_px:
             layout.font.size = text_px
             self._text_px = text_px
         return Room(width_px, layout.font.size)
@@ -276,6 +283,7 @@ class PanelFigure:
             layout[f"annotations[{place}].font.size"] = room.text_px + 1
             left = (panel.left_px - self._left_px) / area_px
             right = 1 - (drawing.right_px - right_px) / area_px
+            # However wide the margins are, the panel keeps a tenth of the width.
             layout[f"xaxis{self._axis_suffixes[place]}.domain"] = [min(left, 0.4), max(right, 0.5)]
             top_px = used_px + (TITLE_PX if place else 0)
             bottom_px = top_px + max(drawing.height_px, 1)
@@ -284,12 +292,14 @@ class PanelFigure:
         title_px = TITLE_PX + self._heading_px()
         spare_px = max((height_px or 0) - title_px - used_px, 0)
         used_px += spare_px
+        # Spare height stretches the last panel, or else goes to the bottom margin.
         if not self._panels[-1].is_elastic:
             top, bottom = spans[-1]
             spans[-1] = top, bottom + spare_px
         # Text is in the margins, which keep their size if the browser stretches the figure.
         last_px = spans[-1][1]
         for suffix, span in zip(self._axis_suffixes, spans, strict=True):
+            # A domain is in shares of the plotting area, measured from the bottom.
             domain = [(last_px - edge) / last_px for edge in reversed(span)]
             layout[f"yaxis{suffix}.domain"] = domain
         lengths = {
@@ -300,7 +310,7 @@ class PanelFigure:
         return layout | {path: px for path, px in lengths.items() if self._is_automatic(path)}
 
     def _is_automatic(self, path: str) -> bool:
-        """Whether this property of the layout is unset or from an update, and not the user's."""
+        """Whether an update may set this property of the layout: the user has not changed it."""
         return self.figure.layout[path] in (None, self._latest_props.get("layout", {}).get(path))
 
     def _put_traces(self, traces: dict[str, tuple[str, PlotlyTrace]]) -> None:

@@ -19,7 +19,10 @@ SCATTER: Props = {"type": "scatter", "hoverinfo": "skip"}
 
 
 class ShapesPanel(Panel):
-    """A panel that shows a `Picture`, with `lines` lines unless the figure has a set height."""
+    """A panel that shows a `Picture`.
+
+    It has room for `lines` lines of text. If the figure has a set height, that decides instead.
+    """
 
     is_elastic = True
     left_px = 0
@@ -87,6 +90,7 @@ def _outlines(name: str, boxes: list[Box]) -> PlotlyTrace:
             left = round(box.left, 1)
             right = round(box.left + box.width, 1)
             bottom = box.top + box.height
+            # Go round the four corners. None breaks the line before the next box.
             x += [left, right, right, left, left, None]
             y += [box.top, box.top, bottom, bottom, box.top, None]
     outline = OUTLINES[name]

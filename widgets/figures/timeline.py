@@ -1,4 +1,9 @@
-"""The timeline of a whole run as a plotly figure, made of the same shapes as the lab's."""
+"""The timeline of a whole run as a plotly figure, made of the same shapes as the lab's.
+
+`draw` (models/timeline.py) lays out bars and points in horizontal lanes, such as one per server.
+Each has a `look`, which names its style. Below the lanes, this module adds a panel for the commit
+indexes and one for the clients' waiting times.
+"""
 
 from collections.abc import Iterable, Iterator, Sequence
 from math import inf
@@ -71,7 +76,8 @@ def timeline(run: Run) -> Figure:
     operations = list(series.operations())
     # A panel replaces the lab's lane for clients, which is not tall enough for a busy run.
     lanes_end = drawing.height - CLIENTS
-    names, middles = zip(*(lane for lane in drawing.lanes if lane[1] < lanes_end), strict=True)
+    lanes = [(name, middle) for name, middle in drawing.lanes if middle < lanes_end]
+    names, middles = zip(*lanes, strict=True)
     panel_titles = [commit_title(series.has_commit_indexes).lower()]
     if operations:
         panel_titles.append("client's wait, ms")
@@ -118,7 +124,10 @@ def timeline(run: Run) -> Figure:
 
 
 def with_overhang(bar: Bar, run_ms: float) -> Bar:
-    """The bar with the room that its label needs, since plotly writes only inside a bar."""
+    """Lengthen a bar to fit its label, since plotly writes only inside a bar.
+
+    `overhang_ms` is how far the label may reach beyond the bar's end. None means no limit.
+    """
     if bar.end_ms is None or bar.overhang_ms == 0:
         return bar
     limit_ms = run_ms if bar.overhang_ms is None else bar.end_ms + bar.overhang_ms
@@ -132,6 +141,7 @@ def bar_trace(bars: Sequence[Bar], end_ms: float) -> go.Bar:
     widths = np.array(
         [(end_ms if bar.end_ms is None else bar.end_ms) - bar.begin_ms for bar in bars]
     )
+    # Each look is a pair: the SVG attributes of the shape, and the colour of its text.
     looks = [LOOKS[bar.look] for bar in bars]
     # A label may outlast its fault, whose own bar has the tooltip.
     hovers = ["skip" if bar.look == "fault label" else "text" for bar in bars]
@@ -139,7 +149,7 @@ def bar_trace(bars: Sequence[Bar], end_ms: float) -> go.Bar:
         name="bars",
         orientation="h",
         base=np.array([bar.begin_ms for bar in bars]),
-        x=np.maximum(widths, end_ms / 2_000),
+        x=np.maximum(widths, end_ms / 2_000),  # even the shortest bar must be visible
         y=np.array([bar.top + bar.height / 2 for bar in bars]),
         width=np.array([bar.height for bar in bars]),
         marker={
@@ -226,6 +236,7 @@ def wait_traces(operations: list[OperationSpan], end_ms: float) -> Iterator[go.S
     for name, group in by_outcome.items():
         begins = np.array([operation.begin_ms for operation in group])
         ends = np.minimum([operation.end_ms for operation in group], end_ms)
+        # Each line has three points: (begin, 0), (end, wait), and NaN to separate it from the next.
         gaps = np.full(len(group), np.nan)
         yield go.Scatter(
             mode="lines",

@@ -1,5 +1,5 @@
 // Bundles the browser code into js/dist: one module for each view, one script for the exported
-// page. `--check` only compares.
+// page. With `--check`, it writes nothing, and fails if js/dist is out of date.
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -20,7 +20,7 @@ function viewModules() {
     .filter((path) => /^export default/m.test(readFileSync(path, "utf-8")));
 }
 
-/** @returns {[string, string]} */
+/** @returns {[string, string]} The bundle's file name and its code. */
 function bundle(path, format) {
   const { outputFiles } = buildSync({
     entryPoints: [path],

@@ -10,6 +10,7 @@ const MIN_INTERVAL_MS = 1000;
 
 /**
  * The notebook's outputs that the kernel updates. Only front ends built on JupyterLab reveal them.
+ * Each has a tag in its metadata, with the output's id and version.
  * @param {any} manager
  */
 function* updatableOutputs(manager) {
@@ -52,6 +53,8 @@ export default {
     const messages = manager?.kernel?.iopubMessage;
     messages?.connect(onMessage);
     model.on("destroy", () => messages?.disconnect(onMessage));
+    // The kernel changes `roll_call` to ask who is there. A view fires "rl-silence" when it has not
+    // heard from the kernel for a while (runtime.js).
     model.on("change:roll_call rl-silence", confirmPresence);
     confirmPresence();
   },

@@ -49,11 +49,12 @@ export function isKernelGone(model) {
 }
 
 /**
- * Whether all that the view draws has arrived. After a late start (view_loader.js), a new state
+ * Whether all the view's data has arrived. After a late start (view_loader.js), a new state
  * can come before the drawing that it refers to.
  * @param {Model} model
  */
 export function canDraw(model) {
+  // A view need not have all these attributes. One that has not arrived yet is an empty object.
   const parts = JSON_TEXTS.map((name) => model.get(name)).filter(Boolean);
   return parts.every((part) => Object.keys(part).length > 0);
 }
@@ -65,11 +66,12 @@ export function canDraw(model) {
  * @param {Model} model @param {() => void} draw
  */
 export function followState(model, draw) {
+  // Only a kernel's model has the attribute `ended`. An exported HTML page has no kernel.
   const isExported = model.get("ended") === undefined;
   let request = 0;
   const onChange = () => {
     cancelAnimationFrame(request);
-    // A hidden tab has no animation frames, and an exported page is already inside one.
+    // A hidden tab has no animation frames, and an exported page changes its state inside one.
     if (document.hidden || isExported) draw();
     else request = requestAnimationFrame(draw);
   };

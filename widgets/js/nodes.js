@@ -1,4 +1,4 @@
-// Makes and updates nodes. Text that the user typed reaches the page only as text or as an
+// Makes and updates DOM nodes. Text that the user typed reaches the page only as text or as an
 // attribute, never as markup.
 
 /** @typedef {Record<string, any>} Attributes */
@@ -6,6 +6,7 @@
 const TERM_COLOURS = 12;
 
 /**
+ * Gives a new node its attributes and children. A name such as "onclick" adds a listener.
  * @template {HTMLElement | SVGElement} N
  * @param {N} node
  * @param {Attributes} attributes
@@ -51,7 +52,7 @@ export function svg(tag, attributes = {}, ...children) {
 
 /**
  * Sets the attributes that differ, since successive states are mostly the same. The attribute
- * "text" stands for the text content.
+ * "text" stands for the text content. The values null and false remove an attribute.
  * @param {Element} node @param {Attributes} attributes
  */
 export function setAttributes(node, attributes) {
@@ -143,7 +144,7 @@ export function icon(name) {
 /**
  * @param {string} label
  * @param {Attributes} attributes
- * @param {(Node | string)[]} children They replace the label.
+ * @param {(Node | string)[]} children If there are any, they replace the label.
  */
 export function button(label, attributes, ...children) {
   return html(
@@ -172,7 +173,8 @@ export function termClass(term) {
 }
 
 /**
- * The length of --rl-px at a node. It computes styles, so call it only after a resize.
+ * The lab's unit of length at a node, in pixels: the CSS variable --rl-px. This computes styles,
+ * which is slow, so call it only after a resize.
  * @param {Element} node
  */
 export function unitOf(node) {
@@ -187,8 +189,8 @@ export function clockText(ms) {
 // ---- focus and availability
 
 /**
- * Hides or shows a node. If it had the focus, its view gets it, so that the lab keeps receiving
- * keys.
+ * Hides or shows a node. If a node with the focus is hidden, its view gets the focus, so that the
+ * lab keeps receiving keys.
  * @param {HTMLElement} node @param {boolean} hidden
  */
 export function setHidden(node, hidden) {
@@ -196,7 +198,10 @@ export function setHidden(node, hidden) {
   setAttributes(node, { hidden });
 }
 
-/** @param {Element} node */
+/**
+ * Moves the focus to the node's view, or to the playback bar if the view itself is being hidden.
+ * @param {Element} node
+ */
 function returnFocus(node) {
   const view = viewOf(node);
   const target =

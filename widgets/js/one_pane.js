@@ -1,5 +1,5 @@
-// The pane beside the notebook. JupyterLab has room for one, and each notebook's kernel opens its
-// own.
+// The pane beside the notebook. JupyterLab has room for only one, but each notebook's kernel opens
+// its own, with the package sidecar. So a new pane closes the others.
 
 /** @import { Model } from "./runtime.js" */
 
@@ -20,6 +20,7 @@ const PLACED_ATTRIBUTE = "data-rl-placed";
  * @param {Model} model @param {HTMLElement} root
  */
 export function keepOnePane(model, root) {
+  // Each notebook has its own widget manager, so the manager identifies the notebook.
   const notebook = model.widget_manager;
   closePanes(model, (pane) => !pane.comm_live);
   const makeRoom = (/** @type {any} */ { detail }) => {
@@ -113,8 +114,9 @@ async function placeOnce(model, node) {
 }
 
 /**
- * An area of Lumino's dock layout without the pane, or null if it has nothing else. Half a window
- * has no room for columns, so they become tabs, with the notebook in front. Rows stay.
+ * Rearranges an area of JupyterLab's layout to fit half a window, and leaves out the pane. Returns
+ * null if the area holds nothing else. An area is either a group of tabs (`widgets`) or a split
+ * (`children`). Columns become tabs, with the notebook in front. Rows stay rows.
  * @param {any} area @param {any} pane @param {any} context The notebook's document context.
  * @returns {object | null}
  */

@@ -1,4 +1,6 @@
 // What all views share: `defineView`, which connects a view to its model, and keyboard shortcuts.
+// A view is one part of the lab, such as the playback bar. Its model holds the state that the
+// kernel sends. The `heartbeat` model changes every second, which shows that the kernel is alive.
 
 import { LAB_KEYS } from "../text/keys.js";
 import { LAB } from "../text/views.js";
@@ -78,6 +80,7 @@ function dispatchKeys(root) {
     if (!LAB_KEYS.has(event.key) || handlesKeysItself(event.target, event.key)) return;
     const lab = root.closest(".rl-lab") ?? root;
     const views = [root, ...lab.querySelectorAll(".rl-view")];
+    // A view cancels the event if it handles the key, and `dispatchEvent` then returns false.
     const isHandled = views.some(
       (view) =>
         !view.dispatchEvent(new CustomEvent("rl-key", { detail: event.key, cancelable: true })),
@@ -149,7 +152,8 @@ function isInSight(text) {
 }
 
 /**
- * Whether a later view in sight shows the same text, as all do when their kernel has stopped.
+ * Whether a visible overlay further down the page has the same text. When a kernel stops, all its
+ * views get the same text, and it should appear only once.
  * @param {Element} text
  */
 function isRepeated(text) {
@@ -161,8 +165,8 @@ function isRepeated(text) {
 }
 
 /**
- * Covers a view, with the reason, when its lab has ended or its kernel is gone, and for as long as
- * neither heartbeats nor frames arrive.
+ * Covers a view with an overlay that says why it has stopped: its lab has ended, its kernel is
+ * gone, or the kernel is silent. The last kind of overlay goes when a heartbeat or a state arrives.
  * @param {Model} model @param {Model} heartbeat @param {HTMLElement} root
  */
 function watchKernel(model, heartbeat, root) {
@@ -189,7 +193,7 @@ function watchKernel(model, heartbeat, root) {
   };
   const check = () => {
     missedHeartbeats = document.hidden ? 0 : missedHeartbeats + 1;
-    // A kernel that thinks this page has left stays silent until it hears from it (heartbeat.js).
+    // A kernel that thinks this page has left is silent until reminded (heartbeat.js).
     const isReminderDue =
       missedHeartbeats > 0 && missedHeartbeats % MISSED_HEARTBEATS_PER_REMINDER === 0;
     if (isReminderDue && !model.get("ended")) widgetOf(heartbeat).trigger("rl-silence");

@@ -6,7 +6,7 @@ import { setAttributes } from "./nodes.js";
 /** The kinds of sentences, the most important first. */
 const KINDS = /** @type {const} */ (["challenge", "difference", "recipe", "narration", "status"]);
 
-/** Ways to fit a sentence into the row, with the most legible one first (layout.css). */
+/** The styles that `fit` tries until the sentence fits, the most legible first (layout.css). */
 const FORMS = ["whole", "small", "short", "short small", "short small tight"];
 
 export class Sentence {
@@ -27,13 +27,14 @@ export class Sentence {
     this.resizeObserver.observe(root);
   }
 
-  /** Call this after writing the text into the node. @param {string} text "" offers nothing. */
+  /** Call this after writing the text into the node. @param {string} text "" withdraws it. */
   offer(text) {
     if (text === this.text) return;
     this.text = text;
     this.arrange();
   }
 
+  /** Shows the row's most important sentence. Each view is in a box, which records its offer. */
   arrange() {
     const box = this.root.parentElement;
     if (!box) return;

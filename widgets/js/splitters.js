@@ -1,5 +1,6 @@
 // The two draggable dividers of the lab's grid, as ARIA window splitters. They only record the
-// user's choice on the grid element, and layout.css applies it.
+// user's choice on the grid element, and layout.css applies it. A divider's "share" is the
+// percentage of the grid that lies above it or to its left.
 
 import { SPLITTERS } from "../text/views.js";
 import { html, setAttributes, unitOf } from "./nodes.js";
@@ -88,6 +89,7 @@ class Splitter {
   /** The size of the grid's first row or column, in pixels. */
   get position() {
     const tracks = getComputedStyle(this.grid).getPropertyValue(`grid-template-${this.axis.name}s`);
+    // `tracks` lists all sizes, such as "320px 180px". Take the first number.
     return Number(tracks.match(/[\d.]+/));
   }
 
@@ -135,8 +137,8 @@ class Splitter {
 }
 
 /**
- * Adds the splitters to the grid around a ring, once it is in the page. Returns a function that
- * removes them.
+ * Adds the splitters to the grid that holds the ring (the view of the servers), once the ring is in
+ * the page. Returns a function that removes them.
  * @param {HTMLElement} ring
  */
 export function addSplitters(ring) {

@@ -7,7 +7,7 @@ const STEPS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowD
 /**
  * The index of the nearest place in a direction, or -1. Places off to the side count as farther
  * away.
- * @param {Place} from @param {Place[]} places @param {number[]} step
+ * @param {Place} from @param {Place[]} places @param {number[]} step One of STEPS.
  */
 export function nearestInDirection(from, places, [right, down]) {
   const distances = places.map(({ x, y }) => {
@@ -26,7 +26,8 @@ function middleOf(node) {
 }
 
 /**
- * Makes the controls in `group` one Tab stop. Call the result when controls have come or gone.
+ * Makes the controls in `group` one Tab stop. Returns a function to call whenever controls are
+ * added or removed.
  * @param {HTMLElement | SVGElement} group @param {string} selector @returns {() => void}
  */
 export function shareTabStop(group, selector) {

@@ -43,6 +43,7 @@ export function clip(text, fits) {
   if (fits(text)) return text;
   const letters = [...text]; // so that no emoji is split
   const cutTo = (/** @type {number} */ length) => `${letters.slice(0, length).join("")}…`;
+  // A binary search for the longest beginning that fits.
   let fittingLength = 0;
   let tooLong = letters.length;
   while (tooLong - fittingLength > 1) {

@@ -20,6 +20,7 @@ async function recoverFromLateStart(widget) {
   try {
     await widget._handle_comm_msg({ content: { data: {} } });
   } catch {
+    // The superclass of anywidget's model is ipywidgets' own.
     const base = Object.getPrototypeOf(widget.constructor).prototype;
     widget.comm?.on_msg(base._handle_comm_msg.bind(widget));
     widget.once("change:_dom_classes change:layout", () => placeViews(widget));

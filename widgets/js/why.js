@@ -7,8 +7,8 @@ import { placeBeside } from "./popover.js";
 /** @import { Command, Model } from "./runtime.js" */
 
 /**
- * A view's popover for answers. It appears beside the element that was last clicked or got a key
- * press.
+ * A view's popover for answers. It appears beside its anchor: the element that last got a click or
+ * a key press.
  */
 class AnswerPopover {
   /** @param {Model} model @param {HTMLElement} root */
@@ -50,7 +50,7 @@ class AnswerPopover {
     if (!open) this.model.send({ type: "CloseAnswer" });
   }
 
-  /** Opens at once, since the kernel may be busy. */
+  /** Opens with "…" in place of the answer, since a busy kernel may take a while to reply. */
   ask() {
     if (this.node.matches(":popover-open")) this.node.hidePopover();
     setAttributes(this.question, { text: "" });

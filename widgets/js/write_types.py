@@ -77,7 +77,7 @@ def interface_text(kind: type) -> str:
 
 
 def command_text(kind: type[Struct]) -> str:
-    """A command as the browser sends it. An action has no time there: it is executed now.
+    """A command as the browser sends it. Actions happen at once, so they have no `at_ms`.
 
     >>> from raftcore.vocabulary.actions import Crash
     >>> command_text(Crash)
@@ -113,8 +113,9 @@ def types_text() -> str:
     modules = [
         import_module(".".join(file.relative_to(root).with_suffix("").parts)) for file in files
     ]
-    states = [kind for module in modules for kind in vars(module).values()]
-    kinds = dict.fromkeys(kind for state in states for kind in typed_dicts_in(state))
+    members = [member for module in modules for member in vars(module).values()]
+    kinds = dict.fromkeys(kind for member in members for kind in typed_dicts_in(member))
+    # The only annotated names at the top level of a state.py are type aliases.
     aliases = [
         f"type {name} = {type_text(vars(module)[name])};"
         for module in modules

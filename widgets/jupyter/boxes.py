@@ -33,7 +33,8 @@ def place(widget: ipywidgets.DOMWidget, layout: LayoutLike) -> None:
         return
     own_layout = ipywidgets.Layout(**(layout or {}))
     widget.layout = own_layout
-    # A user's layout may be shared with other widgets, so only this one closes with the widget.
+    # A user's layout may be shared with other widgets, so we close only a layout that we made.
+    # The widget's `comm` changes when the widget closes.
     widget.observe(lambda _: own_layout.close(), "comm")
 
 

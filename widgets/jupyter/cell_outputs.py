@@ -85,7 +85,7 @@ def is_cell_running() -> bool:
 def current_page() -> str | None:
     """The id of the page that the execution comes from.
 
-    Each notebook has its own, and each gets a new one when it is loaded again.
+    A page is a notebook that is open in a browser. It gets a new id whenever it is reloaded.
     """
     page: str | None = _current_message().get("header", {}).get("session")
     return page

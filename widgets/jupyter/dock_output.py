@@ -1,4 +1,4 @@
-"""The output of a cell that docks a widget.
+"""The output of a cell that docks a widget, that is, shows it in the pane beside the notebook.
 
 Only the browser knows whether the pane exists: a front end may have none, and a reload can lose
 it without a message to the kernel. So each such output asks the browser once.
@@ -34,8 +34,8 @@ class DockOutput:
     """Shows the docked widget below the cell if there is no pane, and reopens a lost pane.
 
     Until the browser answers, the output shows advice on what to install. The lab's style sheet
-    hides that advice, and loads only if anywidget works. While the pane shows another widget, the
-    output says so.
+    hides that advice, so the user sees it only if anywidget has failed to load the style sheet.
+    While the pane shows another widget, the output says that this lab was replaced.
     """
 
     def __init__(self, widget: DOMWidget, pane: dict[str, str]) -> None:
@@ -50,6 +50,7 @@ class DockOutput:
         probe.comm.handle_msg = probe._handle_msg  # noqa: SLF001  skips IPython's hooks, as views do
         self._parts = (probe, advice, advice.layout, advice.style)
         self._box = VBox([advice, probe])
+        # A widget's `comm` changes when the widget closes.
         widget.observe(self._on_removed, "comm")
         bundle = self._box._repr_mimebundle_() | {"text/plain": advice.value}
         self._output = UpdatableOutput()

@@ -34,6 +34,7 @@ class DockPane:
             The "id" and the "version" of the pane's model, by which a browser finds it.
         """
         with self._lock:
+            # If the user has closed the pane, its old model is of no use.
             if not self._is_open:
                 self.close()
             if self._sidecar is None:

@@ -1,4 +1,5 @@
-// A live plotly figure. It draws only the latest update, so none is ever queued.
+// A live plotly figure. It draws only the latest update, so updates never pile up. The kernel
+// sends the figure as plotly's JSON, or as an SVG picture, which is shown as it is.
 
 import { button, html, setAttributes } from "../js/nodes.js";
 import { defineView } from "../js/runtime.js";
@@ -48,8 +49,8 @@ function reportZoom(plot, send) {
 
 /**
  * The drawings that are waiting for their turn. All plots share this queue and the rests between
- * drawings. A drawing returns whether a rest should follow. None follows when a plot has appeared
- * or changed its size, because other plots are then waiting too.
+ * drawings. Each is a function that draws, and returns whether a rest should follow. There is no
+ * rest after a plot has appeared or changed its size, because other plots are then waiting too.
  * @type {Set<() => boolean>}
  */
 const dueDrawings = new Set();
@@ -133,17 +134,22 @@ export default defineView("live-plot", (root, send) => {
   let drawnSize = "";
   let reportedWidth = 0;
   let layoutWidth = 0;
-  /** @type {any} Other figures replace `window.Plotly`, and another copy would end the zoom. */
+  /**
+   * Our copy of plotly.js. Other figures may replace `window.Plotly`, and drawing with a different
+   * copy would reset the zoom.
+   * @type {any}
+   */
   let plotly;
   const drawing = scheduleDrawing(plot, () => {
-    setAttributes(moment, { text: latestMoment }); // with the figure, which may be drawn late
+    setAttributes(moment, { text: latestMoment }); // the time must match the figure on display
     if (latestFigure.startsWith("<svg")) {
       picture.setAttribute("src", `data:image/svg+xml,${encodeURIComponent(latestFigure)}`);
       if (!picture.isConnected) plot.replaceChildren(picture);
       return false;
     }
     if (!plot.clientWidth) return false;
-    // All windows share one figure, so it must suit the narrowest.
+    // All windows share one figure, which the kernel laid out for `layoutWidth`. It must suit the
+    // narrowest window, so report the width if it has changed or if the figure is too wide.
     if (plot.clientWidth !== reportedWidth || plot.clientWidth < layoutWidth) {
       reportedWidth = plot.clientWidth;
       send({ type: "ResizePlot", width_px: reportedWidth }); // the kernel chooses what fits

@@ -4,7 +4,9 @@ It is a view like the others, not a FigureWidget: each of those brings its own 5
 which the browser never releases, and queues the updates that it can't draw in time. Here all plots
 share one plotly.js, and the browser draws only the latest update.
 
-A plot has a pacer of its own, so neither plotly nor the user's function delays the lab.
+The run's player hands the plot frames, each of which describes one moment. The plot draws them in
+`_tick`, which its own pacer (a background loop) calls regularly. So neither plotly nor the user's
+function delays the lab.
 """
 
 import gzip
@@ -125,6 +127,7 @@ class LivePlot(View):
             self._plotter = _panel_figure(what, self._chosen_keys, self._chosen_indexes)
         self._figure_lock = RLock()
         """Held while the figure changes. The player never waits for it."""
+        # None stands for all three parts.
         self._subject = what
         self._drawn_frame: Frame | None = None
         # The static picture is made from these, so the player never calls the user's function.
@@ -207,7 +210,7 @@ class LivePlot(View):
         return self._subject in (None, "commit_index") and frame.end_ms > SPAN_MS
 
     def _recent_span(self, frame: Frame) -> Span | None:
-        """The last few seconds up to the frame's moment; None if the whole run is shown."""
+        """The last few seconds up to the frame's moment; None if the plot shows the whole run."""
         if self._shows_whole_run or not self._has_long_commit_lines(frame):
             return None
         to_ms = max(frame.view.at_ms, SPAN_MS)
@@ -228,6 +231,7 @@ class LivePlot(View):
         """
         players = players_showing([run])
         player = players[0] if players else Player.of(run)
+        # No other view uses this player, so we may move its playhead.
         if not player.playhead.observers:
             player.playhead.go_to_end()
         return player
@@ -263,6 +267,7 @@ class LivePlot(View):
             if run is None:
                 self._pacer_token = None
                 self.release_trace()
+            # Check again under the lock: the plot may have been released, or have rejoined already.
             elif self._pacer_token is not None and self._player is None:
                 super().follow(self.player_of(run))
 
@@ -357,7 +362,7 @@ class LivePlot(View):
 
 
 def _update_pictures(_result: object) -> None:
-    """Draw what a cell has done: nbconvert ends the kernel before a plot's next update is due.
+    """Update the displayed plots after a cell, since nbconvert won't wait for their next tick.
 
     This runs after the hook of static_output.py, which sends the frames.
     """

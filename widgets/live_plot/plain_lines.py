@@ -1,4 +1,7 @@
-"""Draws a live plot's lines as an SVG, for when plotly or the kernel is missing."""
+"""Draws a live plot's lines as an SVG, for when plotly or the kernel is missing.
+
+A measure is the function that is plotted, and a sample is its result at one moment.
+"""
 
 from collections.abc import Callable
 from functools import partial
@@ -16,6 +19,7 @@ from widgets.views.commit_plot.commit_svg import commit_svg
 WIDTH = 520
 ROW_PX = 18
 CHARACTER_PX = 7
+# The edges of the plotting area, in pixels.
 LEFT = 45.0
 RIGHT = 510.0
 TOP = 10.0
@@ -62,6 +66,7 @@ class PlainLines:
         return lines_problem(self.samples)
 
     def to_json(self) -> str:
+        """The SVG, which is sent in place of plotly's JSON. The browser accepts either."""
         return self._picture.draw()
 
     @property
@@ -111,6 +116,7 @@ def lines_svg(samples: list[Sample], end_ms: float) -> str:
             if not isnan(value):
                 x = LEFT + (RIGHT - LEFT) * sample.at_ms / end_ms
                 y = BOTTOM - (BOTTOM - TOP) * (value - low) / (high - low)
+                # After a gap, move to the point. Otherwise draw a step: across, then up or down.
                 path += f"M{x:.1f} {y:.1f}" if is_gap else f"H{x:.1f}V{y:.1f}"
             is_gap = isnan(value)
         # Earlier lines are wider, so that equal lines do not hide each other.

@@ -86,6 +86,7 @@ def place_labels(
     A leader's label stays inside its bar. A fault's may use the free space on both sides, so that
     a short fault has a name too. `x` gives a moment's distance from the axis's start, in pixels.
     """
+    # `free_x` is where the previous bar and its label end. A bar's limit is where the next begins.
     free_x = 0.0
     limits = [*(bar.begin_ms for bar in lane[1:]), now_ms]
     for bar, limit_ms in zip(lane, limits, strict=False):
@@ -103,7 +104,7 @@ def _width(label: str) -> float:
 
 
 def in_lanes(periods: list[CommitBar]) -> tuple[tuple[CommitBar, ...], ...]:
-    """Distribute sorted periods over lanes, each to the first in which it overlaps no other."""
+    """Arrange sorted bars in lanes (rows). Each bar goes in the first lane that has room for it."""
     lanes: list[list[CommitBar]] = []
     for period in periods:
         free_lane = next((lane for lane in lanes if lane[-1].end_ms <= period.begin_ms), None)

@@ -1,4 +1,8 @@
-"""The commit indexes of a whole run, with its leaders and faults, for live plots and figures."""
+"""The commit indexes of a whole run, with its leaders and faults, for live plots and figures.
+
+A band is a period in which a server's state, or the set of faults, stays the same. A step is a time
+and the commit index from then on, which is None while the server is down.
+"""
 
 from collections.abc import Sequence
 from itertools import pairwise
@@ -10,6 +14,7 @@ from raftcore.vocabulary.events import Crashed, Halted
 from widgets.models.samples import Sample
 from widgets.models.series import BAND_EVENTS, FULL_BANDS, Retention, Step, TimelineSeries
 
+# Keep the whole run, but hardly any steps: the commit indexes come from samples instead.
 ONLY_BANDS = Retention(inf, FULL_BANDS, inf)
 
 
@@ -34,6 +39,7 @@ class BandReader:
         end = max(position, trace.position_at(at_ms))
         for event in trace.select(BAND_EVENTS, position, end):
             if isinstance(event, Crashed | Halted):
+                # Commit events are not read, so look up the index that the line drops from.
                 series.servers[event.server].commits.add(event.at_ms, _commit_before(trace, event))
             series.absorb(event)
         self._progress = trace, end, series
@@ -54,7 +60,7 @@ def _commit_before(trace: Trace, crash: Crashed | Halted) -> Index | None:
 
 
 def sampled_steps(samples: Sequence[Sample], series: TimelineSeries) -> dict[ServerId, list[Step]]:
-    """Each server's steps, from samples of `commit_indexes` and the extremes between them."""
+    """Each server's steps, from samples of `commit_indexes` and from its crashes and restarts."""
     latest_sample = samples[-1]
     lines = {}
     for name in latest_sample.numbers:

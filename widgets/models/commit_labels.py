@@ -40,7 +40,9 @@ def commit_labels(
     remaining_rows = sum(map(len, rows_by_index.values()))
     free_y = -inf
     for index, rows in rows_by_index.items():
-        label_y = min(max(y(index), free_y), bottom - (remaining_rows - 1) * ROW_PX)
+        # Stay below the previous label, but leave room above `bottom` for all remaining rows.
+        lowest_y = bottom - (remaining_rows - 1) * ROW_PX
+        label_y = min(max(y(index), free_y), lowest_y)
         yield CommitLabel(index, rows, label_y)
         free_y = label_y + len(rows) * ROW_PX
         remaining_rows -= len(rows)
@@ -52,6 +54,7 @@ def number_px(index: float) -> int:
 
 
 def _rows(names: list[ServerId]) -> list[list[ServerId]]:
+    """Split the names into rows of about equal length: four names make two rows of two."""
     row_count = ceil(len(names) / NAMES_PER_ROW)
     row_length = ceil(len(names) / row_count)
     return [names[start : start + row_length] for start in range(0, len(names), row_length)]

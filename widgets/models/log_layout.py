@@ -2,6 +2,9 @@
 
 Each index has a column. While the whole log fits, the cells hold the commands. Otherwise a cell has
 only its term, and a list below has the commands. Only the entries that are shown are read.
+
+A line (`LogLine`) is one distinct entry, with the servers that hold it. In the list, a line may
+wrap into several rows of text. Its fate says what will become of it, such as being overwritten.
 """
 
 from collections.abc import Iterator
@@ -117,12 +120,14 @@ class LogLayout:
         """Set `indexes`, `has_commands`, their lines, and the edges of their columns."""
         candidates = self._held_indexes
         if self._chosen_indexes:
+            # Keep only the chosen indexes that some log holds.
             start = min(max(self._chosen_indexes.start, candidates.start), candidates.stop)
             candidates = range(start, max(min(self._chosen_indexes.stop, candidates.stop), start))
         term_px = self._space.measure(str(self._latest_term)) + 2 * PADDING_PX + BAR_PX
         cell_px = ceil(max(term_px, NARROWEST_CELL_EM * self._space.text_px))
         right = self._right
         self.indexes = self._fitting_indexes(candidates, cell_px, right)
+        # If logs continue beyond the last column, make room for a label such as "to 120 ▸".
         if self.indexes.stop < self._held_indexes.stop:
             right -= PADDING_PX + self._space.measure(
                 _continuation_text(self._held_indexes.stop - 1)
@@ -138,6 +143,7 @@ class LogLayout:
         self._edges = list(accumulate(widths, initial=left))
 
     def _fitting_indexes(self, candidates: range, cell_px: int, right: float) -> range:
+        """The candidates that get a column, if columns are `cell_px` wide and end by `right`."""
         count = max(int((right - self._grid_left(candidates)) // cell_px), 1)
         if (
             self._chosen_indexes
@@ -145,13 +151,13 @@ class LogLayout:
             or self._last_column(count) in candidates[:count]
         ):
             return candidates[:count]
-        # Without the first index, the snapshots before it need no room.
+        # The first candidate is left out, so no room is needed for the snapshots to its left.
         count = max(int((right - self._left) // cell_px), 1)
         first = max(self._last_column(count) - count + 1, candidates.start + 1)
         return range(first, candidates.stop)[:count]
 
     def _last_column(self, count: int) -> Index:
-        """Where `count` columns end. They include the indexes where logs diverge, if those fit."""
+        """The last index of `count` columns. They include where the logs diverge, if that fits."""
         conflicts = [
             index for index in first_conflicts(self._view) if index + count > self._newest_index
         ]
@@ -161,8 +167,8 @@ class LogLayout:
         )
 
     def _grid_left(self, indexes: range) -> float:
-        """Where the first index begins: after the snapshots, if no entry comes before it."""
-        follows_snapshots = 1 < indexes.start == self._held_indexes.start
+        """The left edge of the first column, with room for snapshots that end just before it."""
+        follows_snapshots = indexes.start > 1 and indexes.start == self._held_indexes.start
         if follows_snapshots:
             return self._left + self._space.measure(SNAPSHOT) + 2 * GAP_PX
         return self._left
@@ -218,7 +224,7 @@ class LogLayout:
         return Picture(TITLES[self._source], space.width_px, height, [*shapes, *notes])
 
     def _headings(self) -> Iterator[Text]:
-        """The number of each index, or of every few if the numbers are wider than the columns."""
+        """The indexes above the columns. Some are skipped if they are wider than the columns."""
         space = self._space
         label_px = space.measure(str(self.indexes.stop - 1)) + PADDING_PX
         widths = [self._edge_after(index) - self._edge_after(index - 1) for index in self.indexes]
@@ -349,15 +355,17 @@ class LogLayout:
     def _lines_above_notes(self, legend: str, top: float) -> list[tuple[LogLine, int]]:
         """The lines that fit between `top` and the notes, leaving room for a note on omissions."""
         space = self._space
-        shortest_list = sorted(self._listable_lines, key=lambda line: self._priority(line.index))[
-            :1
-        ]
+        # To reserve room for the note on omissions, assume that only one line will be listed.
+        lines_by_priority = sorted(
+            self._listable_lines, key=lambda line: self._priority(line.index)
+        )
+        shortest_list = lines_by_priority[:1]
         notes_px = space.line_px * len(space.notes([self._omission_note(shortest_list), legend], 0))
         room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
         sized_lines = self._fitting_lines(room)
         if self._chosen_indexes or len(sized_lines) == len(self._listable_lines):
             return sized_lines
-        # Room is short, so a key and its value get at most half of it.
+        # Not all commands fit, so cut long values: one command gets at most half of the rows.
         self._value_lines = min(max(room // 2 - 1, 1), VALUE_LINES)
         return self._fitting_lines(room)
 

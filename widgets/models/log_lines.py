@@ -1,6 +1,8 @@
 """The list below the logs, in the lab and in every picture: one line for each distinct entry.
 
-Committed entries have no note. Any other entry has a note that explains its state.
+Committed entries have no note. Any other entry has a note that explains its state, such as "on 2 of
+5; not committed". An entry's fate says what will become of it: it is safe, it will be overwritten,
+or it is open, which means that it can still be either committed or lost.
 """
 
 from collections.abc import Iterable, Sequence
@@ -74,7 +76,8 @@ def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: 
         return ""
     if entry_fate(view, holders[0].id, index) is Fate.COMMITTED:
         return ""
-    # Without the history, a server may have committed it and then restarted.
+    # Without the history of entries, we can't rule out that a server committed this entry and
+    # forgot that in a restart.
     status = "not committed" if view.entry_history else "not known to be committed"
     if any(server.log.base_index >= index for server in view.servers.values()):
         return status  # a snapshot may hold the same entry, so its copies can't be counted
@@ -110,7 +113,7 @@ def end_text(view: ClusterView, server: ServerView) -> str:
 
 
 def _lag_text(server: ServerView, reference: LogView) -> str:
-    """How many entries of the reference the server lacks, or "" if it lacks none."""
+    """A text such as "3 entries behind" the reference log, or "" if the server is not behind."""
     log = server.log
     conflict = first_conflict(log, reference)
     last_shared_index = conflict - 1 if conflict else min(log.last_index, reference.last_index)
@@ -120,9 +123,8 @@ def _lag_text(server: ServerView, reference: LogView) -> str:
     lag = f"{counted(count, 'entry', 'entries')} behind"
     if last_shared_index <= max(server.known_committed, log.base_index):
         return lag
-    if log.term_at(last_shared_index) == reference.term_at(
-        max(last_shared_index, reference.base_index)
-    ):
+    reference_term = reference.term_at(max(last_shared_index, reference.base_index))
+    if log.term_at(last_shared_index) == reference_term:
         return lag
     # The logs may diverge earlier, among the entries that the reference has compacted.
     return f"at least {lag}"

@@ -1,6 +1,8 @@
 """Facts about the logs, for the lab and for every picture.
 
-Logs are searched by bisection, and never read whole.
+Logs are searched by bisection, and never read whole. An entry's fate says what will become of it:
+it is safe, it will be overwritten, it is open (either may still happen), or it was skipped as a
+repeated command. A fate is "marked" if the views should point it out.
 """
 
 from bisect import bisect_left
@@ -67,7 +69,7 @@ def _with_saved_log(server: ServerView) -> ServerView:
 def is_figure(view: ClusterView) -> bool:
     """Whether the logs were given as terms, like those of Figures 7 and 8.
 
-    Their fillers are then drawn as in the paper, with the term alone.
+    Entries without a real command (`is_filler`) are then drawn as in the paper: only their term.
     """
     logs = [server.log for server in view.servers.values()]
     return any(holds(log, 1) and _is_placeholder(log[1]) for log in logs)
@@ -97,7 +99,8 @@ def extent(view: ClusterView) -> range:
 def most_up_to_date(view: ClusterView) -> LogView:
     """The log with the latest last term, and of several such logs the longest (§5.4.1)."""
     logs = [server.log for server in view.servers.values()]
-    # Only applied entries can lack their terms. They are committed, so a shorter log is behind.
+    # A log that was rebuilt from applied entries may not know its last term, and gives 0. All its
+    # entries are committed, so any shorter log is behind it, whatever that log's term.
     applied_index = max(
         (log.last_index for log in logs if not log.term_at(log.last_index)), default=0
     )
@@ -175,7 +178,8 @@ def marked_fates(view: ClusterView, indexes: Iterable[Index]) -> dict[tuple[Serv
 def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, list[str]] | None:
     """The fate that matters most among the entries at these indexes, and its `fate_wordings`.
 
-    A skipped entry is mentioned only while it is one of the newest.
+    The wordings are alternative sentences about that fate. A skipped entry is mentioned only while
+    it is one of the newest.
     """
     marks = marked_fates(view, indexes)
     recent = recent_indexes(view)
@@ -197,10 +201,11 @@ def _overwritten_wordings(entries: Sequence[tuple[ServerId, Index]]) -> list[str
     for name, index in sorted(entries):
         first_indexes.setdefault(name, index)
     names = join_with_and(list(first_indexes))
-    first, *other_indexes = set(first_indexes.values())
-    if other_indexes:
+    distinct_indexes = set(first_indexes.values())
+    if len(distinct_indexes) > 1:
         sentence = f"The red entries of {names} will be overwritten."
     else:
+        (first,) = distinct_indexes
         sentence = f"Entry {first} of {names} will be overwritten, and all after it."
     return [
         sentence,

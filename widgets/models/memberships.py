@@ -16,7 +16,7 @@ from raftcore.vocabulary.events import (
 from raftcore.vocabulary.membership import Configuration
 
 MAX_KEPT = 400
-"""The maximum number of configurations, and of markers."""
+"""The maximum number of configurations that a timeline keeps, and also of its markers."""
 
 
 class Membership(Struct, frozen=True, gc=False):
@@ -51,7 +51,7 @@ class Memberships:
     def set_leader(self, leader: ServerId, at_ms: float) -> None:
         """Use the new leader's configuration.
 
-        It may be older than the latest one if that was never committed (§6).
+        This may go back to an older configuration, if the latest was never committed (§6).
         """
         if leader in self._latest_by_server:
             self._use(self._latest_by_server[leader], at_ms)

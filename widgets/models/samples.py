@@ -1,7 +1,8 @@
 """The values of a function of the cluster's state at evenly spaced moments of a run.
 
 The moments are multiples of a power of two. So when the run grows, the earlier moments stay or are
-thinned out, and their number is bounded however long the run is.
+thinned out, and their number is bounded however long the run is. The function is called a measure,
+and its result at one moment is a sample.
 """
 
 import traceback
@@ -114,6 +115,7 @@ def spaced(from_ms: float, to_ms: float) -> list[float]:
     >>> spaced(0, 2_000)[:3], spaced(0, 2_001)[:3], spaced(1_001, 2_000)[:3]
     ([0.0, 4.0, 8.0], [0.0, 8.0, 16.0], [1002.0, 1004.0, 1006.0])
     """
+    # Round the step up to a power of two.
     step_ms = 2.0 ** ceil(log2(max((to_ms - from_ms) / MAX_MOMENTS, MIN_STEP_MS)))
     return [
         number * step_ms for number in range(ceil(from_ms / step_ms), floor(to_ms / step_ms) + 1)
@@ -152,6 +154,7 @@ def _numbers(measurement: object) -> dict[str, float]:
 def _describe(error: Exception) -> str:
     """The error, and the line of the user's function that caused it."""
     frames = traceback.extract_tb(error.__traceback__)[1:]  # the first is Sampler._call
+    # An error from this module is a complaint about the function's result, so it has no line.
     if not frames or frames[0].filename == __file__:
         return clip(str(error))
     user_frames = [frame for frame in frames if frame.filename == frames[0].filename]

@@ -2,6 +2,9 @@
 
 It is updated event by event, in O(1) for each. Memory is bounded however long the run is: whatever
 ended before the retained period is dropped, and each list has a maximum length.
+
+A band is a period in which a server's state, or the set of faults, stays the same. The open band is
+the current one, which has not ended yet.
 """
 
 from collections import deque
@@ -52,7 +55,7 @@ Direction: TypeAlias = tuple[Address, Address]
 Step: TypeAlias = tuple[float, Index | None]
 """A simulated time and the index from then on; None while the server is down."""
 
-# The limits of a timeline that follows a run (see Retention).
+# The limits of a live timeline, which follows a run (see Retention).
 WINDOW_MS = 60_000.0
 BANDS = 200
 STEP_MS = 10.0
@@ -64,7 +67,8 @@ FULL_STEPS = 2_000
 BAND_EVENTS: EventTypes = (LEADERSHIP_EVENTS | FAULT_EVENTS | {Started}) - {Acted}
 """The events that determine the bands of servers and faults.
 
-Actions are left out because a busy run has many. A band names a partition by the links that it cut.
+Actions are left out because a busy run has many. They are not needed, since a partition can be
+recognised from the links that it cuts.
 """
 
 STOPS = {"crash": "crashed", "halt": "halted", "pause": "paused"}
@@ -230,8 +234,8 @@ class ServerSeries:
     def with_extremes(self, steps: Sequence[Step], end_ms: float) -> list[Step]:
         """Add each crash and restart up to `end_ms` to these samples of the commit index.
 
-        The index only rises between them, so they are the extremes that the samples may have
-        missed.
+        The commit index falls only at a crash. So crashes and restarts are the line's peaks and
+        troughs, which the samples may have missed.
         """
         extremes: list[Step] = []
         for at_ms, index_before, index_after in self._discontinuities:
@@ -315,6 +319,7 @@ class FaultSeries:
     def _server_texts(self) -> dict[str, str]:
         """The label and the summary of each faulty clock and disk."""
         texts = {}
+        # A key begins with the faulty part and its server. The value's first element is the fault.
         for (part, server, *_), (fault, *_) in self._tracker.active.items():
             if part == "clock":
                 texts[f"{server} clock {fault.setting:g}×"] = "clock fault"
@@ -346,7 +351,8 @@ def links_text(directions: list[Direction]) -> str:
     links = {frozenset(direction) for direction in directions}
     if len(links) == 1:
         arrow = " → " if len(directions) == 1 else " ↔ "
-        return arrow.join(min(directions))
+        source, target = min(directions)
+        return f"{source}{arrow}{target}"
     ends = {
         "to": {target for _, target in directions},
         "from": {source for source, _ in directions},
@@ -377,14 +383,14 @@ class TimelineSeries:
 
     Attributes:
         servers: The timeline of each server that has existed.
-        completed: The finished operations. If there are too many, the longest and the shortest
-            of each outcome in each interval.
+        completed: The finished operations. If there are too many, each stretch of time keeps only
+            its longest and its shortest operation of each outcome.
         pending: The operations in progress, by client and sequence number.
         markers: The snapshots and leadership transfers, thinned out if there are too many.
         begin_ms: The time at which the series starts.
         latest_ms: The time of the last event that it has absorbed.
         changes: A count that grows whenever the timeline may have changed.
-        known: What the lab knows about every server.
+        known: How much the servers report about their state: the lowest level among them.
     """
 
     def __init__(
@@ -456,6 +462,7 @@ class TimelineSeries:
             *(server.ended for server in self.servers.values()),
             self.faults.ended,
         ]
+        # A full lane may have dropped its oldest bands.
         full_lanes = [lane for lane in lanes if len(lane) == self.retention.bands]
         return max(
             (lane[0].begin_ms for lane in full_lanes),

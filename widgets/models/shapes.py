@@ -23,6 +23,7 @@ MARGIN_PX = 5
 VALUE_LINES = 3
 """The most lines for one value. A longer value is cut at its end."""
 
+# An em is the size of the font, so these lengths scale with the text.
 LINE_EM = 1.45
 BOLD_FACTOR = 1.16
 USUAL_EM = 0.64
@@ -37,6 +38,8 @@ WIDTHS_EM = {
 }
 """Upper limits for the widths of characters in DejaVu Sans, which is wider than most fonts."""
 
+# A word ends after a space or a slash, or after one of : _ - that follows a letter or a digit.
+# For example, "user:1 a/b" is split into "user:", "1 ", "a/" and "b".
 _WORDS = re.compile(r".*?(?:[ /]|(?<=\w)[:_-])|.+")
 
 
@@ -158,6 +161,7 @@ class Space(Struct, frozen=True):
         if len(lines) <= count:
             return lines
         free_em = width_px / self.text_px / (BOLD_FACTOR if is_bold else 1) - _width_em("…")
+        # Fill the last line character by character, with as much as fits before the ellipsis.
         remainder = "".join(lines[count - 1 : count + 1])
         ends_em = accumulate(map(_width_em, remainder))
         length = sum(end <= free_em for end in ends_em)

@@ -2,6 +2,9 @@
 
 A key is written whole, and each value that some server holds is written once, with a dot for each
 server. A wide picture has several tables side by side. Only the keys that are shown are read.
+
+A block is the part of a table for one key. Each value has a condition, such as "current" or "stale"
+(store_rows.py), and the current value comes first.
 """
 
 import re
@@ -44,6 +47,7 @@ NOTE_LINES = 2
 SHORTEST_LINE = 10
 """A line of a table that is not narrow has room for this many characters of a value."""
 HOVER_LINES = 8
+# A line of a tooltip: up to 60 characters that end with a whole word, or else exactly 60.
 _HOVER_LINE = re.compile(r".{1,60}(?: |$)|.{60}", re.MULTILINE)
 
 
@@ -84,7 +88,8 @@ class StoreLayout:
             self._lines_per_table = sum(self._block(key).lines for key in chosen_keys)
         blocks = self._fitting_blocks()
         self.picture = self._draw(blocks)
-        while len(blocks) > 1 and self.picture.height > (space.height_px or self.picture.height):
+        # The notes may need more lines than were reserved, so drop keys until the picture fits.
+        while space.height_px and len(blocks) > 1 and self.picture.height > space.height_px:
             blocks.pop()
             self.picture = self._draw(blocks)
         self.keys = sorted((block.row["key"] for block in blocks), key=natural_sort_key)
@@ -123,7 +128,7 @@ class StoreLayout:
         for key in islice(_unique(self._candidates()), capacity):
             differs = self._stores.differs(key)
             if has_omitted_difference and not differs and not self._chosen_keys:
-                continue  # equal keys would suggest that all differences are shown
+                continue  # showing a key that agrees would suggest that no difference is left out
             block = self._block(key)
             insort(sorted_blocks, block, key=_order)
             fits = (
@@ -158,9 +163,8 @@ class StoreLayout:
         if self._chosen_keys or is_narrow or len(self._stores.all) == 1:
             return block
         beginnings = {value["label"][:SHORTEST_LINE] for value in row["values"]}
-        min_lines = (
-            1 if len(beginnings) == len(row["values"]) else 2
-        )  # An excerpt may need two lines.
+        # Values that begin alike may need a second line to show where they differ.
+        min_lines = 1 if len(beginnings) == len(row["values"]) else 2
         for value_lines in reversed(range(min_lines, VALUE_LINES)):
             if 2 * block.lines > self._lines_per_table * self._table_count:
                 block = self._block_with(row, value_lines)
@@ -186,10 +190,11 @@ class StoreLayout:
         return Block(row, texts, sum(map(len, texts)))
 
     def _labels(self, row: KeyRow, width_px: float, value_lines: int) -> tuple[str, ...]:
-        """The labels of a key's values, with their differences in the part that fits."""
+        """The labels of a key's values. If any is too long, excerpts that show how they differ."""
         labels = tuple(value["label"] for value in row["values"])
         if len(labels) == 1:
             return labels
+        # For each label that must be cut, the number of its characters that fit.
         lengths = []
         for number, value in enumerate(row["values"]):
             prefix = f"{value['condition']}: " if number else ""

@@ -1,6 +1,7 @@
 """The table of the stores, with a row for each key and a column for each server.
 
-The lab, the plots and the static pictures all draw these rows and remarks.
+The lab, the plots and the static pictures all draw these rows, and the remark below them. Stores
+are compared with a reference store, usually that of the server that has applied the most entries.
 """
 
 from collections.abc import Iterable
@@ -29,9 +30,9 @@ class StoreValue(TypedDict):
         label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
             A long beginning that it shares with another value of the key is left out.
         detail: What a click shows, or None if the key is absent.
-        condition: "current" for the reference's value, or else what is true of every store that
-            has it. Any other than "current" is written before the value. "different" means that
-            stores have diverged, and does not say which value is right.
+        condition: "current" for the reference's value. Otherwise it describes the stores that have
+            this value, and is written before it, as in "stale: 3". "different" means that stores
+            have diverged, and does not say which value is right.
     """
 
     label: str
@@ -67,15 +68,10 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
             for name in value_by_server
             if value_by_server[name] == value
         )
-        values.append(
-            {
-                "label": label,
-                "detail": detail,
-                "condition": "current"
-                if value == reference_value
-                else _common_condition(conditions),
-            }
+        condition: ValueCondition = (
+            "current" if value == reference_value else _common_condition(conditions)
         )
+        values.append({"label": label, "detail": detail, "condition": condition})
     return {
         "key": key,
         "label": key_text(key, None),

@@ -84,20 +84,22 @@ class _Differences:
 
 
 class StoreKeys:
-    """The stores, and their keys that contain `text`, ignoring case, kept up to date by `follow`.
+    """The servers' stores and their keys, which `follow` keeps up to date.
+
+    `text` is the user's filter. A key matches if it contains that text, ignoring case.
 
     Attributes:
         all: The matching keys in the store of any running server, sorted.
         differing: The matching keys whose values differ between these stores, sorted.
-        changed: The keys, whatever the text, whose value in some store differs from that in the
+        changed: The keys, matching or not, whose value in some store differs from that in the
             previous view. After a crash or a restart, it has only the keys that differ.
         latest: The key in `all` that changed last, or None if that is not known.
         recent: The keys in `all` that changed last, the latest first.
         urgent: The keys to show first when room is short: a key for each diverged store, the
             latest key, and a key for each stale store.
-        standings: The standing of each server's store, whatever the text.
-        reference: The server with whose store the others are compared. It has applied most, unless
-            most stores have diverged from that one's.
+        standings: The condition and the lag of each server's store. The filter has no effect here.
+        reference: The server with whose store the others are compared. This is the server that has
+            applied the most entries, unless a majority of the stores have diverged from its store.
     """
 
     def __init__(self, text: str = "") -> None:
@@ -176,7 +178,10 @@ class StoreKeys:
     def _all_diverged_servers(
         self, view: ClusterView, key_by_diverged_server: dict[ServerId, str]
     ) -> set[ServerId]:
-        """The stores that diverged from the reference, and those that are level with it."""
+        """The servers on both sides of a divergence, since either side may be right.
+
+        The reference's side is every running server that has applied as many entries as it has.
+        """
         if not key_by_diverged_server:
             return set()
         applied_index = self.reference.last_applied
@@ -264,8 +269,9 @@ def _key_not_explained_by_lag(
 ) -> str | None:
     """A key in which two stores differ for a reason other than lag, or None.
 
-    If the lag spans a snapshot, a custom command or more than RECENT_ENTRIES entries, a key is
-    returned only if the logs conflict.
+    `keys` are the keys in which they differ. Lag explains a key if an entry that only one of them
+    has applied writes it. We can't tell that if the lag spans a snapshot, a custom command or more
+    than RECENT_ENTRIES entries. Then a key is returned only if the logs conflict.
     """
     first_key = next(keys, None)
     if first_key is None:

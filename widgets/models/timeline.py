@@ -2,6 +2,9 @@
 
 All timelines are painted from these shapes: in the browser by timeline.js, and as a plotly figure
 by figures/timeline.py.
+
+The series (series.py) consists of bands: periods in which a state or a fault stays the same. A lane
+is a row of the timeline, a look is a named style, and a glyph is the symbol of a point.
 """
 
 from collections.abc import Iterable, Iterator
@@ -187,7 +190,7 @@ def browser_colour(name: str) -> str:
 def fault_bars(series: TimelineSeries, height: float) -> Iterator[Bar]:
     """A bar over the whole height while something is wrong with the network, a clock or a disk.
 
-    Its label may reach as far as the next one, but is shown only together with the bar.
+    The label is a separate bar at the top. Its text may run on until the next fault begins.
     """
     if series.since_ms > series.begin_ms:
         text = "earlier changes are not shown"
@@ -281,7 +284,7 @@ def client_row(operation: OperationSpan) -> float:
     Clients share a few rows; neighbours by name (C1, C2 …) get different ones.
     """
     row = sum(operation.client.encode()) % CLIENT_ROWS
-    return CLIENTS / 2 + (row - 1) * 3
+    return CLIENTS / 2 + (row - 1) * 3  # row 1 is in the middle, and rows are 3 pixels apart
 
 
 def operation_title(operation: OperationSpan) -> str:

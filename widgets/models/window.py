@@ -42,6 +42,8 @@ class Window:
     def __init__(
         self, trace: Trace, at_ms: float, end_ms: float, recent_ms: float = WINDOW_MS
     ) -> None:
+        # A window that follows the run begins at `latest_begin_ms`. If the moment is too early for
+        # that, the window is centred on the moment instead, and has a fixed end.
         is_recent = at_ms - MARGIN_MS >= end_ms - recent_ms
         latest_begin_ms = max(0.0, end_ms - (recent_ms if is_recent else WINDOW_MS))
         is_near_end = max(0.0, at_ms - MARGIN_MS) >= latest_begin_ms

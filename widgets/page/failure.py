@@ -1,4 +1,4 @@
-"""Describes a failed test or hunt on an exported page."""
+"""Describes, on an exported page, why a test or a hunt (a search for failing runs) failed."""
 
 from typing import NamedTuple, cast
 
@@ -32,13 +32,13 @@ class FailureLine(NamedTuple):
 
 
 def diagnosis_lines(run: Run, diagnosis: Diagnosis, check_report: CheckReport) -> list[FailureLine]:
-    """The failure as the test reports it, after its cause or its earliest evidence."""
+    """A line for the failure, preceded by one for its cause or earliest evidence, if known."""
     violation = diagnosis.violation
     effect = FailureLine(violation.at_ms, violation.headline(), violation.sentence)
     cause = diagnosis.cause
     if cause:
         return [FailureLine(cause.at_ms, cause.heading, cause.sentence), effect]
-    # If the Raft is not deterministic, its replay may lack the violation.
+    # If the user's Raft is not deterministic, this replay may lack the violation that was reported.
     for report in check_report.first_violations:
         if report.violation.property == violation.property:
             first_event = cast(AnyEvent, run.trace[report.violation.evidence[0]])

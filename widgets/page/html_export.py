@@ -101,7 +101,7 @@ def to_html(run: Run, path: str | Path) -> None:
 
 
 def page_html(run: Run, story: CaptionState | None = None) -> str:
-    """The page's HTML, which opens with `story` if one is given."""
+    """The page's HTML, which opens with `story`, a guided tour with captions, if one is given."""
     replay_data = build_replay_data(run)
     check_report = RunChecker(run).report_at(len(run.trace), paused=False, view=run.view)
     violations = tuple(report.violation for report in check_report.first_violations)
@@ -176,6 +176,7 @@ def failure_lines(
     error = adapt_run(run).ending_error
     if error:
         lines.append(FailureLine(run.now_ms, "An error ends the run", error))
+    # The diagnosis may add to a sentence, so look for each line's sentence within it.
     reported_sentence = diagnosis.violation.sentence if diagnosis else ""
     return [line for line in lines if line.sentence not in reported_sentence]
 
@@ -246,6 +247,7 @@ def failure_html(at_ms: float, headline: str, sentence: str) -> str:
     """A violation or an error, with a button that goes to its moment."""
     label = f"{at_ms:,.0f} ms"
     button = f'<button type="button" class="replay-button" data-go="{at_ms!r}">{label}</button>'
+    # A sentence that begins in lower case continues the headline.
     headline += ":" if sentence[:1].islower() else "."
     return f'<p class="replay-violation">{button} <b>{escape(headline)}</b> {escape(sentence)}</p>'
 
@@ -265,6 +267,7 @@ def run_facts(run: Run) -> Iterator[str]:
         ", ".join(f"{name}={value_text(value)}" for name, value in changed_settings.items())
         or "default configuration"
     )
+    # NODE is not a real rule: it records that servers run another implementation of Raft.
     rules = [custom.rule for custom in run.scenario.rules if custom.rule != NODE]
     if rules:
         yield "with custom rules: " + ", ".join(rules)

@@ -1,5 +1,6 @@
 // Builds the log view's state for the window that it requests, as the kernel does in a lab.
-// log_history.py packs the data.
+// The window is the range of indexes in view. log_history.py packs the data: each log is a linked
+// list, whose links each hold an entry and point to the previous link. Its "tip" is its last link.
 
 /**
  * @typedef {object} LogTables
@@ -9,7 +10,7 @@
  * @property {NoteState[]} skipped
  */
 /**
- * A moment: the last link of each server's log, and how many entries have been skipped.
+ * A moment: the last link of each server's log, and how many entries were skipped as repeats.
  * @typedef {LogSummary & { tips: number[], skipped: number }} PackedLogs
  */
 /** @typedef {{ last: number | null, count: number }} LogWindow `last` is null for the newest. */

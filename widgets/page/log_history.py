@@ -18,7 +18,7 @@ NO_LINK = -1
 LONGEST_IN_CELLS = 60
 """The most entries whose commands could fit in a page's cells.
 
-Counts of copies and the sentence on fates are shown only for such a short log.
+Only a log this short gets counts of copies, and the sentence on what will become of its entries.
 """
 
 
@@ -66,6 +66,7 @@ class LogHistory:
         self._logs[server] = log
         link = links[unchanged_index] if unchanged_index > log.base_index else NO_LINK
         for index in range(unchanged_index + 1, log.last_index + 1):
+            # Reuse the number of a known entry or link. A new one gets the next number.
             entry_number = self._entries.setdefault(log[index], len(self._entries))
             link = self._links.setdefault((link, entry_number), len(self._links))
             links[index] = link
@@ -82,6 +83,6 @@ def _last_unchanged_index(old: LogView, new: LogView) -> Index:
         return base
     while index > base and old[index] != new[index]:
         index -= 1
-    # A wrong rule may have broken Log Matching.
+    # By Log Matching, all earlier entries agree too. Check that, since a wrong rule may break it.
     is_same_before = old.compact(base, new.base_term).truncate(index) == new.truncate(index)
     return index if is_same_before else base

@@ -1,5 +1,8 @@
 // Plays a recorded run on an exported page: it gives the lab's own views their states in place of a
-// kernel.
+// kernel. Times in the run are in microseconds, unless their name ends in "ms".
+//
+// A page may have a story: a guided tour whose steps are moments with captions. The site's front
+// page also has a cover, a heading below which the run plays in a loop until the story begins.
 
 import { setAttributes } from "../js/nodes.js";
 import { handlesKeysItself } from "../js/runtime.js";
@@ -80,6 +83,7 @@ class ReplayController {
     this.speed = FIRST_SPEED;
     this.animationFrame = 0;
     this.drawFrame = 0;
+    /** Counts the jumps in time. When it changes, the views redraw without animating. */
     this.discontinuity = 0;
     this.story = replayData.run.story;
     /** @type {LogWindow} */
@@ -140,7 +144,7 @@ class ReplayController {
   }
 
   /**
-   * Below the cover, the run plays on from this step, with that step's parts, and then repeats.
+   * Plays the run in a loop below the cover, starting at this step and with that step's views.
    * @param {number} index @param {boolean} play
    */
   preview(index, play) {
@@ -270,18 +274,18 @@ class ReplayController {
   play(previousMs) {
     cancelAnimationFrame(this.animationFrame);
     let lastDrawMs = previousMs;
-    const animate = (/** @type {number} */ now) => {
+    const animate = (/** @type {number} */ realMs) => {
       if (!this.playing) return;
       // In a busy browser the first frame may have begun before the click, so the difference can be
       // negative.
-      const elapsedMs = Math.max(0, Math.min(now - previousMs, UPDATE_MS));
+      const elapsedMs = Math.max(0, Math.min(realMs - previousMs, UPDATE_MS));
       this.now = Math.min(this.stopTime, this.now + elapsedMs * this.speed * 1000);
-      previousMs = now;
+      previousMs = realMs;
       this.showTime();
       if (this.now >= this.stopTime && this.showsCover) this.seek(0);
       if (this.now >= this.stopTime) this.playing = false;
-      if (now - lastDrawMs >= UPDATE_MS || !this.playing) {
-        lastDrawMs = now;
+      if (realMs - lastDrawMs >= UPDATE_MS || !this.playing) {
+        lastDrawMs = realMs;
         this.draw();
       }
       this.animationFrame = requestAnimationFrame(animate);
@@ -382,6 +386,7 @@ class ReplayController {
   /** Whether a view handled the key. @param {string} key */
   offerKey(key) {
     const views = [find(this.page, ".rl-playback"), find(this.page, ".rl-ring")];
+    // A view cancels the event if it handles the key, and `dispatchEvent` then returns false.
     return views.some(
       (view) => !view.dispatchEvent(new CustomEvent("rl-key", { detail: key, cancelable: true })),
     );

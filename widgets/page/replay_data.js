@@ -1,5 +1,7 @@
 // A recorded run, as replay_data.py packs it, and its state at any moment. Times are whole
-// microseconds here; views get milliseconds.
+// microseconds here; views get milliseconds. A column that is stored "as differences" has the step
+// from each value to the next: [5, 2, 0] stands for [5, 7, 7]. The feed is the page's list of
+// events, a flight is a message on its way, and a mark is the symbol that shows a message.
 
 /**
  * @typedef {{ log: PackedLogs, ring: ClusterState, kv:
@@ -256,7 +258,7 @@ export class ReplayData {
   }
 
   /**
-   * The next or the previous narration; this moment if there is none.
+   * The time of the next or the previous narration; `now` if there is none.
    * @param {number} now @param {boolean} forward
    */
   nextNarration(now, forward) {
@@ -278,8 +280,8 @@ export class ReplayData {
   flights(before, now) {
     const flights = [];
     for (const message of this.messageTrack.backFrom(now)) {
-      if (flights.length === this.run.max_flights || message.at + this.longestDuration <= before)
-        break;
+      const haveAllEarlierArrived = message.at + this.longestDuration <= before;
+      if (flights.length === this.run.max_flights || haveAllEarlierArrived) break;
       const end = this.droppedAt.get(message) ?? message.at + message.duration;
       if (end > before) flights.push(flightOf(message));
     }

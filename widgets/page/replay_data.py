@@ -3,6 +3,9 @@
 The states come from the same functions as in the live lab, each as a patch to the one before. Each
 message is stored once, and replay_data.js finds those in flight. The size is bounded: of a long run
 some states, messages and lines are left out, and `left_out` says how many.
+
+Tables are stored by column. Repeated values are stored once, in the lists `names`, `texts` and
+`marks`, and the columns hold their positions there. A mark is the symbol that shows a message.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -76,7 +79,7 @@ def build_replay_data(run: Run) -> ReplayData:
 
     Times are whole microseconds, and columns of rising numbers are stored as differences.
     """
-    view_states = view_states_of(run)  # first, so that the trace folds its events only once
+    view_states = view_states_of(run)  # first, so that the trace builds its views only once
     names = ValueIndex[str]()
     texts = ValueIndex[str]()
     marks = ValueIndex[tuple[Any, ...]]()
@@ -135,7 +138,7 @@ def shown_events(
 
 
 def thinned_by_type(events: list[tuple[int, E]], most: int) -> list[tuple[int, E]]:
-    """The first and the last of each type of event or message in each interval."""
+    """Thin out events: each stretch of time keeps its first and last event of each type."""
 
     def type_of(event: Event) -> type:
         return type(event.message if isinstance(event, MessageSent) else event)
@@ -224,6 +227,8 @@ def changed_view_states(
         if not new_events:
             continue
         is_due = event.at_ms >= next_ms
+        # `position` counts from 1, so `events[position]` is the next event. A state is taken only
+        # after the last event of a moment.
         if position == event_count or (is_due and events[position].at_ms > event.at_ms):
             yield event.at_ms, build_state(events.view_after(position), new_events)
             new_events = []
@@ -333,7 +338,7 @@ def rescheduled_arrivals(run: Run) -> dict[int, float]:
 
 
 def is_significant(send_event: MessageSent) -> bool:
-    """Whether the message is neither a heartbeat nor a successful reply to one."""
+    """Whether the message is neither a heartbeat nor a successful AppendEntries reply."""
     message = send_event.message
     if isinstance(message, AppendEntries):
         return bool(message.entries)

@@ -32,6 +32,8 @@ export class StoreHistory {
     const allRows = this.rowsAt(now, request.text.toLowerCase());
     const differing = allRows.filter(({ values }) => values.length > 1);
     const listedRows = request.only_differing ? differing : allRows;
+    // The table asks for `reach` rows on each side of the row `around`, which by default is that of
+    // the key that changed last.
     const around = request.around ?? listedRows.findIndex(({ key }) => key === summary.latest);
     const count = 2 * request.reach + 1;
     const first = Math.max(0, Math.min(around - request.reach, listedRows.length - count));
@@ -50,6 +52,7 @@ export class StoreHistory {
   rowsAt(now, text) {
     const matchingRows = [];
     for (const { key, label, lowerKey, at, rows } of this.keys) {
+      // The row from the key's latest change. There is none if the key does not exist at this time.
       const row = this.packed.rows[rows[countUpTo(at, now) - 1]];
       if (row && lowerKey.includes(text))
         matchingRows.push({ key, label, values: row[0], cells: row[1] });

@@ -43,6 +43,8 @@ class StoreHistory:
         old_troubles = self._troubled_servers()
         old_reference = keys.reference.id
         keys.follow(view)
+        # New columns change every row. A new set of stale or diverged servers changes the
+        # conditions in the rows that differ. A new reference store changes the order of values.
         if self._columns() != old_columns:
             return [*self.rows, *keys.all]
         if self._troubled_servers() != old_troubles:

@@ -20,7 +20,11 @@ class ApplicationCheck(Struct, frozen=True):
 
 
 class ApplicationChecks:
-    """Finds the first verdict of each invariant, and the first command that ran a second time."""
+    """Finds the position in the trace at which each check was first exercised.
+
+    An invariant is exercised once it has been evaluated. The check that commands are deterministic
+    is exercised once an entry's command has run a second time, so that results can be compared.
+    """
 
     __slots__ = ("_first_positions", "_highest_called_index", "_names", "_programs_position")
 

@@ -1,4 +1,8 @@
-"""The runs of a lab: the one that it was opened with, its forks, and runs to compare with."""
+"""The runs of a lab: the one that it was opened with, its forks, and runs to compare with.
+
+Each run is wrapped in a `Branch`. A gesture is one click or call by the user, which may request
+several actions; Undo takes them back together. A recipe is a prepared run from the lab's menu.
+"""
 
 from bisect import bisect_left
 from contextlib import closing
@@ -130,6 +134,7 @@ class Branch:
         ]
         actions = [requests[index].action for index in positions if not requests[index].is_void]
         settings = set(map(slider_setting, actions))
+        # Dragging a slider changes one setting many times, and only the last value is of interest.
         is_slider = len(settings) == 1 and None not in settings
         text = action_text(actions[-1]) if is_slider else gesture.text or actions_text(actions)
         return GestureActions(frozenset(positions), text)
@@ -165,6 +170,7 @@ class Divergence:
 
     def __init__(self, first: Branch, second: Branch) -> None:
         self.branches = (first, second)
+        # The two runs are equal until the earliest fork in the ancestry of only one of them.
         unshared = set(first.ancestry) ^ set(second.ancestry)
         forked_ms = min((branch.at_ms for branch in unshared), default=0.0)
         traces = (first.run.trace, second.run.trace)

@@ -54,8 +54,8 @@ class TakeActions(Struct, frozen=True, tag=True):
     """Take several actions together.
 
     Attributes:
-        actions: The `at_ms` of each counts from now.
-        what: Their description, such as "cut everything that S1 sends". By default, a list.
+        actions: Each action's `at_ms` is a delay from now.
+        what: Their description, such as "cut everything that S1 sends". If empty, they are listed.
     """
 
     actions: tuple[Action, ...]

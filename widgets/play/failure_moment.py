@@ -17,6 +17,7 @@ def opening_ms(trace: Trace, failure: Diagnosis) -> float:
     """
     cause = failure.cause
     violation = failure.violation
+    # A cause that names servers is a faulty step. Otherwise it marks the run's last progress.
     if cause is None or cause.servers or violation.property not in STUCK:
         return failure.begin.at_ms
     last_progress = trace[trace.position_before(cause.at_ms) : trace.position_at(cause.at_ms)]

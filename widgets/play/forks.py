@@ -2,6 +2,8 @@
 
 A fork replays its run from a savepoint, which may be time 0. The replay is done in slices, so that
 the lab stays responsive and the user can cancel it.
+
+Undo is a fork too: it leaves out a gesture, that is, all the actions of one click or call.
 """
 
 import time

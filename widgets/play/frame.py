@@ -56,7 +56,7 @@ class AnsweredQuestion(Struct, frozen=True):
 
 
 class ClipboardText(Struct, frozen=True):
-    """A text to be copied, with its sequence number."""
+    """A text to be copied. `number` grows with each request, so that a repeated text is noticed."""
 
     text: str = ""
     number: int = 0
@@ -99,7 +99,7 @@ class LabState(Struct, frozen=True, kw_only=True):
     def lagging_end_ms(self, run: int) -> int | None:
         """The rounded time at which this run ends, if that is before the moment shown.
 
-        Code can advance the selected cluster alone, and the compared one is then behind.
+        That happens to the compared run when a cell advances only the selected cluster.
         """
         end_ms = round(next(branch.end_ms for branch in self.branches if branch.number == run))
         return end_ms if end_ms < round(self.shown_ms) else None
@@ -117,7 +117,7 @@ class Frame(Struct, frozen=True, kw_only=True):
         past: Whether the moment is before the end of the run.
         can_continue: Whether the run can advance beyond its current end.
         is_live: Whether the run is a live cluster.
-        events: The events since the previous frame; after a discontinuity, the latest ones.
+        events: The events since the previous frame; after a jump, the run's latest events.
         position: The number of events up to this moment.
         discontinuity: Counts the jumps in time and between runs.
         paused_position: Where this run was last paused at an event.

@@ -3,6 +3,9 @@
 A prefix of the last legal order is kept, and only the remaining operations are searched. If they
 can follow the prefix, the history is linearizable. If they can't, that proves nothing, so the whole
 history is searched.
+
+A legal order is a sequence of the operations that explains all their answers, and in which an
+operation that ended before another began comes first.
 """
 
 from collections.abc import Mapping, Sequence
@@ -26,22 +29,22 @@ RECENT_OPERATIONS = 200
 
 
 class _Prefix(Struct, frozen=True):
-    """Operations in a legal order, the store after them, and the position of their latest call."""
+    """Operations in a legal order, the store after them, and when the last of them began."""
 
     order: tuple[Operation, ...] = ()
     store: Mapping[str, KeyState] = {}
-    latest_call: float = -inf
+    latest_begin: float = -inf
 
     def followed_by(self, operations: tuple[Operation, ...]) -> "_Prefix":
         store = dict(self.store)
-        latest_call = self.latest_call
+        latest_begin = self.latest_begin
         for operation in operations:
             assert not isinstance(operation.command, Call)
             value = value_after(store.get(operation.command.key), operation)
             assert not isinstance(value, Impossible)
             store[operation.command.key] = value
-            latest_call = max(latest_call, operation.began)
-        return _Prefix(self.order + operations, store, latest_call)
+            latest_begin = max(latest_begin, operation.began)
+        return _Prefix(self.order + operations, store, latest_begin)
 
     def complete(self, history: Sequence[Operation]) -> LinearizabilityResult | None:
         """A legal order of the history that starts with this prefix; None if none is found."""
@@ -58,7 +61,9 @@ class _Prefix(Struct, frozen=True):
         for operation in remaining_operations:
             if operation.stale:
                 continue
-            if isinstance(operation.command, Call) or operation.ended < self.latest_call:
+            # Give up at a custom command, which may touch any key, and at an operation that must
+            # come before part of the prefix.
+            if isinstance(operation.command, Call) or operation.ended < self.latest_begin:
                 return None
             key = operation.command.key
             value = self.store.get(key)
@@ -98,6 +103,7 @@ class HistoryChecker:
             prefix = _Prefix()
             result = check(operations, BUDGET)
         if result.verdict is Verdict.LINEARIZABLE and not result.by_log_order:
+            # Extend the prefix with all new operations except the most recent ones.
             settled_operations = result.longest_prefix[len(prefix.order) : -RECENT_OPERATIONS]
             self._prefix = prefix.followed_by(settled_operations)
         return result

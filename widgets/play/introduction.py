@@ -20,7 +20,9 @@ from widgets.play.speed import DEFAULT_SPEED, clamp_speed
 from widgets.play.story_steps import PARTS, Step, StoryProgress
 
 READING_MS_PER_LETTER = 80
-"""Real milliseconds. This is half the usual reading speed, since the reader watches the ring too.
+"""The real time for each letter of a caption.
+
+This is half the usual reading speed, since the reader watches the servers too.
 """
 LONGEST_WAIT_MS = 2_000
 """The maximum simulated time that the rehearsal waits for each step."""
@@ -102,6 +104,7 @@ def _write_command(leader: str) -> SubmitText:
 
 def _steps(cluster: Cluster) -> Iterator[Step]:
     def wait_for(condition: Callable[[ServerView], object]) -> ServerView:
+        """Run the cluster until a server meets the condition, and return that server."""
         for _ in range(LONGEST_WAIT_MS):
             for server in cluster.view.servers.values():
                 if condition(server):
@@ -131,6 +134,7 @@ def _steps(cluster: Cluster) -> Iterator[Step]:
         "and copies it to the others.",
         entry=index,
     )
+    # A store is empty until its server applies the write.
     wait_for(lambda server: server.encoded_store)
     yield step(
         f"A majority has entry {index}, so it is committed: {name} sets {KEY} in its kvStore, "

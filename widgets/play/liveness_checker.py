@@ -28,9 +28,9 @@ MAX_VIEWS = 4 * PAST_SAMPLES
 """The maximum number of earlier views that are cached for the next frames."""
 
 FAULTS = frozenset({Crashed, Halted, LinkChanged, Paused, Restarted, Resumed, TransferStarted})
-"""The events that restart the time limits.
+"""The faults and repairs after which the cluster gets a new time limit to converge.
 
-Actions restart them too, but the trace of a live cluster has only these events.
+Actions have the same effect, but the trace of a live cluster has only these events.
 """
 
 
@@ -75,7 +75,8 @@ class LivenessChecker:
     def _view_at(self, moment_ms: float) -> ClusterView:
         if moment_ms not in self._views:
             while len(self._views) >= MAX_VIEWS:
-                del self._views[next(iter(self._views))]
+                oldest_ms = next(iter(self._views))  # the one that was cached first
+                del self._views[oldest_ms]
             trace = self._run.trace
             self._views[moment_ms] = replace(
                 trace.view_after(trace.position_at(moment_ms)), at_ms=moment_ms

@@ -1,7 +1,7 @@
 """Classifies messages, whether they come from the built-in Raft or from another one.
 
-A built-in message is classified by its type. For an opaque message, the lab has only the label and
-the notes that its node's adapter has added.
+A built-in message is classified by its type. Another Raft's messages are `Opaque`: the lab knows
+only their label, and what that Raft's adapter says about them, such as whether one is a reply.
 """
 
 from collections.abc import Hashable
@@ -54,5 +54,6 @@ def repeat_key(message: Message) -> Hashable:
     if getattr(message, "extra", None) is not None:  # a dict has no hash
         return repr(message)
     if isinstance(message, AppendEntries):
+        # The round number differs even if the same entries are sent again.
         return replace(message, round=0)
     return message

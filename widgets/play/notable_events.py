@@ -1,6 +1,7 @@
 """Finds the notable events of a run, such as elections, commits and faults.
 
-The narration and the keyboard step through them, and the scrubber marks the faults.
+The narration and the keyboard step through them, and the scrubber (the time slider) marks the
+faults. Whether an event is notable often depends on earlier ones, so small trackers follow the run.
 """
 
 from bisect import bisect_left
@@ -62,7 +63,7 @@ QUIET_ACTIONS = (
     actions.StartNemesis,
     actions.StopNemesis,
 )
-"""Actions that are not notable, or whose own events are notable."""
+"""Actions to leave out: either they are of no interest, or the events they cause are notable."""
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
 
@@ -107,7 +108,7 @@ class _InheritedEntries(Struct):
 
     def record_commit(self, index: Index) -> bool:
         """Record a leader's commit, and return whether inherited entries were waiting for it."""
-        were_waiting = self.committed + 1 in self
+        were_waiting = (self.committed + 1) in self
         self.committed = max(self.committed, index)
         return were_waiting
 
@@ -131,7 +132,8 @@ class _LatestWrite(Struct):
 
     def record_follower_commit(self, index: Index) -> bool:
         """Record a follower's commit, and return whether it is the first to apply the write."""
-        is_first = 0 < self.answered_index <= index
+        is_write_awaited = self.answered_index > 0
+        is_first = is_write_awaited and index >= self.answered_index
         if is_first:
             self.answered_index = 0
         return is_first
@@ -282,6 +284,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         if not is_stop and notable_actions and notable_actions[-1].at_ms == event.at_ms:
             position = notable_actions[-1].position
         fault = NotableEvent(position, event.at_ms, "fault")
+        # One action, such as a partition, can cause many fault events. List it once.
         if fault not in self._by_kind["fault"][-1:]:
             self._by_kind["fault"].append(fault)
 

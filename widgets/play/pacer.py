@@ -108,8 +108,8 @@ class AsyncioPacer:
 class Wakeup:
     """Like threading.Event, but `clear` returns whether it was set.
 
-    Each method is one step of the interpreter, so an interrupted call of `set` leaves no lock
-    behind.
+    It is built on a queue whose operations are atomic. A KeyboardInterrupt inside `Event.set` could
+    leave that event's lock held, which can't happen here.
     """
 
     def __init__(self) -> None:

@@ -1,4 +1,9 @@
-"""Makes the frames of one run and sends them to its views."""
+"""Makes the frames of one run and sends them to its views.
+
+A frame is all that the views need to draw one moment. A lab has two `Pane`s, for the selected and
+the compared run; they have nothing to do with JupyterLab's panes. An entry's fate says whether it
+is safe, can still be lost, or will be overwritten.
+"""
 
 from collections.abc import Callable
 from functools import partial
@@ -16,7 +21,7 @@ from widgets.play.branch import Branch
 from widgets.play.frame import Frame, LabState
 
 MAX_EVENTS = 4_000
-"""The most events in one frame. A longer jump, or one back in time, is a discontinuity."""
+"""The most events in one frame. After a longer jump, or one back, the views start afresh."""
 
 
 class FrameObserver:
@@ -112,6 +117,7 @@ class Pane:
 
         Each observer is called through `guard`, which handles its errors.
         """
+        # A lab offers Undo, so its cluster should keep savepoints.
         if moment.branch.cluster:
             simulation_of(moment.branch.cluster).expects_undo = True
         watched_observers = [observer for observer in self.observers if observer.watched]
@@ -153,14 +159,15 @@ class Pane:
         self.observers.append(observer)
 
     def _next_frame(self, moment: RunMoment, lab: LabState, *, reopened: bool) -> Frame:
-        """Build the next frame, as a discontinuity if an observer missed some (`reopened`)."""
+        """Build the next frame. It counts as a jump if an observer missed frames (`reopened`)."""
         branch = moment.branch
         position = moment.position
         previous = self._frame
         has_jumped = (
             reopened
             or branch is not self._latest_branch
-            or not 0 <= position - previous.position <= MAX_EVENTS
+            or position < previous.position
+            or position - previous.position > MAX_EVENTS
         )
         if has_jumped:
             events = latest_events(branch.run, position)

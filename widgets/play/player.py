@@ -2,7 +2,8 @@
 
 Its parts are the playhead (which runs and which moment are shown), the pacer (the thread that calls
 `tick`) and the schedule (what is due in a tick). Each tick executes a *slice*: at most 20 ms of
-simulated time.
+simulated time. A frame is all that the views need to draw one moment, and the notice is the error
+that the status line shows.
 
 Rules
     - The views of a run share a player (`Player.of`). Only its pacer calls `tick`.
@@ -17,9 +18,9 @@ Locks, in the order in which they are taken
        shown. No thread holds those of two playheads.
     3. The cluster's lock is taken by the cluster itself, while it advances, takes an action or is
        switched to another run.
-    A call such as `run_until` takes the cluster's clock before any of these locks, because its
-    condition may use a lab. To avoid a deadlock, a player never waits for the clock, and skips the
-    slice instead (`Playhead.own_clocks`).
+    A cluster's *clock* is one more lock: the right to advance its time. A call such as `run_until`
+    takes the clock before any of the locks above, because its condition may use a lab. To avoid a
+    deadlock, a player never waits for the clock. It skips the slice (`Playhead.own_clocks`).
 
 Errors
     - If a command or a view fails, the error becomes the `notice`, and the lab continues.
@@ -279,7 +280,7 @@ class Player:
     # ---- what is shown
 
     def hide_fates(self, until_ms: float) -> None:
-        """Hide the fates of entries, and who can win, up to this moment. -inf hides nothing."""
+        """Up to this moment, hide which entries are safe and who can win. -inf hides nothing."""
         with self._lock:
             for pane in self.playhead.panes:
                 pane.hides_fates_until_ms = until_ms
@@ -607,7 +608,7 @@ class Player:
         with self._lock:
             for observer in self.playhead.observers:
                 observer.beat(number)
-            # At higher speeds, the savepoint would be too old by the time the user clicks.
+            # Take a savepoint for Undo. At higher speeds, it would be too old by the next click.
             if not self.playing or self.speed <= 1:
                 self.playhead.main.prepare_undo()
 

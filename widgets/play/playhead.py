@@ -2,12 +2,14 @@
 
 Three methods can change a run: `advance`, `step_forward` and `next_notable`. They continue the
 selected cluster if they reach its end, and the compared cluster if it is behind the moment shown.
-All others only change what is shown. No cluster is continued while a call from Python runs either
-of them (`own_clocks`).
+All others only change what is shown. To continue a cluster, the playhead must hold its clock: the
+right to advance its time. If a cell holds the clock of either cluster, neither is continued
+(`own_clocks`).
 
-Each run has an owner: the cluster or recording that the user gave for it, or for the run that it
-was made from. `_control` points the owner at the run that the user selects, and `follow_handle`
-selects the run that another playhead has pointed it at.
+The user's `Cluster` object is a handle, which can be pointed at another run, such as a fork. Each
+run is wrapped in a `Branch`, whose owner is the cluster or recording that the user holds. A fork of
+a cluster shares its parent's owner. `_control` points the owner at the run that the user selects.
+If another playhead has pointed the owner elsewhere, `follow_handle` selects that run here too.
 """
 
 from _thread import RLock
@@ -71,7 +73,10 @@ class Playhead:
         # None follows the end of the selected run. A recording starts at its beginning.
         self._moment_ms: float | None = None if self.main.branch.adapter.can_continue else 0.0
         self._known_actions = (0, 0)
-        """The number of the run whose past is shown, and how many of its actions the user knows."""
+        """The number of the run whose past is shown, and how many of its actions are old news.
+
+        Any further action was requested by a cell meanwhile, and has yet to be announced.
+        """
         self.lock = RLock()
         """Held by each method that reads or changes several fields, and by a player for longer."""
 
@@ -131,7 +136,7 @@ class Playhead:
         self.main.branch = branch
 
     def _add_made_from(self, branch: Branch, origin: Branch) -> None:
-        """Add a run for the owner of `origin`. One made from a recording gets a new cluster."""
+        """Add a branch with the owner of `origin`. A fork of a recording gets its own cluster."""
         if origin.cluster:
             branch.owner = origin.owner
         elif branch.cluster:
@@ -234,18 +239,18 @@ class Playhead:
 
         Raises ControlError at the end of a recording, or of a cluster that a cell is running.
         """
-        with self.own_clocks() as is_owner:
+        with self.own_clocks() as has_clocks:
             if self.shown_ms < self.main.branch.adapter.end_ms:
                 self.go_to(moment_after(self.main.branch.run, self.shown_ms))
             elif self.main.branch.adapter.is_live:
                 self.main.branch.adapter.read_new_events()
             elif self.main.branch.cluster is None:
                 raise ControlError(END_OF_RECORDING)
-            elif is_owner:
+            elif has_clocks:
                 self.main.branch.cluster.step()
             else:
                 raise ControlError(CLOCK_IS_OWNED)
-            if is_owner:
+            if has_clocks:
                 self._catch_up()
 
     def previous_notable(self) -> None:
@@ -263,14 +268,14 @@ class Playhead:
         Raises ControlError at the end of a recording or of a cluster that a call is running, and if
         nothing notable happens within NOTABLE_WITHIN_MS.
         """
-        with self.own_clocks() as is_owner:
+        with self.own_clocks() as has_clocks:
             branch = self.main.branch
             position = self.moments[0].position
             notable = branch.notable_events.after(position)
             if notable is None:
                 if branch.cluster is None:
                     raise ControlError("nothing notable follows in this run")
-                if not is_owner:
+                if not has_clocks:
                     raise ControlError(CLOCK_IS_OWNED)
                 self.go_to_end()
                 until_ms = branch.cluster.now_ms + NOTABLE_WITHIN_MS
@@ -283,7 +288,7 @@ class Playhead:
                         raise ControlError("nothing is left to happen until you act on the cluster")
             else:
                 self.go_to(notable.at_ms)
-            if is_owner:
+            if has_clocks:
                 self._catch_up()
 
     def advance(self, span_ms: float) -> bool:
@@ -291,15 +296,15 @@ class Playhead:
 
         Returns False at the end of a recording.
         """
-        with self.own_clocks() as is_owner:
+        with self.own_clocks() as has_clocks:
             self.main.branch.adapter.read_new_events()
             if self._moment_ms is not None:
                 self.go_to(self._moment_ms + span_ms)
             elif self.main.branch.cluster is None:
                 return self.main.branch.adapter.is_live
-            elif is_owner:
+            elif has_clocks:
                 self.main.branch.cluster.run_for(span_ms)
-            if is_owner:
+            if has_clocks:
                 self._catch_up()
         return True
 
@@ -337,7 +342,10 @@ class Playhead:
             return branch
 
     def _add_undone(self, fork: ForkBuilder, undone: GestureActions) -> Branch:
-        """Add the fork made by Undo. It replaces an origin that was itself only an Undo."""
+        """Add the fork made by Undo.
+
+        If its origin was made by Undo too, and nothing was done in it, the fork replaces it.
+        """
         origin = fork.origin
         is_replaced = origin.parent is not None and origin.is_undo and not origin.has_own_actions
         parent = origin.parent if is_replaced and origin.parent else origin
@@ -364,6 +372,7 @@ class Playhead:
     def _remove_left_by_undo(self, selected: Branch) -> None:
         """Remove the oldest runs in a series of Undos, except those that have another fork."""
         fork_counts = Counter(branch.parent for branch in self.branches)
+        # The ancestry is newest first, so the first MAX_LEFT_BY_UNDO pairs are the ones to keep.
         undo_chain = [
             (fork, origin)
             for fork, origin in pairwise(selected.ancestry)

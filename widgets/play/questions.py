@@ -36,7 +36,7 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
             entries = (
                 view.servers[server].log.window(index, index) if server in view.servers else ()
             )
-            description = "".join(f" {entry_text(entry)}" for entry in entries)
+            description = f" {entry_text(entries[0])}" if entries else ""
             return (
                 f"Why is entry {index} of {server} not committed?{description}",
                 lambda view: why_not_committed(view, index, server),
@@ -47,6 +47,7 @@ def resolve(question: Question, run: Run, view: ClusterView) -> tuple[str, Answe
             event = event_at(run, position)
             text = f"Why? {clip(event_text(event, view))}"
             reason = getattr(event, "reason", None)
+            # Another Raft may not report why it refused, so the lab works that out from the trace.
             if reason and known_reason(run.trace.view_after(position), reason) is Reason.UNKNOWN:
                 answer = why_node_refused(run.trace, position)
                 return text, lambda _: answer
@@ -77,7 +78,7 @@ class OpenQuestion:
         """The latest moment and its answer, in one field so that threads see a matching pair."""
         try:
             self._text, self._answer = resolve(question, moment.branch.run, moment.view)
-        except RaftLabError as error:  # its subject has gone since the browser showed it
+        except RaftLabError as error:  # for example, the client is no longer waiting
             refusal = f"{error}."
             self._text = ""
             self._answer = lambda _: refusal

@@ -1,7 +1,7 @@
 """What a lab can do with each kind of run: execute commands, fork, check, copy or save it.
 
 `adapt_run` chooses the adapter for a recording, a cluster, a live cluster or a path of the model
-checker.
+checker. A live cluster consists of real processes that run in real time.
 """
 
 from collections.abc import Container, Mapping, Sequence
@@ -117,7 +117,7 @@ class RunAdapter:
         return simulation_of(self._source).replayed_failure if self._source else None
 
     def read_new_events(self) -> None:
-        """Show what has happened in a live cluster up to now."""
+        """Move `end_ms` up to the present. Only a live cluster needs this."""
 
     def execute(self, command: ClusterCommand) -> None:
         """Turn a command into actions, and take them now. Raises what Cluster.act raises."""
@@ -125,7 +125,7 @@ class RunAdapter:
 
     @property
     def requested_actions(self) -> Sequence[RequestedAction]:
-        """All actions in the order given, including scheduled ones, which a file lacks."""
+        """All actions in the order requested. Those not yet due are included, except in a file."""
         if self._source:
             return simulation_of(self._source).requested_actions
         return self._recorded_actions
@@ -234,7 +234,8 @@ class ClusterAdapter(RunAdapter):
             case TakeActions():
                 now_ms = cluster.now_ms
                 for action in command.actions:
-                    if action.at_ms:
+                    is_delayed = action.at_ms != 0
+                    if is_delayed:
                         cluster.act(replace(action, at_ms=now_ms + action.at_ms))
                     else:
                         simulation_of(cluster).act_now(action)
@@ -253,7 +254,7 @@ class ClusterAdapter(RunAdapter):
                 simulation_of(cluster).act_now(command)
 
     def _with_latest_requests(self, workload: StartWorkload) -> StartWorkload:
-        """The lab's control sets only the rate, so the requests of the previous load are kept."""
+        """Copy the previous workload's requests, since the lab's control sets only the rate."""
         for action in reversed(self._cluster.scenario.actions):
             if isinstance(action, StartWorkload):
                 return replace(workload, requests=action.requests)

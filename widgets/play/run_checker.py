@@ -1,4 +1,9 @@
-"""Checks a run while it continues: invariants, linearizability and convergence."""
+"""Checks a run while it continues: invariants, linearizability and convergence.
+
+A position is a number of events from the start of the trace. The history is the list of clients'
+operations. A contradiction is an operation that fits no valid order of that history. A lease read
+is exempt from that check if the assumption behind leases was violated, as by a drifting clock.
+"""
 
 from collections.abc import Mapping, Sequence
 from math import inf
@@ -88,7 +93,7 @@ class CheckReport(Struct, frozen=True):
         situations: The names of the situations that have occurred (raftcore.checks.coverage).
         overdue: What should have converged by now, and has not.
         known: What the lab knows about every server.
-        observed_rules: The rules for which the steps of opaque nodes are checked.
+        observed_rules: The rules against which the steps of another Raft are checked.
         failure: The failure of the test or hunt that the run repeats.
         application: The checks of the user's commands and invariants.
     """
@@ -116,12 +121,12 @@ class CheckReport(Struct, frozen=True):
 
     @property
     def not_checked(self) -> Mapping[str, str]:
-        """The names of the invariants that are not checked in these nodes, with the reasons."""
+        """The invariants that can't be checked because the servers report too little, and why."""
         return unchecked_invariants(self.known)
 
     @property
     def visible_violations(self) -> tuple[ViolationReport, ...]:
-        """The first violations whose evidence has begun."""
+        """The first violations whose earliest evidence lies before this position."""
         return tuple(
             report
             for report in self.first_violations
@@ -214,7 +219,8 @@ class RunChecker(TraceReader[_Savepoint]):
         """
         has_invariants = self._catch_up()
         operation_count = self._history.count_begun(position) if paused else 0
-        limit = MAX_OPERATIONS if position >= self._position else MAX_PAST_OPERATIONS
+        is_at_end = position >= self._position
+        limit = MAX_OPERATIONS if is_at_end else MAX_PAST_OPERATIONS
         operations = (
             self._operations(position, operation_count)
             if paused and operation_count <= limit

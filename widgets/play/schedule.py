@@ -1,4 +1,8 @@
-"""Decides when a player has work to do, in real time."""
+"""Decides when a player has work to do, in real time.
+
+The player works in ticks. In each, it may advance the run by a slice of simulated time, send the
+views a frame to draw, and send a heartbeat, which tells the browser that the kernel is alive.
+"""
 
 import time
 
@@ -70,7 +74,7 @@ class Schedule:
         self._next_frame_s = self._now_s + TICK_INTERVAL_S
 
     def take_heartbeat(self) -> int | None:
-        """The number of the next heartbeat, once a second."""
+        """The heartbeat's number if one is due, which happens once a second; otherwise None."""
         seconds = int(self._now_s - self._began_s) + 1
         if seconds == self._heartbeat:
             return None

@@ -24,7 +24,8 @@ def run_as_text(
     """A text that repeats the run up to `at_ms`.
 
     `text_format` is "link" for a URL's fragment, "code" for a notebook cell, or "test" for pytest.
-    A link carries the caption and its scenario's challenge. Raises ControlError and ConfigError.
+    A link also carries the caption, and the name of the challenge that `challenge_of` finds for the
+    scenario. Raises ControlError and ConfigError.
     """
     adapter = adapt_run(run)
     match text_format:
@@ -58,7 +59,7 @@ def save_run(run: Run, folder: Path) -> tuple[Path, Path | None]:
         run.scenario.save(scenario_path)
         return scenario_path, None
     recording = adapter.recording
-    with recording.paused:  # otherwise the recording would have later actions too
+    with recording.paused:  # so that both files end at the same moment
         run.scenario.save(scenario_path)
         recording.save(recording_path)
     return scenario_path, recording_path

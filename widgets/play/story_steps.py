@@ -1,4 +1,4 @@
-"""The steps of a story, and a lab's position in it."""
+"""The steps of a story, which is a run with captions, and a lab's position in it."""
 
 import re
 from collections.abc import Sequence
@@ -20,7 +20,10 @@ SLOWEST_SPEED = 1 / 75
 MAX_PLAYBACK_MS = 5_000.0
 """The maximum real time for playing from one step to the next."""
 _UNPRINTABLE = re.compile(r"[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
-"""`str.isprintable` would also refuse the joiners and marks that emoji, Persian and Hebrew need."""
+"""Control characters and halves of surrogate pairs.
+
+`str.isprintable` would also refuse the joiners and marks that emoji, Persian and Hebrew need.
+"""
 
 StoryMode: TypeAlias = Literal["story", "lab", "introduction"]
 

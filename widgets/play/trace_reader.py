@@ -17,7 +17,9 @@ Savepoint = TypeVar("Savepoint")
 class TraceReader(ABC, Generic[Savepoint]):
     """Reads each event of a trace once. In a fork, it continues from a savepoint of its parent.
 
-    A savepoint must not grow with the run, so it has the lengths of lists instead of copies.
+    A savepoint is the reader's state at some position. It must stay small however long the run is.
+    So if a reader collects results in a list, the savepoint holds only that list's length, and
+    `_restore` copies that many results from the parent.
     """
 
     def __init__(self, trace: Trace) -> None:

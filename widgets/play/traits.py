@@ -1,7 +1,8 @@
 """The state of a player as traits, which users observe and link like those of any widget.
 
 A trait stores nothing: it reads from the player, and setting it controls the player. Observers are
-called by a pacer of their own, so a slow callback skips values and never delays the lab.
+called by a pacer (a background loop) of their own, so a slow callback skips values and never delays
+the lab.
 """
 
 from collections.abc import Callable
@@ -37,7 +38,8 @@ class PlayerTrait(TraitType[T, T]):
     def get(self, obj: Any, cls: type[Any] | None = None) -> T:
         """The player's value; for an observer of this trait, the value that it was called with.
 
-        `link` fails if the value changes while it is being copied, and time passes meanwhile.
+        `traitlets.link` raises an error if the value changes while it is being copied. The run
+        keeps playing meanwhile, so an observer must see a fixed value.
         """
         change = obj._changes.get((get_ident(), self.name))  # noqa: SLF001  obj is a PlayerTraits
         value: T = change.new if change else self.read(obj._require_player())  # noqa: SLF001
@@ -135,10 +137,8 @@ class PlayerTraits(HasTraits):
         elif isinstance(names, str):
             names = [names]
         for name in names:
-            if (
-                isinstance(vars(PlayerTraits).get(name), PlayerTrait)
-                and name not in self._known_values
-            ):
+            is_player_trait = isinstance(vars(PlayerTraits).get(name), PlayerTrait)
+            if is_player_trait and name not in self._known_values:
                 self._known_values[name] = copy(getattr(self, name))
         self._start_notifying()
 
@@ -159,7 +159,7 @@ class PlayerTraits(HasTraits):
         return None if is_last_call else FRAME_INTERVAL_S
 
     def _report_changes(self) -> None:
-        """Report what has changed. If observers are being called already, the pacer does it."""
+        """Notify observers of changes. If that is already under way, leave it to the next tick."""
         player = self._player
         if player is None or not self._notifying.acquire(blocking=False):
             return
@@ -171,7 +171,8 @@ class PlayerTraits(HasTraits):
 
     def _notify_change_of(self, player: Player, name: str) -> None:
         old = self._known_values[name]
-        new = copy(vars(PlayerTraits)[name].read(player))  # a copy of live servers keeps its moment
+        # `servers` follows the playhead, but a copy stays at its moment, and so can be compared.
+        new = copy(vars(PlayerTraits)[name].read(player))
         if new == old:
             return
         self._known_values[name] = new

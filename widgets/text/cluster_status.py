@@ -1,4 +1,8 @@
-"""A cluster's state in a sentence or two: who leads, who follows, and whether it can commit."""
+"""A cluster's state in a sentence or two: who leads, who follows, and whether it can commit.
+
+`view.uses("is_quorum")` is false if the user has replaced that rule, so that we can't know what a
+quorum is. A server's `node` is set if it runs another Raft, which reports less than ours.
+"""
 
 from collections.abc import Iterable
 from typing import Literal, TypeAlias
@@ -186,8 +190,9 @@ def _leadership_text(view: ClusterView, leader: ServerView) -> str:
     supporters = true_followers(view, leader)
     if not view.reports_roles:  # no server reports whom it follows
         return f"{opening}{_absent_text(view, leader, supporters)}."
-    is_new = not leader.node and leader.quorum_heard_ms is None  # a node does not report that
-    commit_index = min(leader.commit_index, leader.log.last_index)  # a faulty Raft may go beyond
+    # A leader is new until it has heard from a quorum. Another Raft does not report when it has.
+    is_new = not leader.node and leader.quorum_heard_ms is None
+    commit_index = min(leader.commit_index, leader.log.last_index)  # a bug may commit past the end
     has_committed = leader.log.term_at(commit_index) == leader.current_term
     if is_new and not has_committed and not is_quorum(leader.configuration, supporters):
         return f"{leader.id} has won term {leader.current_term} and is announcing itself."

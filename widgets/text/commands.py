@@ -141,9 +141,11 @@ def _write_cell_text(command: Set | Append | Cas) -> tuple[str, str]:
     prefix, value = line_text(command)
     key = prefix.removeprefix(command.verb.name).strip()
     if isinstance(command, Cas):
+        # `value` is the expected value followed by the new one. Put an arrow between the two.
         _, new_value = line_text(Set(command.key, command.value))
         return f"{key}: ", f"{value.removesuffix(new_value).rstrip()}→{new_value}"
-    return f"{key}=" if isinstance(command, Set) else f"{key}+=", value
+    operator = "=" if isinstance(command, Set) else "+="
+    return f"{key}{operator}", value
 
 
 def line_text(command: Command | Configuration | None) -> tuple[str, str]:
@@ -178,7 +180,7 @@ def checksum_suffix(command: Command | Configuration | None, text: str) -> str:
 
 def entry_text(entry: Entry) -> str:
     client_text = ""
-    if entry.sequence_num < 0:  # a client's registration is not one of its commands
+    if entry.sequence_num < 0:  # the entry opens a session, and is not a numbered command
         client_text = f", for {entry.client_id}"
     elif entry.client_id:
         client_text = f", {entry.client_id}'s command {entry.sequence_num}"

@@ -1,4 +1,7 @@
-"""Describes each event in one line, and gives the kind by which the event feed filters it."""
+"""Describes each event in one line, and gives the kind by which the event feed filters it.
+
+A node is a server that runs another Raft than the built-in one, and may report less about itself.
+"""
 
 from collections.abc import Callable
 from math import inf
@@ -190,6 +193,7 @@ def log_saved(event: events.LogSaved) -> str:
 
 def restarted(event: events.Restarted) -> str:
     snapshot_text = f"a snapshot up to {event.snapshot_index} and " if event.snapshot_index else ""
+    # The log consists of the old entries up to `kept_index`, followed by `entries`.
     count = event.kept_index + len(event.entries) - event.snapshot_index
     entries = counted(count, "entry", "entries")
     return f"{event.server} restarted from its disk with {snapshot_text}{entries}"
@@ -351,7 +355,7 @@ OUTCOME_TEXTS: dict[type, EventText] = {
         f"{e.server} loaded a snapshot up to entry {e.last_included_index}"
     ),
 }
-"""Replacements for the texts that would claim too much if only `Facts.OUTCOMES` are known."""
+"""More cautious texts, for nodes that report only their term, leadership and applied entries."""
 
 
 def event_text(event: AnyEvent, view: ClusterView | None = None) -> str:

@@ -1,4 +1,8 @@
-"""Messages in words."""
+"""Messages in words.
+
+A node is a server that runs another Raft. Its messages may be `Opaque`, with only a label and their
+own fields, or may be ordinary messages with `extra` fields.
+"""
 
 import json
 from collections.abc import Mapping
@@ -30,6 +34,7 @@ from widgets.text.format import clip, printable
 from widgets.text.reasons import reason_suffix, reason_text
 
 LONGEST_VALUE = 120
+MAX_LISTED_ENTRIES = 3
 MAX_FIELDS = 12
 
 NAMES: dict[type, str] = {
@@ -154,6 +159,7 @@ def _opaque_commands(message: Opaque) -> str:
     texts = [command_text(command, 12) for command in commands]
     if not texts:
         return ""
+    # "_terms" has the term of each entry in the message, so its length is the number of entries.
     unnamed_count = len(message.body.get("_terms", ())) - len(texts)
     more_text = f" and {unnamed_count} more" if unnamed_count > 0 else ""
     return f" {', '.join(texts)}{more_text}"
@@ -188,8 +194,9 @@ def entries_text(entries: tuple[Entry, ...]) -> str:
     """The entries of an AppendEntries: the first commands, and how many more."""
     if not entries:
         return "heartbeat"
-    listed_commands = commands_text([entry.command for entry in entries[:3]])
-    more_text = f" and {len(entries) - 3} more" if len(entries) > 3 else ""
+    listed_commands = commands_text([entry.command for entry in entries[:MAX_LISTED_ENTRIES]])
+    unlisted_count = len(entries) - MAX_LISTED_ENTRIES
+    more_text = f" and {unlisted_count} more" if unlisted_count > 0 else ""
     return f"AppendEntries {listed_commands}{more_text}"
 
 

@@ -110,7 +110,7 @@ def _with_other_actions(text: str, moment: Moment) -> str:
     if not other_actions:
         return text
     named_actions = other_actions[-MAX_ACTIONS:]
-    # only a command can come after the action that the moment is about
+    # Clients' commands may come before or after the narrated action. All other actions precede it.
     earlier_texts = [
         done_text(action) for action in named_actions if not isinstance(action, Submit)
     ]
@@ -137,6 +137,7 @@ def _narrate_moment(moment: Moment) -> Narration | None:
         if kind not in kinds:
             continue
         sentence_of = default_sentence
+        # Another Raft may report too little for the usual sentence, so use a more cautious one.
         if default_sentence in opaque.REPLACEMENTS and moment.after.known < Facts.FIGURE_2:
             sentence_of = opaque.REPLACEMENTS[default_sentence]
         for place in reversed(range(len(moment.events))):

@@ -1,4 +1,8 @@
-"""Clients in sentences: their commands, reads and answers."""
+"""Clients in sentences: their commands, reads and answers.
+
+Each function narrates one type of event. Its `context` has the other events of the same moment, and
+the cluster's state. `uses(rule)` is false if the user has replaced that rule.
+"""
 
 from raftcore.statemachine.display_text import key_text, value_text
 from raftcore.vocabulary import events

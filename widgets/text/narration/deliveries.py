@@ -1,4 +1,8 @@
-"""Sentences for messages that are sent, lost, or delivered without a more notable effect."""
+"""Sentences for messages that are sent, lost, or delivered without a more notable effect.
+
+A function's `context` has the other events of the same moment, and the cluster's state. A server's
+`node` is set if it runs another Raft, whose reasoning the lab can't know.
+"""
 
 from math import inf
 
@@ -120,8 +124,8 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
             return f"{leader} learns that {follower} has {counted(offset, 'byte')} of its snapshot."
     if context.later(events.QuorumHeard, leader) and context.after.uses("is_quorum"):
         return f"{follower}'s reply reaches {leader}: a majority still follows {leader}."
-    target = context.server(leader)
-    if target.role is Role.LEADER and target.current_term == getattr(reply, "term", 0):
+    receiver = context.server(leader)
+    if receiver.role is Role.LEADER and receiver.current_term == getattr(reply, "term", 0):
         return f"{follower}'s reply reaches {leader}: {follower} still follows {leader}."
     return f"{follower}'s reply reaches {leader}, and brings nothing new."
 
@@ -166,7 +170,7 @@ def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
     server = event.source
     client = event.target
     if reply.is_answer:
-        if reply.sequence_num < 0:
+        if reply.sequence_num < 0:  # the reply to a request to open a session
             return f"{client} has a session now."
         return f"{server}'s reply reaches {client}, which already has its result."
     if reply.leader_id:
@@ -187,9 +191,8 @@ def dropped(event: events.MessageDropped, context: EventContext) -> Narration:
     elif event.reason is Reason.LINK_CUT and link.up:
         reason_suffix = ": the link was cut when it was sent"
     else:
-        reason_suffix = (
-            f": {DROPS.get(event.reason, event.reason.value).format(target=event.target)}"
-        )
+        template = DROPS.get(event.reason, event.reason.value)
+        reason_suffix = f": {template.format(target=event.target)}"
     name = message_name(event.message)
     text = f"{event.source}'s {name} to {event.target} is lost{reason_suffix}. §5.5"
     return Narration(text, (event.source, event.target), event.id)

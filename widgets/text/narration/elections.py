@@ -1,4 +1,9 @@
-"""Elections in sentences: pre-votes, votes, refusals, new leaders and lost leaderships."""
+"""Elections in sentences: pre-votes, votes, refusals, new leaders and lost leaderships.
+
+Each public function narrates one event, or returns None if its sentence does not apply. Its
+`context` has the other events of the same moment, and `context.server(name)` is a server's state
+before the event. A node is a server that runs another Raft, and may report less about itself.
+"""
 
 from raftcore.explain.node_reasons import known_reason, why_node_refused
 from raftcore.trace.view import ServerView
@@ -106,6 +111,7 @@ def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
     nodes = [
         server for server in view_before.servers.values() if server.id in names and server.node
     ]
+    # `timer_ms` is the timer's start and deadline. Built-in servers need no such check.
     return all(node.timer_ms and node.timer_ms[1] <= context.after.at_ms for node in nodes)
 
 
@@ -113,6 +119,7 @@ def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
     """The sender of a TimeoutNow that was queued at this server; "" if its own timer expired."""
     timer_ms = context.server(name).timer_ms
     now_ms = context.after.at_ms
+    # An election that starts before the timer's deadline must have another cause.
     is_early = timer_ms is not None and timer_ms[1] > now_ms
     if is_early:
         for leader in context.before.leaders:

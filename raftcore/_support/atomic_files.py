@@ -20,6 +20,8 @@ _ADVICE = {
 
 _SUFFIX = ".saving"
 _RANDOM_BYTES = 8
+"""A temporary file is named like ".notes.txt.<random bytes in hex>.saving"."""
+
 _ANY_WRITE = stat.S_IWUSR | stat.S_IWGRP | stat.S_IWOTH
 LEFT_AFTER_S = 3_600
 """The age after which a temporary file counts as left behind by a killed process."""
@@ -95,7 +97,10 @@ def _write_new(path: Path, contents: bytes, mode: int) -> None:
 
 
 def _exchange(folder: Path, names: Iterable[str], new_folder: Path, old_folder: Path) -> None:
-    """Move these entries to `old_folder`, and replace them from `new_folder`; undo on error."""
+    """Move the named files and subfolders to `old_folder`, and replace them from `new_folder`.
+
+    A name that is not in `new_folder` is only moved away. After an error, all moves are undone.
+    """
     with ExitStack() as undo:
         for name in names:
             target = folder / name
@@ -110,7 +115,7 @@ def _exchange(folder: Path, names: Iterable[str], new_folder: Path, old_folder: 
                     if source.exists():
                         source.replace(destination)
                         undo.callback(destination.replace, source)
-        undo.pop_all()
+        undo.pop_all()  # every move has succeeded, so none is undone
 
 
 @contextmanager
@@ -172,7 +177,10 @@ def _file_to_replace(path: Path) -> Path:
 
 
 def _prefix(target: Path) -> str:
-    """The name prefix for this target's temporary files, within the limit of 255 bytes."""
+    """The name prefix for this target's temporary files.
+
+    A file name may have 255 bytes, and a character takes up to 4, so only 50 characters are used.
+    """
     return f".{target.name[:50]}."
 
 

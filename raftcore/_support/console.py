@@ -1,10 +1,11 @@
 """Decides what `print` and breakpoints do in a user's code.
 
-What a call prints is collected, so that the run can record it. It is also shown as usual, and a
-breakpoint stops as usual, unless the call is `unattended`.
+The lab calls a user's code through `Capture.call`. What such a "captured call" prints is collected,
+so that the run can record it. The output is also shown as usual, and a breakpoint stops as usual,
+unless the call is `unattended`, which means that nobody is watching, as during a replay.
 
 All threads share `sys.stdout`, `sys.stderr` and the functions that stop at a breakpoint. These are
-replaced only during such a call, by stand-ins that pass on everything from other threads.
+replaced only during a captured call, by stand-ins that pass on everything from other threads.
 """
 
 import sys
@@ -20,7 +21,7 @@ from typing import Any, TypeVar
 Result = TypeVar("Result")
 
 MAX_PRINTED = 20_000
-"""The maximum number of printed characters that are kept for one call, or one step of a node."""
+"""The maximum number of printed characters that are kept for one call of a user's code."""
 
 _PDB_HOOKS = ("set_trace", "break_here")
 """The methods of `Bdb` behind `set_trace()` and the command `break`, in every variant of pdb."""
@@ -64,6 +65,7 @@ def _ignore_breakpoint(*_arguments: object, **_keywords: object) -> None:
 def printed_lines(printed: str) -> list[str]:
     """Split a call's output into lines of valid text, of at most MAX_PRINTED characters in all."""
     text = printed if len(printed) <= MAX_PRINTED else f"{printed[:MAX_PRINTED]}…"
+    # Encoding replaces any half of a surrogate pair, which is not valid in UTF-8.
     return text.encode(errors="replace").decode().splitlines()
 
 
@@ -137,6 +139,8 @@ class _Stream(_StandIn):
 
 
 class _BreakpointHook(_StandIn):
+    """Replaces a function that stops at a breakpoint, and does nothing in an unattended call."""
+
     @property
     def __call__(self) -> Any:
         """The hook to call.
@@ -147,7 +151,7 @@ class _BreakpointHook(_StandIn):
         return _ignore_breakpoint if _is_muted() else self.original
 
     def __get__(self, debugger: Bdb | None, _owner: type) -> Any:
-        """Bind the hook as a method, where it replaces one."""
+        """Bind the hook to a debugger like a method, for the hooks that replace methods of Bdb."""
         return self if debugger is None else MethodType(self, debugger)
 
 
@@ -162,6 +166,7 @@ _STAND_IN_TYPES: tuple[tuple[object, str, type[_StandIn]], ...] = (
     (sys, "breakpointhook", _BreakpointHook),
     *((Bdb, name, _BreakpointHook) for name in _PDB_HOOKS),
 )
+"""Each attribute that is replaced: its owner, its name, and the class of its stand-in."""
 
 _captures: dict[int, Capture] = {}
 """The innermost capture of each thread that is in a captured call."""

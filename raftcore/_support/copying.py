@@ -61,7 +61,11 @@ def declared_fields(kind: type) -> list[str]:
 
 
 class _Copier:
-    """Makes one copy. It registers each mutable object before its parts, which may refer to it."""
+    """Makes one deep copy.
+
+    `_copies` maps the id of each mutable object to its copy. An object is entered there before its
+    parts are copied, because a part may refer back to the object.
+    """
 
     def __init__(self, substitutes: Iterable[tuple[object, object]]) -> None:
         self._copies = {id(original): substitute for original, substitute in substitutes}
@@ -81,6 +85,7 @@ class _Copier:
     def _copy_tuple(self, value: tuple[Any, ...]) -> tuple[Any, ...]:
         if _are_immutable(value):
             return value
+        # This keeps the class of a NamedTuple, whose own constructor does not take an iterable.
         return tuple.__new__(type(value), map(self.copy, value))
 
     def _copy_function(self, function: Any) -> Any:
@@ -109,6 +114,7 @@ class _Copier:
         else:
             duplicate = object.__new__(kind)  # raises TypeError for other built-in types
         self._copies[id(value)] = duplicate
+        # A container's shallow copy still shares its items, so refill it if any of them can change.
         match value:
             case list() | deque() if not _are_immutable(value):
                 duplicate.clear()

@@ -2,6 +2,8 @@
 
 JupyterLab can follow a relative link only within its own folder, so linked files are copied too.
 The copy is the same whether the lab runs from a clone of the repository or from a wheel.
+
+Below, a file's `name` is its path in the repository, such as "labs/00_tour.ipynb".
 """
 
 import posixpath
@@ -17,7 +19,7 @@ LABS = _LABS_IN_WHEEL if _LABS_IN_WHEEL.is_dir() else _PACKAGES / "labs"
 
 TOUR = "00_tour.ipynb"
 REFERENCE = "reference"
-"""The folder for linked files. If they were beside a notebook, it might import a copied module."""
+"""The folder for linked files. Beside a notebook, a copied package would hide the installed one."""
 
 NOT_FOR_STUDENTS = (
     "docs/teach/",
@@ -36,7 +38,10 @@ _COURSE_PATTERNS = "**/*.ipynb", "test_raft.py", "pytest.ini", "project/*.py", "
 _LINK = re.compile(
     r"(?P<image>!?)\[(?P<text>[^][]+)\]\((?P<path>[\w-]*[./][\w./-]+)(?P<anchor>#[\w-]+)?\)"
 )
-"""A relative link in Markdown. Code such as `rules[0](me)` has no dot or slash in its "path"."""
+"""A relative link or image in Markdown, such as `[the guide](../docs/guide.md#votes)`.
+
+The path must contain a dot or a slash, so that code such as `rules[0](me)` does not match.
+"""
 
 
 def lab_files() -> dict[str, bytes]:
@@ -51,7 +56,7 @@ def lab_files() -> dict[str, bytes]:
     files: dict[str, bytes] = {}
 
     def follow(name: str, link: str) -> str | None:
-        """Queue the linked file, and return the link for the copy; None if it is left out."""
+        """Queue the target of a link in the file `name`; return the new link or None."""
         target = posixpath.normpath(posixpath.join(posixpath.dirname(name), link))
         if target.partition("/")[0] not in PARENTS or not original(target).is_file():
             return None
@@ -85,7 +90,7 @@ def originals() -> list[str]:
 
 
 def rewrite_links(text: str, new_path: Callable[[str], str | None]) -> str:
-    """Change the path of each relative link. If `new_path` returns None, only its text remains."""
+    """Change the path of each relative link. If `new_path` gives None, the link becomes text."""
 
     def rewrite(link: re.Match[str]) -> str:
         path = new_path(link["path"])

@@ -1,7 +1,9 @@
 """An immutable mapping whose changed copies share most of their memory with it.
 
-It is a hash trie with dicts as leaves, so a small map is one dict, and a change copies one leaf and
-the branches above it. docs/decisions/dependencies.md says why we don't use a library.
+It is a hash trie: a tree whose branches are lists of 32 children, and whose leaves are dicts. At
+each branch, the next 5 bits of a key's hash choose the child. `shift` is the number of bits that
+the branches above have used. A small map is one dict, and a change copies only one leaf and the
+branches above it. docs/decisions/dependencies.md says why we don't use a library.
 """
 
 import sys
@@ -112,7 +114,7 @@ class Map(Mapping[K, V]):
 
 
 def _split(leaf: dict[Any, Any], shift: int) -> _Node:
-    """The leaf, or a branch if it is too large. Its ancestors use `shift` bits of each hash."""
+    """The leaf itself, or a branch with its keys if it is too large and hash bits are left."""
     if len(leaf) <= _WIDTH or shift >= sys.hash_info.width:
         return leaf
     parts: list[dict[Any, Any]] = [{} for _ in range(_WIDTH)]
@@ -122,6 +124,7 @@ def _split(leaf: dict[Any, Any], shift: int) -> _Node:
 
 
 def _with(node: _Node, key: object, value: object, shift: int) -> _Node:
+    """A copy of the node in which the key has this value."""
     node = node.copy()
     if isinstance(node, dict):
         node[key] = value
@@ -132,6 +135,7 @@ def _with(node: _Node, key: object, value: object, shift: int) -> _Node:
 
 
 def _without(node: _Node, key: object, shift: int) -> _Node:
+    """A copy of the node without the key. A branch without any keys becomes an empty leaf."""
     node = node.copy()
     if isinstance(node, dict):
         del node[key]
@@ -153,6 +157,7 @@ def _differing_keys(node: _Node, other: _Node) -> Iterator[Any]:
     if node is other:
         return
     if isinstance(node, list) and isinstance(other, list):
+        # These are the slots in which `node[slot] is not other[slot]`.
         unshared_slots = compress(range(_WIDTH), map(is_not, node, other))
         for slot in unshared_slots:
             yield from _differing_keys(node[slot], other[slot])

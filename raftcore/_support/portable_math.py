@@ -16,13 +16,14 @@ _BITS = 160
 """A fixed-point number is an integer that counts units of 2 ** -_BITS."""
 
 _STEPS = 256
-"""The table of logarithms has the multiples of 1 / _STEPS from 0.5 to 1."""
+"""`_ln_step` caches the logarithms of the multiples of 1 / _STEPS from 0.5 to 1."""
 
 
 def ln(number: float) -> float:
     """The natural logarithm of a positive number.
 
-    The result is that of `decimal`, which is too slow to use for each command of a workload.
+    The result is the same as with the module `decimal`, which is too slow to use for each command
+    of a workload. So this function computes with integers instead.
 
     >>> ln(0.5)
     -0.6931471805599453
@@ -30,7 +31,8 @@ def ln(number: float) -> float:
     mantissa, exponent = math.frexp(number)
     step = round(mantissa * _STEPS)
     numerator, denominator = mantissa.as_integer_ratio()
-    # number = (step / _STEPS) * rest * 2 ** exponent, where the rest is close to 1
+    # number = (step / _STEPS) * rest * 2 ** exponent, where the rest is close to 1, so that its
+    # series converges quickly. The logarithms of the three factors add up, and ln(2) = -ln(1/2).
     ln_rest = _ln_ratio(numerator * _STEPS, denominator * step)
     ln_half = _ln_step(_STEPS // 2)
     return _to_float(_ln_step(step) + ln_rest - exponent * ln_half)

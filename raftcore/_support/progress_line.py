@@ -19,16 +19,18 @@ def silent(*progress: object) -> None:
 class ProgressLine:
     """Shows the latest progress message.
 
-    In a terminal or notebook it replaces the previous one; in a log it is a line of its own.
+    In a terminal or notebook, a message replaces the previous one. In a log (any other stream), it
+    gets a line of its own. Messages that follow each other too quickly are not shown.
 
-    last: the latest message, whether it was shown or not.
+    Attributes:
+        last: The latest message, whether it was shown or not.
     """
 
     def __init__(self, stream: TextIO) -> None:
         self.last = "nothing is finished yet"
         self._stream = stream
         self._last_logged: str | None = None
-        # a notebook is not a terminal, but it can replace a line too
+        # A notebook is not a terminal, but it can replace a line too. Its kernel sets `sys.ps1`.
         self._interactive = stream.isatty() or hasattr(sys, "ps1")
         self._interval_s = INTERACTIVE_INTERVAL_S if self._interactive else LOG_INTERVAL_S
         self._stopwatch = Stopwatch()
@@ -53,9 +55,11 @@ class ProgressLine:
     def finish(self) -> None:
         """Leave the latest message on the screen, in full length.
 
-        A log gets the message only if it ends with an older one, which would look like the result.
+        A log gets the latest message only if the log's last line is an older message, which a
+        reader would mistake for the result.
         """
-        if self._interactive or self._last_logged not in (None, self.last):
+        is_log_outdated = self._last_logged is not None and self._last_logged != self.last
+        if self._interactive or is_log_outdated:
             self.clear()
             self._write(f"{self.last}\n")
 

@@ -27,7 +27,11 @@ EDGE_ITEMS = 5
 T = TypeVar("T")
 
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]{5,}+(?=.{0,300}(?<![ -])>)|(?<=\)) at 0x[0-9A-F]{5,}")
-"""Matches the address in `<object object at 0x7f3a10>` and in `Generator(PCG64) at 0x7F3A10`."""
+"""Matches the address in `<object object at 0x7f3a10>` and in `Generator(PCG64) at 0x7F3A10`.
+
+In the first form, a closing ">" must follow within 300 characters; " >" and "->" don't count. In
+the second, the address must follow a ")".
+"""
 
 
 def short_repr(
@@ -86,6 +90,7 @@ def rounded_repr(value: object) -> str:
 
 
 def _with_rounded_times(values: Mapping[str, object]) -> dict[str, object]:
+    """A copy in which each `…_ms` value has one decimal, or three if it is below 1."""
     rounded_values = dict(values)
     for name, value in values.items():
         if name.endswith("_ms") and isinstance(value, float):
@@ -128,5 +133,6 @@ def _format_fields(values: Mapping[str, object]) -> str:
 def _format_value(value: object) -> str:
     if isinstance(value, Enum):
         return member_name(value)
+    # A function or a class is shown by its name.
     text = getattr(value, "__name__", "") or rounded_repr(value)
     return text if len(text) <= LONGEST_VALUE else f"{text[:LONGEST_VALUE]}…"

@@ -9,9 +9,11 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType, TracebackType
 from typing import Any
 
-# In the browser version of the lab, the file is __init__.pyc.
+# The folder of `raftcore`, with a final separator. In the browser version of the lab, the file is
+# __init__.pyc, so removing the suffix "__init__.py" would not work.
 PACKAGE_DIR = str(sys.modules["raftcore"].__file__).rpartition("__init__.py")[0]
-WIDGETS_DIR = "widgets".join(PACKAGE_DIR.rsplit("raftcore", 1))
+_PARENT_DIR, _, _SEPARATOR = PACKAGE_DIR.rpartition("raftcore")
+WIDGETS_DIR = f"{_PARENT_DIR}widgets{_SEPARATOR}"
 LIBRARY_DIRS = (
     "<frozen ",
     # sysconfig does not know that Pyodide has the standard library in a zip file
@@ -25,7 +27,7 @@ LIBRARY_DIRS = (
 )
 
 PARENT_CELLS: dict[str, str] = {}
-"""In a worker process, maps the file name of each of the parent's notebook cells to its name."""
+"""In a worker process, the result of `notebook_cells` in the notebook that started the worker."""
 
 
 def line_of(filename: str, line: int) -> str:
@@ -36,8 +38,10 @@ def line_of(filename: str, line: int) -> str:
 
 def notebook_cells() -> dict[str, str]:
     """The executed notebook cells by their internal file names; empty outside IPython."""
-    shell = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
-    numbers = getattr(getattr(shell, "compile", None), "_filename_map", {})
+    get_ipython = getattr(sys.modules.get("IPython"), "get_ipython", None)
+    shell = get_ipython() if get_ipython else None
+    compiler = getattr(shell, "compile", None)
+    numbers = getattr(compiler, "_filename_map", {})
     return {filename: f"cell In[{number}]" for filename, number in numbers.items()}
 
 
@@ -92,11 +96,12 @@ def user_frame(traceback: TracebackType) -> TracebackType:
 def drop_own_frames(error: BaseException) -> None:
     """Remove the lab's frames from a traceback, so that it ends at the user's own line.
 
-    This applies only if a user's code called the function that caught the error. Follow it with a
-    bare `raise`, which adds no frame. If the lab called the user's code in turn, the frames from
-    there on are kept. `python -X dev` keeps all frames.
+    Call this function in an `except` block, and then use a bare `raise`, which adds no frame. It
+    does nothing unless a user's code called the function with that block. If the lab called the
+    user's code in turn, the frames from there on are kept. `python -X dev` keeps all frames.
 
-    `__tracebackhide__` can't do this: IPython needs it in every function, and still shows the last.
+    `__tracebackhide__` can't do this: IPython needs that variable in every function, and still
+    shows the last frame.
     """
     assert error.__traceback__  # it was raised
     caller = error.__traceback__.tb_frame.f_back

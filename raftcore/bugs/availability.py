@@ -1,4 +1,8 @@
-"""Bugs that leave clients without an answer, although safety holds (§8, thesis 6.2)."""
+"""Bugs that leave clients without an answer, although safety holds (§8, thesis 6.2).
+
+Each bug has wrong rules, in which a comment "wrong:" marks the mistake, and a trigger: a function
+that drives a new cluster until the mistake shows.
+"""
 
 from msgspec.structs import replace
 
@@ -80,7 +84,7 @@ def lead_without_no_op(me: NodeState) -> None:
 
 
 def refuse_repeated_command(session: Session | None, entry: Entry) -> Result | None:
-    """Refuse a command that its session has seen before."""
+    """Refuse a command that its session has seen before, by acting as if there were no session."""
     is_repeated = session is not None and entry.sequence_num == session.sequence_num
     # wrong: the client needs the stored answer (thesis 6.3)
     return answer_repeated_command(None if is_repeated else session, entry)

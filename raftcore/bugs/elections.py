@@ -1,4 +1,8 @@
-"""Bugs in elections (§5.2, §5.4.1)."""
+"""Bugs in elections (§5.2, §5.4.1).
+
+Each bug has wrong rules, in which a comment "wrong:" marks the mistake, and a trigger: a function
+that drives a new cluster until the mistake shows.
+"""
 
 from collections.abc import Set as AbstractSet
 
@@ -22,7 +26,7 @@ from raftcore.vocabulary.messages import (
 )
 from raftcore.vocabulary.quorum import majority
 
-DUPLICATE = "00"
+DUPLICATE_SUFFIX = "00"
 """Votes are a set, so a duplicate is stored under the voter's name with this suffix."""
 
 # ---- wrong rules
@@ -41,13 +45,13 @@ def count_vote_messages(me: NodeState, reply: RequestVoteReply) -> None:
     """Count every granted vote that arrives."""
     if reply.voter_id in me.votes and reply.vote_granted and reply.term == me.current_term:
         # wrong: a duplicated message is not a second voter
-        me.votes.add(reply.voter_id + DUPLICATE)
+        me.votes.add(reply.voter_id + DUPLICATE_SUFFIX)
     election.handle_request_vote_reply(me, reply)
 
 
 def has_enough_votes(configuration: Configuration, agreeing: AbstractSet[ServerId]) -> bool:
     """Whether the number of votes from voters, with duplicates, is a majority."""
-    senders = [name.removesuffix(DUPLICATE) for name in agreeing]
+    senders = [name.removesuffix(DUPLICATE_SUFFIX) for name in agreeing]
     return bool(configuration.voter_groups) and all(
         sum(sender in voters for sender in senders) >= majority(len(voters))
         for voters in configuration.voter_groups
@@ -63,6 +67,7 @@ def count_any_vote(me: NodeState, reply: RequestVoteReply) -> None:
 def prefer_longer_log(me: NodeState, request: RequestVote) -> RequestVoteReply:
     """Compare the lengths of the logs, and their last terms only where the lengths are equal."""
     if request.last_log_index != me.log.last_index:
+        # With the last terms made equal, the correct rule compares only the lengths.
         # wrong: the last term decides before the length
         request = replace(request, last_log_term=me.log.last_term)
     return election.answer_request_vote(me, request)
@@ -106,7 +111,7 @@ def delay_request_until_step_down(cluster: Cluster) -> None:
 
 
 def duplicate_one_grant(cluster: Cluster) -> None:
-    """S1 has two of five votes, and receives one of them twice. S2 has the other three."""
+    """S1 has two of five votes, and receives S3's twice. S2 has the other three votes."""
     cluster.partition({"S1", "S3"}, {"S2", "S4", "S5"})
     cluster.set_link("S3", "S1", duplication=1.0)
     cluster.time_out("S1")
@@ -136,7 +141,7 @@ def delay_grant_by_one_term(cluster: Cluster) -> None:
 def grow_log_in_old_term(cluster: Cluster) -> None:
     """S1 has many entries of term 1 that no other server has.
 
-    S2 and S3 have committed one of term 2.
+    S2 and S3 have committed an entry of term 2. Then S2 crashes, and S1 campaigns.
     """
     elect(cluster, "S1")
     settle(cluster)

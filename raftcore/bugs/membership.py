@@ -1,4 +1,8 @@
-"""Bugs in membership changes (§6, thesis ch. 4)."""
+"""Bugs in membership changes (§6, thesis ch. 4).
+
+Each bug has wrong rules, in which a comment "wrong:" marks the mistake, and a trigger: a function
+that drives a new cluster until the mistake shows.
+"""
 
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
@@ -16,7 +20,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
-from raftcore.vocabulary.quorum import has_majority
+from raftcore.vocabulary.quorum import has_majority, majority
 
 # ---- wrong rules
 
@@ -43,14 +47,14 @@ def keep_truncated_configuration(me: NodeState, request: AppendEntries) -> Appen
 
 
 def change_before_first_commit(me: NodeState, wanted: Configuration) -> str:
-    """Why a membership change can't start. Allows one before the leader's first commit."""
+    """Why a membership change can't start. It need not wait for the leader's first commit."""
     objection = membership.why_no_change(me, wanted)
     # wrong: the change of an earlier leader may still be committed
     return "" if objection == membership.no_commit_yet(me.id) else objection
 
 
 def either_majority(configuration: Configuration, agreeing: AbstractSet[ServerId]) -> bool:
-    """Whether a majority agrees; in a joint configuration, either of the two."""
+    """Whether a majority agrees. In a joint configuration, one group of voters is enough."""
     # wrong: both majorities are needed
     return any(has_majority(voters, agreeing) for voters in configuration.voter_groups)
 
@@ -81,14 +85,18 @@ def count_itself(me: NodeState) -> None:
 
 
 def _commit_by_count(me: NodeState, names: AbstractSet[ServerId]) -> None:
-    """Commit the entries that enough of these servers have to equal a majority of the voters."""
+    """Commit by counting replicas on these servers, although some of them may not be voters.
+
+    The number of replicas needed is still a majority of the voters, such as 2 with 3 voters.
+    """
     if me.configuration.is_joint:
         replication.advance_commit_index(me)
         return
     match_indexes = [
         me.synced_index if name == me.id else me.progress[name].match_index for name in names
     ]
-    index = sorted(match_indexes, reverse=True)[len(me.configuration.voters) // 2]
+    replicas_needed = majority(len(me.configuration.voters))
+    index = sorted(match_indexes, reverse=True)[replicas_needed - 1]
     if index > me.commit_index and me.log.term_at(index) == me.current_term:
         me.commit_to(index)
 
@@ -155,11 +163,11 @@ def add_s5_unheard(cluster: Cluster) -> None:
     elect(cluster, "S1")
     settle(cluster)
     cluster.create_server("S5")
-    four = ("S1", "S2", "S3", "S4")
-    cluster.change_membership(four, learners=("S5",))
+    initial_voters = ("S1", "S2", "S3", "S4")
+    cluster.change_membership(initial_voters, learners=("S5",))
     cluster.run_for(1_000)
     cluster.partition({"S1", "S5"})
-    cluster.change_membership((*four, "S5"))
+    cluster.change_membership((*initial_voters, "S5"))
     settle(cluster)
 
 

@@ -90,7 +90,7 @@ class PlantedBug(Struct, frozen=True, kw_only=True):
     ) -> Counterexample | None:
         """Find the bug by random testing: `hunt(bug.rules)`, without any hint.
 
-        The first check that fails may be one of `violates_first` instead of `property`.
+        The hunt may stop at a property in `violates_first`, before `property` is violated.
 
         Args:
             cores: The number of worker processes, by default one per core.

@@ -2,6 +2,12 @@
 
 Most of them let a leader answer a read although it was deposed, or although it does not know
 the latest commit index.
+
+A leader numbers its heartbeats in "rounds", and answers a read once a majority has replied to a
+round that was sent after the read arrived. With a lease, it answers at once.
+
+Each bug has wrong rules, in which a comment "wrong:" marks the mistake, and a trigger: a function
+that drives a new cluster until the mistake shows.
 """
 
 from math import inf
@@ -72,7 +78,8 @@ def ignore_clock_drift(me: NodeState, request: ClientRequest) -> ClientReply | N
     leader_state = me.leader_state
     if leader_state:
         reads.confirm_rounds(me, leader_state)
-        if leader_state.lease_until_ms > -inf:
+        has_had_lease = leader_state.lease_until_ms > -inf
+        if has_had_lease:
             # wrong: the clocks of the voters may be faster
             leader_state.lease_until_ms = leader_state.quorum_heard_ms + me.min_timeout_ms
     return reads.answer_read(me, request)
@@ -91,13 +98,14 @@ def start_lease_at_reply(me: NodeState, reply: AppendEntriesReply) -> None:
 
 def hear_leader_in_same_term_only(me: NodeState, request: RequestVote | PreVote) -> bool:
     """Whether this server hears from a leader, and therefore does not enter a later term."""
-    in_that_term = isinstance(request, RequestVote) and request.term == me.current_term
+    is_in_request_term = isinstance(request, RequestVote) and request.term == me.current_term
     # wrong: another message may have raised the term while the lease still holds
-    return not in_that_term and stickiness.hears_leader(me, request)
+    return not is_in_request_term and stickiness.hears_leader(me, request)
 
 
 def obey_any_timeout_now(me: NodeState, request: TimeoutNow) -> bool:
     """Campaign after every TimeoutNow."""
+    # With these values in the request, the correct rule takes it for an up-to-date one.
     current_fields = {
         "term": me.current_term,
         "leader_id": me.leader_id,
@@ -278,7 +286,7 @@ def learn_term_from_late_reply(cluster: Cluster) -> None:
 def delay_timeout_now_by_one_term(cluster: Cluster) -> None:
     """S1 sends TimeoutNow to S2 and crashes.
 
-    It arrives when S3 leads with a lease, and S2 is elected.
+    The TimeoutNow arrives when S3 leads with a lease, and S2 is elected.
     """
     lead_with_lease(cluster)
     cluster.set_link("S1", "S2", delay_ms=(2_000, 2_000))
@@ -301,7 +309,7 @@ def delay_timeout_now_by_one_term(cluster: Cluster) -> None:
 def refuse_after_reelection(cluster: Cluster) -> None:
     """A heartbeat of S1 reaches S2 after S2 has led and S1 leads again.
 
-    S2 refuses it, and is then elected while S1 is isolated.
+    S2 refuses the heartbeat, and is then elected while S1 is isolated.
     """
     elect(cluster, "S1")
     cluster.submit("SET x 1", client="C1")

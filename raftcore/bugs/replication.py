@@ -1,4 +1,8 @@
-"""Bugs in log replication and commitment (§5.3, §5.4.2)."""
+"""Bugs in log replication and commitment (§5.3, §5.4.2).
+
+Each bug has wrong rules, in which a comment "wrong:" marks the mistake, and a trigger: a function
+that drives a new cluster until the mistake shows.
+"""
 
 from msgspec.structs import replace
 
@@ -77,9 +81,10 @@ def obey_stale_refusals(me: NodeState, reply: AppendEntriesReply) -> None:
 def ignore_refusals_below_match_index(me: NodeState, reply: AppendEntriesReply) -> None:
     """Ignore every refusal at or below matchIndex, as if it were stale."""
     progress = me.progress.get(reply.follower_id)
-    if progress is None or reply.success or reply.prev_log_index > progress.match_index:
-        replication.handle_append_entries_reply(me, reply)
-    # wrong: a refusal of a newer message means that the follower has lost acknowledged entries
+    if progress is not None and not reply.success and reply.prev_log_index <= progress.match_index:
+        # wrong: a refusal of a newer message means that the follower has lost acknowledged entries
+        return
+    replication.handle_append_entries_reply(me, reply)
 
 
 # ---- triggers
@@ -114,7 +119,7 @@ def figure_8(cluster: Cluster) -> None:
 def delay_heartbeat(cluster: Cluster) -> None:
     """S2 acknowledges an entry, and then receives a heartbeat that was sent before it.
 
-    S1 crashes before it can notice.
+    S1 crashes before it can notice that S2 has deleted the entry.
     """
     elect(cluster, "S1")
     settle(cluster)

@@ -1,4 +1,8 @@
-"""Bugs in client sessions, which keep a retry from being applied twice (§8, thesis 6.3)."""
+"""Bugs in client sessions, which keep a retry from being applied twice (§8, thesis 6.3).
+
+Each bug has a wrong state machine, in which a comment "wrong:" marks the mistake, and a trigger: a
+function that drives a new cluster until the mistake shows.
+"""
 
 from collections.abc import Iterable
 

@@ -1,4 +1,8 @@
-"""Bugs in snapshots (§7, Figure 13)."""
+"""Bugs in snapshots (§7, Figure 13).
+
+Each bug has a wrong rule, in which a comment "wrong:" marks the mistake, and a trigger: a function
+that drives a new cluster until the mistake shows.
+"""
 
 from msgspec.structs import replace
 
@@ -34,6 +38,7 @@ def keep_conflicting_log(me: NodeState, request: InstallSnapshot) -> InstallSnap
 
 def compact_while_sending(me: NodeState, index: Index, data: bytes) -> None:
     """Take a snapshot and compact the log, even while an older snapshot is being sent."""
+    # A few entries before the snapshot's end stay in the log, for followers that lag slightly.
     kept_count = min(snapshots.max_entries_in_flight(me), (index - me.log.base_index) // 2)
     snapshots.take_snapshot(me, index, data)
     if me.snapshot_index == index and me.log.base_index < index - kept_count:

@@ -1,4 +1,10 @@
-"""Bugs in durability (Figure 2: "updated on stable storage before responding to RPCs")."""
+"""Bugs in durability (Figure 2: "updated on stable storage before responding to RPCs").
+
+Each bug has a wrong server or write-ahead log, in which a comment "wrong:" marks the mistake, and a
+trigger: a function that drives a new cluster until the mistake shows.
+
+A correct server passes the outputs of a step (a `Ready`) to `hold`, where they wait for the sync.
+"""
 
 from collections.abc import Callable
 from typing import ClassVar
@@ -27,7 +33,9 @@ class RepliesBeforeSync(Server):
     def hold(self, ready: Ready) -> None:
         """Send replies of the type `early_reply` at once, and hold back all other messages."""
         early_replies = [
-            envelope for envelope in ready.send if isinstance(envelope[1], self.early_reply)
+            (target, message)
+            for target, message in ready.send
+            if isinstance(message, self.early_reply)
         ]
         self._send(self.id, early_replies)  # wrong: a crash may still undo what the reply promises
         ready.send = [envelope for envelope in ready.send if envelope not in early_replies]
@@ -75,13 +83,18 @@ class WritesTermThenVoteServer(Server):
     wal_type = WritesTermThenVote
 
 
+def _generation(file_name: str) -> int:
+    """The generation of a log file, which is the number after the last dot in its name."""
+    return int(file_name.rpartition(".")[2])
+
+
 class RefusesTornTail(WriteAheadLog):
     """Refuses every file whose last record is incomplete."""
 
     def recover(self) -> Recovered:
         """Recover the newest file. Raises CorruptLogError if any file is damaged."""
         for name in self.disk.names():
-            damage = read_records(self.disk.read(name), int(name.rpartition(".")[2])).damage
+            damage = read_records(self.disk.read(name), _generation(name)).damage
             if damage:
                 # wrong: an incomplete last record was never acknowledged
                 raise CorruptLogError(describe_damage(name, damage))
@@ -101,7 +114,7 @@ class SkipsDamage(WriteAheadLog):
         """Recover the newest file up to the first damage."""
         for name in self.disk.names():
             data = self.disk.read(name)
-            damage = read_records(data, int(name.rpartition(".")[2])).damage
+            damage = read_records(data, _generation(name)).damage
             if damage:
                 self.disk.remove(name)
                 # wrong: the rest may contain acknowledged entries
@@ -295,7 +308,7 @@ def crash_while_catching_up(cluster: Cluster) -> None:
 def kill_process_then_lose_power(cluster: Cluster) -> None:
     """S2's process is killed while its disk syncs an entry.
 
-    It restarts and acknowledges what it reads; then the power fails.
+    S2 restarts and acknowledges what it reads; then the power fails.
     """
     elect(cluster, "S1")
     settle(cluster)

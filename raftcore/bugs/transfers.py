@@ -1,4 +1,7 @@
-"""Bugs in the transfer of leadership (thesis 3.10)."""
+"""Bugs in the transfer of leadership (thesis 3.10).
+
+A comment "wrong:" marks the mistake. The trigger drives a new cluster until the mistake shows.
+"""
 
 from typing import Any
 

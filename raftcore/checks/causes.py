@@ -24,11 +24,11 @@ class Cause(Struct, frozen=True):
     """The probable cause of a failure or, if none is known, an observation made before it.
 
     Attributes:
-        at_ms: The time of the step that caused it. Without such a step, the time of a stuck run's
-            last progress, or else of the failure.
+        at_ms: The time of the step that caused the failure. If no such step is known, this is when
+            a stuck run last made progress, or, for other runs, when the failure occurred.
         sentence: What happened.
         servers: The server that took the step; empty without such a step.
-        rule: The rule that the step departed from, or "".
+        rule: The rule that the step broke, as a phrase that can follow "Does not", or "".
         is_likely: Whether there is evidence that this has caused the failure.
     """
 
@@ -59,7 +59,7 @@ class Diagnosis(Struct, frozen=True):
 
     @property
     def begin(self) -> Cause | Violation:
-        """The cause if one is known, otherwise the violation."""
+        """Where the trouble began: the cause if one is known, otherwise the violation."""
         return self.cause or self.violation
 
     @property

@@ -58,8 +58,9 @@ class EntryTree:
 
     Attributes:
         root: The parent of every first entry, with index 0 and term 0.
-        variants: For each node whose copies differ in their session fields or timestamps, the
-            copy that each server has appended since the first difference.
+        variants: Usually empty. Servers share a node even if their copies of its entry differ in
+            session fields or timestamps. Once that happens, this maps the node to the copy that
+            each server has appended from then on.
     """
 
     __slots__ = ("_latest", "_older", "root", "variants")
@@ -68,6 +69,7 @@ class EntryTree:
         self.root = EntryNode(0, Entry(0), None)
         self.variants: dict[EntryNode, dict[ServerId, Entry]] = {}
         self._latest: dict[Index, EntryNode] = {}
+        """The newest node at each index."""
         self._older: dict[EntryNode, EntryNode | None] = {}
         """The next older node with the same index. The nodes of an index form a linked list."""
 

@@ -2,7 +2,8 @@
 
 A lease relies on clocks that drift by at most `Config.max_clock_drift`, and on servers that wait
 for an election timeout after they heard from a leader. A fault injector or a user can violate both.
-All checks use LeasePolicy, so they agree on which reads are exempt.
+A lease read may then be stale through no fault of Raft, so it is exempt from the checks. All checks
+use LeasePolicy, so they agree on which reads are exempt.
 """
 
 from collections.abc import Iterable
@@ -50,7 +51,8 @@ class LeasePolicy:
         self._rates = dict.fromkeys(server_ids, 1.0)
         self._slowest_rate = 1.0
         self.timer_set_ms: dict[ServerId, float] = {}
-        self._violated_until_ms = -inf  # inf while clocks differ too much
+        self._violated_until_ms = -inf
+        """When leases are guaranteed again: -inf if they always were, inf while clocks diverge."""
 
     def absorb(self, event: LeaseEvent) -> None:
         if type(event) is TimerSet:
@@ -59,7 +61,7 @@ class LeasePolicy:
             self._change_timeouts(event.config.election_timeout_ms[0], event.at_ms)
         elif isinstance(event, ClockRateChanged):
             self._change_rate(event.server, event.rate, event.at_ms)
-        elif not isinstance(event, Acted):  # a new server, whose clock is right
+        elif not isinstance(event, Acted):  # it is Created, and a new server's clock has rate 1
             self._change_rate(event.server, 1.0, event.at_ms)
         elif type(event.action) is TimeOut:
             self._force_timeout(event.action.server, event.at_ms)
@@ -104,7 +106,7 @@ class LeasePolicy:
                 f"which differ by more than max_clock_drift={self._drift:g}"
             )
             self._violated_until_ms = inf
-        elif self._violated_until_ms == inf:
+        elif self._violated_until_ms == inf:  # the clocks agree again, but old leases must expire
             self._violated_until_ms = now_ms + self._lease_ms
         else:
             self._rescale(now_ms, old_slowest_rate / self._slowest_rate)

@@ -1,5 +1,9 @@
 """Checks all invariants during a run.
 
+For each event, the monitor first looks for situations that tests should cover. Then it calls the
+handlers of the event's type: those that put new log entries into the entry tree, those of the
+invariants, and last the one that updates the RunState. A handler returns a Violation or None.
+
 The cost of an event does not depend on the length of the run.
 """
 
@@ -91,7 +95,11 @@ class Monitor:
         }
 
     def saved(self) -> Self:
-        """A copy to resume from. It omits the handlers, whose cycles would delay freeing it."""
+        """A copy to resume from.
+
+        It has no handlers: they refer back to the monitor, and such a cycle would keep the copy in
+        memory until the garbage collector runs.
+        """
         return copy_state(self, [(self._handlers, {}), (self._dispatch, {})])
 
     def resumed(self) -> Self:
@@ -111,7 +119,7 @@ class Monitor:
     def absorb(self, events: Iterable[Event]) -> None:
         """Check the next events of the run."""
         dispatch = self._dispatch
-        position = self.position - 1
+        position = self.position - 1  # so that `self.position` stays if there are no events
         coverage = self.coverage
         pending = self.coverage.pending
         for position, event in enumerate(events, self.position):

@@ -1,9 +1,14 @@
 """Says which invariants and situations can be checked at each level of `Facts`.
 
-An implementation may report only outcomes, such as who leads and which entries are applied. An
-invariant or a situation needs `Facts.FIGURE_2` unless it is listed here as needing only outcomes.
-So, by default, a new one is shown as not checked for such an implementation. State invariants need
-`Facts.ALL`.
+A "node" is a Raft implementation other than the lab's own. The levels say how much a Raft reports:
+
+- OUTCOMES: only its term, who leads and which entries are applied. Such a node is "opaque".
+- FIGURE_2: also its votes, log and commit index.
+- ALL: also its private variables. Only the built-in Raft reports these.
+
+An invariant, or a situation that tests should cover, needs FIGURE_2 unless it is listed here as
+needing only outcomes. So a newly written one is shown as not checked for an opaque node. State
+invariants need ALL.
 """
 
 from collections.abc import Mapping
@@ -65,7 +70,7 @@ _SITUATIONS_OF_OUTCOMES = frozenset(
 )
 """The situations that need only outcomes."""
 
-_MAY_BE_UNREPORTED = frozenset(
+_POSSIBLY_UNREPORTED_NAMES = frozenset(
     situation.name
     for situation in (
         # A node does not say why it refuses a request.
@@ -96,7 +101,7 @@ def monitored_invariants(known: Facts) -> tuple[type[Invariant], ...]:
 
 
 def unjudged_events(known: Facts) -> tuple[type, ...]:
-    """The events that no invariant may judge, since they don't show the real disk and log."""
+    """The event types that invariants must skip: for an opaque node, they don't show its state."""
     return (ev.Synced, ev.Committed) if known < Facts.FIGURE_2 else ()
 
 
@@ -119,7 +124,7 @@ def possibly_hidden(known: Facts) -> frozenset[str]:
     hidden_names = frozenset(
         situation.name for situation in SITUATIONS if situation not in visible_situations
     )
-    return hidden_names if known >= Facts.ALL else hidden_names | _MAY_BE_UNREPORTED
+    return hidden_names if known >= Facts.ALL else hidden_names | _POSSIBLY_UNREPORTED_NAMES
 
 
 @cache
@@ -130,6 +135,7 @@ def unchecked_invariants(known: Facts) -> Mapping[str, str]:
         invariant.name: NOT_REPORTED for invariant in INVARIANTS if invariant not in monitored_types
     }
     if known < Facts.ALL:
+        # "A lower one" is a lower matchIndex: it only makes a leader send entries again.
         reasons.setdefault(MonotonicMatch.name, "In another Raft, a lower one is harmless.")
     return reasons
 

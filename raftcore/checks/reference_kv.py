@@ -2,6 +2,9 @@
 
 The checks judge the servers by this model. It shares no code with raftcore.statemachine, so that a
 mistake there is found and not repeated.
+
+Values are in the store's encoding (vocabulary/values.py): compact JSON, in which a string has
+quotes only if it could be mistaken for another value. So 12 is a number, and "12" is a string.
 """
 
 from bisect import bisect_right

@@ -5,6 +5,9 @@ It records whatever the events say, even for a faulty server. Each event is hand
 1. If the event has log entries, an `insert_…` method adds them to the entry tree.
 2. The invariants check the event. Apart from step 1, they see the state before it.
 3. The event's `@on` handler in this file updates the state.
+
+A "node" is an entry at its place in a log (entry_tree.py), except in NodeStarted, which says that a
+server runs a Raft other than the lab's own. `at` and `…_at` are positions in the trace.
 """
 
 from bisect import bisect_left
@@ -42,7 +45,8 @@ class Request(Struct, frozen=True, gc=False, eq=False):
     Attributes:
         at: The trace position at which it was sent.
         at_ms: The time at which it was sent.
-        answered_index: The highest log index in any answer before that. A read must not be older.
+        answered_index: The highest log index in any answer to any client before it was sent. A
+            read must reflect the log at least up to this index.
         answered_at: The trace position of that answer.
         index: The index of the first committed entry with the command; 0 until there is one.
     """
@@ -64,7 +68,7 @@ class RunState:
     """What the invariants know about a run so far.
 
     Attributes:
-        known: The facts that the trace shows about every server.
+        known: How much the trace shows about the server that reports the least.
         event_nodes: The log entries of the latest event that had any.
         event_parent: The entry that they follow in the server's log.
         new_nodes: The nodes in `event_nodes` that no log had before.
@@ -218,10 +222,11 @@ class RunState:
         self.event_nodes = []
         self.new_nodes = []
         for entry in event.entries:
-            parent = self.entry_tree.insert(parent, entry, position, event.server)
-            self.event_nodes.append(parent)
-            if parent.at == position:
-                self.new_nodes.append(parent)
+            node = self.entry_tree.insert(parent, entry, position, event.server)
+            self.event_nodes.append(node)
+            if node.at == position:  # this event has created the node
+                self.new_nodes.append(node)
+            parent = node
 
     def _snapshot_base(self, index: Index, term: Term = 0) -> EntryNode:
         """The last entry that a snapshot up to this index covers."""
@@ -282,6 +287,7 @@ class RunState:
         server.commit_at = position
         if event.index <= self.committed_index:
             return
+        # A deposed leader may commit late. `max` keeps the terms sorted, for `committed_before`.
         commitment = Commitment(max(server.term, self.commitments[-1].term), position, event.server)
         for index in range(self.committed_index + 1, event.index + 1):
             node = server.node_at(index)
@@ -298,7 +304,7 @@ class RunState:
         request = self.request(entry.client_id, entry.sequence_num)
         if request is None:
             return
-        if request.index:
+        if request.index:  # the command is already committed at an earlier index
             self.duplicates[index] = request.index
         else:
             self.requests[entry.client_id][entry.sequence_num] = replace(request, index=index)
@@ -306,7 +312,7 @@ class RunState:
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> None:
         self.servers[event.server].last_applied = event.index
-        if event.index == len(self.reference_kv.applied):
+        if event.index == len(self.reference_kv.applied):  # no server has applied it before
             self.reference_kv.record(position, event, self.call)
         self.call = None
 
@@ -317,7 +323,8 @@ class RunState:
     @on(ev.ConfigurationChanged)
     def configuration_changed(self, position: int, event: ev.ConfigurationChanged) -> None:
         server = self.servers[event.server]
-        # The two are usually equal. Sharing one object lets later comparisons succeed by identity.
+        # The reported configuration usually equals the one in the log. Using the log's object then
+        # makes later comparisons faster, since they succeed by identity.
         log_configuration = server.log_configuration
         if log_configuration == event.configuration:
             server.configuration = log_configuration
@@ -367,6 +374,7 @@ class RunState:
         Entries that were lost and that no other server has are forgotten, as if never appended.
         """
         server = self.servers[event.server]
+        # Before the log is replaced, note the entries that the crash may have lost.
         kept_count = max(server.synced_index, event.kept_index) - server.base.index
         unsynced_nodes = server.entries[max(kept_count, 0) :]
         synced_index = server.synced_index
@@ -375,7 +383,7 @@ class RunState:
             server.compact(self._snapshot_base(event.snapshot_index))
         server.term = event.current_term
         server.synced_at = position
-        # Entries on disk beyond the last sync count as synced after the next one.
+        # Unsynced entries that survived the crash still don't count as synced until the next sync.
         server.synced_index = min(synced_index, server.last.index)
         has_lost_term = event.current_term < server.synced_term
         may_have_lost_vote = event.current_term == server.synced_term and server.synced_vote

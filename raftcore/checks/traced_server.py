@@ -1,4 +1,7 @@
-"""The state of one server, as its events in the trace show it."""
+"""The state of one server, as its events in the trace show it.
+
+Its log is a path of nodes in the entry tree (entry_tree.py), which all servers share.
+"""
 
 from collections.abc import Iterator
 from itertools import takewhile
@@ -114,7 +117,8 @@ class TracedServer:
 
     def compact(self, base: EntryNode) -> None:
         """Drop the entries up to `base`, which a snapshot now covers."""
-        if not self.base.index <= base.index < self.last.index:
+        keeps_entries = self.base.index <= base.index < self.last.index
+        if not keeps_entries:
             self.reset_to_snapshot(base)
             return
         del self.entries[: base.index - self.base.index]

@@ -61,6 +61,8 @@ class ComparedValue(NamedTuple):
 class RuleDifference(Violation, frozen=True, kw_only=True):
     """A call in which a custom rule did not do what its reference does.
 
+    The reference is the rule that it is compared with, usually Raft's own.
+
     Attributes:
         rule: The rule's name.
         values: What differs.
@@ -82,8 +84,8 @@ class RuleFailure(Violation, frozen=True):
 
     Attributes:
         property: The failure's short name, taken from RuleError.finding.
-        line: The source line where a node raised or panicked, or "". Failures at different lines
-            count as different failures.
+        line: The source line where a user's own Raft raised or panicked, or "". Failures at
+            different lines count as different failures.
         problem: Copied from RuleError.problem.
         timed_out: Copied from RuleError.timed_out.
     """

@@ -1,4 +1,8 @@
-"""Situations of clients: reads, leases, retries and sessions."""
+"""Situations of clients: reads, leases, retries and sessions.
+
+A situation is something that tests should cover. Each function returns whether its situation occurs
+at an event; `run` is the state just before that event. Users see the functions' docstrings.
+"""
 
 from typing import assert_never
 
@@ -109,8 +113,9 @@ def retry_across_leaders(run: CoverageState, event: ev.EntriesAppended) -> bool:
         return False
     for entry in event.entries:
         if entry.client_id:
-            sequence_num, writer = run.writers.get(entry.client_id, (0, ""))
-            if sequence_num == entry.sequence_num and writer != event.server:
+            # Compare with this client's previous command that any leader has appended.
+            sequence_num, previous_leader = run.writers.get(entry.client_id, (0, ""))
+            if sequence_num == entry.sequence_num and previous_leader != event.server:
                 return True
             run.writers[entry.client_id] = entry.sequence_num, event.server
     return False

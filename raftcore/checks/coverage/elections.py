@@ -1,4 +1,8 @@
-"""Situations of elections and leaders."""
+"""Situations of elections and leaders.
+
+A situation is something that tests should cover. Each function returns whether its situation occurs
+at an event; `run` is the state just before that event. Users see the functions' docstrings.
+"""
 
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.vocabulary import events as ev
@@ -73,7 +77,8 @@ def split_vote(run: CoverageState, event: ev.RoleChanged | ev.PreVoteStarted) ->
         other.term == server.term and other.role is CANDIDATE and other is not server
         for other in run.servers.values()
     )
-    return run.state.latest_leader_term < server.term and any(rivals)
+    nobody_has_won = run.state.latest_leader_term < server.term
+    return nobody_has_won and any(rivals)
 
 
 @situation(ev.VoteDenied)

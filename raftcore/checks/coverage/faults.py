@@ -1,4 +1,8 @@
-"""Situations of faults: crashes, links, clocks and disks."""
+"""Situations of faults: crashes, links, clocks and disks.
+
+A situation is something that tests should cover. Each function returns whether its situation occurs
+at an event; `run` is the state just before that event. Users see the functions' docstrings.
+"""
 
 from math import inf
 
@@ -64,7 +68,7 @@ def unreliable_link(run: CoverageState, event: ev.LinkChanged) -> bool:
 @situation(ev.MessageRescheduled)
 def message_held(run: CoverageState, event: ev.MessageRescheduled) -> bool:
     """A message is held until somebody releases it."""
-    return event.deliver_at_ms == inf
+    return event.deliver_at_ms == inf  # a held message has no time of arrival
 
 
 @situation(ev.MessageDropped)
@@ -85,7 +89,7 @@ def message_reordered(run: CoverageState, event: ev.MessageDelivered) -> bool:
     link = (event.source, event.target)
     latest_id = run.latest_delivered.get(link, 0)
     run.latest_delivered[link] = max(latest_id, event.id)
-    return event.id < latest_id
+    return event.id < latest_id  # messages are numbered in the order in which they are sent
 
 
 @situation(ev.ClockRateChanged)

@@ -1,4 +1,9 @@
-"""Situations of logs, commitment and snapshots."""
+"""Situations of logs, commitment and snapshots.
+
+A situation is something that tests should cover. Each function returns whether its situation occurs
+at an event; `run` is the state just before that event. Users see the functions' docstrings.
+A "node" here is an entry at its place in a log (checks/entry_tree.py).
+"""
 
 from raftcore.checks.coverage.elections import leader_with_uncommitted_entries
 from raftcore.checks.coverage.situation import CoverageState, situation
@@ -46,6 +51,7 @@ def entry_of_an_earlier_term_committed(run: CoverageState, event: ev.Committed) 
     server = run.servers[event.server]
     if server.role is not LEADER:
         return False
+    # Look at the first entry that this event commits, unless it is the only one.
     index = max(server.commit_index, run.state.committed_index) + 1
     first_entry = server.node_at(index) if index < event.index else None
     return first_entry is not None and first_entry.term < server.term
@@ -54,6 +60,7 @@ def entry_of_an_earlier_term_committed(run: CoverageState, event: ev.Committed) 
 @situation(ev.Applied)
 def entry_applied_again(run: CoverageState, event: ev.Applied) -> bool:
     """An entry is applied by a second server, or again after a restart (§5.4.3)."""
+    # `applied` has an item for each index that some server has already applied.
     return event.index < len(run.state.reference_kv.applied)
 
 
@@ -92,6 +99,7 @@ def figure_8_overwritten(run: CoverageState, event: ev.ProgressChanged | ev.LogT
             index > last_index and server.node_at(index) is entry
             for index, entry in run.on_majority.items()
         )
+    # A ProgressChanged only records such an entry, for the test of later truncations above.
     node = _uncommitted_on_majority(run, event)
     if node:
         run.on_majority[node.index] = node

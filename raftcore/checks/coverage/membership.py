@@ -1,4 +1,8 @@
-"""Situations of membership changes."""
+"""Situations of membership changes.
+
+A situation is something that tests should cover. Each function returns whether its situation occurs
+at an event; `run` is the state just before that event. Users see the functions' docstrings.
+"""
 
 from raftcore.checks.coverage.situation import CoverageState, situation
 from raftcore.vocabulary import events as ev

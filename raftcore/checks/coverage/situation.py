@@ -14,12 +14,13 @@ from raftcore.vocabulary.disk_state import DiskState
 class CoverageState:
     """The state of the run just before the current event.
 
-    The situations themselves update all attributes except `state` and `servers`, and only until
-    they have occurred.
+    The monitor updates `state` and `servers`. Each other attribute is the memory of one or two
+    situations, whose functions update it. It is out of date once those situations have occurred.
 
     Attributes:
         state: The same state that the invariants see.
-        writers: For each client, the sequence number of its last appended command, and the leader.
+        writers: For each client, the sequence number of its last appended command, and the leader
+            that appended it.
         awaiting_quorum: For each client, the sequence number of its last read that had to wait.
         snapshot_started: For a leader and a follower, the leader's last index when it began to send
             a snapshot.

@@ -1,6 +1,7 @@
 """Tracks the situations that a run has reached.
 
-Once a situation has occurred, it is no longer evaluated.
+A situation is something that tests should cover, such as a split vote. Once a situation has
+occurred, it is no longer evaluated.
 """
 
 from collections.abc import Container, Iterable

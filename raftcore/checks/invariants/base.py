@@ -16,7 +16,7 @@ class Invariant:
 
     A subclass marks its handlers with `@on` (checks/dispatch.py). A handler sees the run state as
     it was before the event, and returns a Violation or None. Users see the subclass's docstring in
-    the lab's list of checks. It declares `__slots__`, so that savepoints can copy it.
+    the lab's list of checks. Each subclass must declare `__slots__`, which savepoints need.
 
     Attributes:
         name: The property's name.

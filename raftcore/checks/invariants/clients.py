@@ -1,4 +1,9 @@
-"""The invariant of client commands and their answers."""
+"""The invariant of client commands and their answers.
+
+Each `@on` handler gets an event and its position in the trace, and sees the state before the event.
+A "node" here is an entry at its place in a log (checks/entry_tree.py), and `….at` is a trace
+position. `state.reference_kv` is the reference store, with which effects and answers are compared.
+"""
 
 from raftcore.checks.coverage.clients import client_command_applied
 from raftcore.checks.dispatch import on
@@ -49,6 +54,7 @@ class ClientIntegrity(Invariant):
         for node in self.state.new_nodes:
             if not is_requested(self.state, node.entry):
                 verb = "appended" if isinstance(event, ev.EntriesAppended) else "restarted with"
+                # A Raft that does not report its log shows an entry only when it applies it.
                 if self.state.known < Facts.FIGURE_2:
                     verb = "applied"
                 entry_text = describe_entry(node.entry)
@@ -72,6 +78,7 @@ class ClientIntegrity(Invariant):
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
         state = self.state
         index = event.index
+        # `state.call` is the outcome of this entry's custom command, if it has one.
         if event.changed_key is None and not (state.call and state.call.changes):
             return None
         if index in state.duplicates:
@@ -121,13 +128,14 @@ class ClientIntegrity(Invariant):
         if event.changed_key is None:
             return f"changed nothing instead of {key_text(command.key)}"
         if command.key != event.changed_key:
-            return f"changed {' instead of '.join(contrast_keys(event.changed_key, command.key))}"
+            actual_key, expected_key = contrast_keys(event.changed_key, command.key)
+            return f"changed {actual_key} instead of {expected_key}"
         old_value = self.state.reference_kv.value(command.key, event.index - 1)
         expected_value = expected_effect(command, old_value).after
         if expected_value == event.new_value:  # a compare-and-set that had to fail
             return describe_effect(event)
-        values = contrast(event.new_value, expected_value)
-        return f"set {key_text(command.key)} to {' instead of '.join(values)}"
+        actual_text, expected_text = contrast(event.new_value, expected_value)
+        return f"set {key_text(command.key)} to {actual_text} instead of {expected_text}"
 
     # ---- answers
 
@@ -135,7 +143,7 @@ class ClientIntegrity(Invariant):
     def completed(self, position: int, event: ev.Completed) -> Violation | None:
         state = self.state
         index = event.index
-        if event.ok is None:
+        if event.ok is None:  # the client gave up, so there is no answer to check
             return None
         request = state.request(event.client, event.sequence_num)
         if request is None:
@@ -145,7 +153,7 @@ class ClientIntegrity(Invariant):
             return self._wrong_answer(position, event, request.at, problem)
         if isinstance(event.command, Get):
             return self._check_read(position, event, event.command, request)
-        if not index:
+        if index == 0:  # the answer names no log entry
             return self._wrong_answer(
                 position, event, request.at, "was answered before it was committed"
             )
@@ -168,7 +176,9 @@ class ClientIntegrity(Invariant):
     ) -> Violation | None:
         reference = self.state.reference_kv
         index = event.index
-        if request.index and self.has_sessions:  # the session repeats the first answer
+        # `request.index` is the command's first committed entry, or 0. A session answers every
+        # retry with the result of that entry.
+        if request.index and self.has_sessions:
             index = request.index
         if index >= len(reference.applied) or self.state.commands_diverged:
             return None
@@ -214,6 +224,7 @@ class ClientIntegrity(Invariant):
                 f"where the value of {key_text(read.key)} was {expected_text}"
             )
             return self._wrong_answer(position, event, request.at, problem)
+        # The read is fresh if it includes all that any client had seen before the read was sent.
         if index >= request.answered_index:
             return None
         allows_stale = is_read(read, ReadMode.STALE, state.config.reads)
@@ -260,6 +271,7 @@ def is_requested(state: RunState, entry: Entry) -> bool:
     request = state.request(entry.client_id, entry.sequence_num)
     if request is None:
         return False
+    # Two reads count as the same command whatever their read modes.
     if isinstance(request.command, Get) and isinstance(entry.command, Get):
         return request.command.key == entry.command.key
     return entry.command == request.command

@@ -1,4 +1,8 @@
-"""Checks of a user's commands, invariants and client programs. A failure is not Raft's fault."""
+"""Checks of a user's commands, invariants and client programs. A failure is not Raft's fault.
+
+A "call" is one server's execution of a user's command, which a Called event reports. A "node" is an
+entry at its place in a log (checks/entry_tree.py).
+"""
 
 from raftcore.checks.coverage.log import entry_applied_again
 from raftcore.checks.dispatch import on
@@ -45,6 +49,7 @@ class DeterministicCommands(Invariant):
             "so look for a clock, randomness, a global variable or two versions of the command"
         )
         servers = tuple(dict.fromkeys((first_call.server, event.server)))
+        # The first Called event comes just before the first Applied event of this index.
         first_at = state.reference_kv.applied_at[index] - 1
         entries = [(server, state.committed[index]) for server in servers]
         return self.violation(position, event, sentence, servers, first_at, entries=entries)
@@ -57,9 +62,9 @@ class DeterministicCommands(Invariant):
         node = state.committed[event.index]
         has_entry = state.contains(self.servers[event.server], node)
         tree = state.entry_tree
-        return has_entry and tree.entry_on(node, first_call.server) == tree.entry_on(
-            node, event.server
-        )
+        first_entry = tree.entry_on(node, first_call.server)
+        second_entry = tree.entry_on(node, event.server)
+        return has_entry and first_entry == second_entry
 
 
 def violation_of_invariant(

@@ -1,4 +1,9 @@
-"""Invariants of commitment: when an entry may be committed, and which leaders must have it."""
+"""Invariants of commitment: when an entry may be committed, and which leaders must have it.
+
+Each `@on` handler gets an event and its position in the trace, and sees the state before the event.
+A "node" here is an entry at its place in a log (checks/entry_tree.py). `node.at` and names such as
+`server.role_at` are the trace positions of earlier events, which a violation cites as evidence.
+"""
 
 from raftcore.checks.coverage.elections import (
     leader_elected_after_a_commit,
@@ -180,6 +185,8 @@ class CommittedIsDurable(Invariant):
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
         state = self.state
         server = self.servers[event.server]
+        # The server restarts with its old log up to `kept_index`, followed by `restored_nodes`.
+        # Together they must still reach the last entry that it had synced.
         kept_index = state.event_parent.index
         restored_nodes = state.event_nodes
         synced_index = server.synced_index
@@ -211,7 +218,7 @@ class LeaderCompleteness(Invariant):
     def __init__(self, state: RunState) -> None:
         super().__init__(state)
         self.leaders: dict[tuple[Term, ServerId], tuple[int, EntryNode]] = {}
-        """Maps (term, leader) to the trace position of the election and the last entry then."""
+        """Maps (term, leader) to the election's trace position and the leader's last entry."""
 
     @on(ev.RoleChanged)
     def role_changed(self, position: int, event: ev.RoleChanged) -> Violation | None:
@@ -231,7 +238,7 @@ class LeaderCompleteness(Invariant):
 
     @on(ev.Crashed, ev.Halted)
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
-        """Forget terms that the server won alone and never synced, since they had no effect."""
+        """Forget terms that the server won as the only voter and never synced: nobody saw them."""
         for term in self.servers[event.server].unsynced_leaderships:
             self.leaders.pop((term, event.server), None)
 
@@ -266,6 +273,7 @@ class LeaderCompleteness(Invariant):
         conflict_clause = ""
         entries = [(missing_node.server, missing_node)]
         server = self.servers[leader]
+        # Once the leader is in another term, its log no longer shows what it had as leader.
         leader_node = server.node_at(missing_node.index) if server.term == term else None
         if leader_node and not is_same_entry(leader_node.entry, missing_node.entry):
             missing_text, leader_text = contrast_entries(missing_node.entry, leader_node.entry)

@@ -1,4 +1,9 @@
-"""Invariants of terms, votes and roles."""
+"""Invariants of terms, votes and roles.
+
+Each `@on` handler gets an event and its position in the trace, and sees the state before the event.
+Names that end in `_at` are the trace positions of earlier events, which a violation cites as
+evidence. A server's `synced_term` and `synced_vote` are what its disk holds.
+"""
 
 from collections.abc import Collection
 
@@ -45,7 +50,7 @@ class ElectionSafety(Invariant):
 
     @on(ev.Crashed, ev.Halted)
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
-        """Forget terms that the server won alone and never synced, since they had no effect."""
+        """Forget terms that the server won as the only voter and never synced: nobody saw them."""
         for term in self.servers[event.server].unsynced_leaderships:
             leader, _ = self.leader_of.get(term, ("", NO_POSITION))
             if leader == event.server:
@@ -89,12 +94,14 @@ class VoteOnce(Invariant):
         self.extra_votes: set[tuple[ServerId, Term, ServerId]] = set()
         """The (voter, term, candidate) of each second vote in a term.
 
-        The voter has been reported, so a candidate that counts such a vote is not reported too.
+        A second vote is already a violation by the voter, so it is not reported again when the
+        candidate counts it.
         """
 
     @on(RequestVote)
     def requested(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: RequestVote = event.message  # type: ignore[assignment]  # by @on
+        # A candidate that asks for votes has voted for itself.
         return self._check_vote(position, event, message.term, event.source)
 
     @on(RequestVoteReply)
@@ -134,7 +141,11 @@ class VoteOnce(Invariant):
     @on(ev.Created)
     def created(self, position: int, event: ev.Created) -> None:
         """Forget the votes of a removed server of the same name."""
-        self.vote_of = {key: vote for key, vote in self.vote_of.items() if key[0] != event.server}
+        self.vote_of = {
+            (voter, term): vote
+            for (voter, term), vote in self.vote_of.items()
+            if voter != event.server
+        }
 
     @on(ev.VoteCleared)
     def cleared(self, position: int, event: ev.VoteCleared) -> Violation | None:

@@ -1,4 +1,9 @@
-"""Invariants of commitIndex, lastApplied and matchIndex, which only increase."""
+"""Invariants of commitIndex, lastApplied and matchIndex, which only increase.
+
+Each `@on` handler gets an event and its position in the trace, and sees the state before the event.
+Names that end in `_at` are the trace positions of earlier events, which a violation cites as
+evidence.
+"""
 
 from collections import defaultdict
 
@@ -71,14 +76,15 @@ class MonotonicCommit(Invariant):
 
     @on(ev.EntriesAppended)
     def appended(self, position: int, event: ev.EntriesAppended) -> Violation | None:
+        # Appending at an index that the log already has deletes the entries from there on.
         return self._check_truncation(position, event, event.first_index - 1)
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> Violation | None:
         server = self.servers[event.server]
         index = event.last_included_index
-        # Figure 13 lets another Raft install an old snapshot and keep the later entries, which it
-        # then applies again.
+        # Figure 13 lets a server install an old snapshot and keep the later entries, which it then
+        # applies again. Only implementations other than the lab's own may do that.
         is_harmless = index >= server.commit_index or (event.kept and not server.is_built_in)
         return None if is_harmless else self._deletion_violation(position, event, server, index)
 
@@ -122,7 +128,7 @@ class MonotonicMatch(Invariant):
         self.match_index: dict[ServerId, dict[ServerId, tuple[Index, int]]] = defaultdict(dict)
         """By leader and follower, the latest matchIndex and the trace position that reported it."""
         self.lost_entries: set[tuple[ServerId, ServerId]] = set()
-        """Pairs of a leader and a follower that lost entries, so matchIndex may decrease once."""
+        """(leader, follower) where the follower lost entries, so matchIndex may decrease once."""
 
     @on(ev.RoleChanged, ev.Crashed, ev.Halted)
     def leadership_ended(

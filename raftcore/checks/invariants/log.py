@@ -1,4 +1,10 @@
-"""Invariants of the servers' logs."""
+"""Invariants of the servers' logs.
+
+Each `@on` handler gets an event and its position in the trace, and sees the state before the event.
+A "node" here is an entry at its place in a log (checks/entry_tree.py). If the event has entries,
+`state.event_nodes` holds them, `state.event_parent` is the entry before them, and `state.new_nodes`
+are those that no log had before. `….at` and `…_at` are trace positions, cited as evidence.
+"""
 
 from raftcore.checks.coverage.log import entry_appended_by_a_leader, entry_replicated
 from raftcore.checks.coverage.membership import membership_change
@@ -42,6 +48,7 @@ class LeaderAppendOnly(Invariant):
 
     @on(ev.EntriesAppended)
     def appended(self, position: int, event: ev.EntriesAppended) -> Violation | None:
+        # Appending at an index that the log already has deletes the entries from there on.
         return self._check_truncation(position, event, event.first_index - 1)
 
     @on(ev.SnapshotInstalled)
@@ -146,9 +153,9 @@ class LogMatching(Invariant):
             (first.server, first),
             (second.server, second),
         ]
-        parents_clause = _contrast_parents(first, second)
-        if not is_same_entry(first.entry, second.entry):
-            parents_clause = ""
+        are_entries_equal = is_same_entry(first.entry, second.entry)
+        parents_clause = _contrast_parents(first, second) if are_entries_equal else ""
+        if not are_entries_equal:
             sentence = f"there are two entries {location}: {_both_entries(first, second)}"
         elif first.server == second.server:
             sentence = (
@@ -174,13 +181,14 @@ def _both_entries(first: EntryNode, second: EntryNode) -> str:
 def _contrast_parents(first: EntryNode, second: EntryNode) -> str:
     """A clause that says how the entries just before these two differ.
 
-    Returns "" if either is unknown, or if they are equal. Equal entries with different nodes have
-    already been reported as a violation.
+    Returns "" if either of those entries is unknown. Also returns "" if they are equal: the logs
+    then differ further back, and that has already been reported as a violation.
     """
     first_parent = first.parent
     second_parent = second.parent
     if first_parent is None or second_parent is None:
         return ""
+    # A node without a parent is the root, or stands for an entry that the trace has not shown.
     is_placeholder = first_parent.parent is None or second_parent.parent is None
     if is_placeholder or is_same_entry(first_parent.entry, second_parent.entry):
         return ""
@@ -263,7 +271,7 @@ class TermsOrdered(Invariant):
     def pre_vote_sent(self, position: int, event: ev.MessageSent) -> Violation | None:
         message: PreVote = event.message  # type: ignore[assignment]  # by @on
         server = self.servers[event.source]
-        term = message.next_term - 1
+        term = message.next_term - 1  # a PreVote names the term after its sender's
         if term <= server.term:
             return None
         return self._future_term_violation(position, event, server, term)

@@ -1,4 +1,9 @@
-"""Weaker forms of two invariants, for opaque nodes, which report neither votes nor logs."""
+"""Weaker forms of two invariants, for opaque nodes.
+
+An opaque node is a user's own Raft with its own message and disk formats. It reports its term,
+whether it leads, and what it applies, but neither its votes nor its log. The lab can only recognise
+some of its messages (`read_reply`).
+"""
 
 from raftcore.checks.dispatch import on
 from raftcore.checks.format import describe_entry

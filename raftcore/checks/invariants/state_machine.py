@@ -1,4 +1,12 @@
-"""Raft's main guarantee: all servers apply the same entries, with the same effects."""
+"""Raft's main guarantee: all servers apply the same entries, with the same effects.
+
+Each `@on` handler gets an event and its position in the trace, and sees the state before the event.
+The first server to commit or apply an index sets the standard, and the others are compared with it.
+
+A "node" here is an entry at its place in a log (checks/entry_tree.py), and `….at` is a trace
+position. A "call" is the outcome of a user's custom command on one server: `state.call` for the
+entry that is being applied, and `reference.calls[index]` for the first server that applied it.
+"""
 
 import msgspec
 
@@ -68,6 +76,8 @@ class StateMachineSafety(Invariant):
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
         state = self.state
         reference = state.reference_kv
+        # There is nothing to compare with if this server is the first to apply the index, or if a
+        # nondeterministic custom command has already made the stores differ.
         if event.index >= len(reference.applied) or state.commands_diverged:
             return None
         first_event = reference.applied[event.index]
@@ -149,6 +159,7 @@ class StateMachineSafety(Invariant):
             )
         node = state.committed[index]
         commitment = state.commitments[index]
+        # Below FIGURE_2, a Raft does not report the terms of its entries.
         if node.term != event.last_included_term and state.known >= Facts.FIGURE_2:
             problem = (
                 f"of term {event.last_included_term}, but {commitment.server} committed an entry "
@@ -187,13 +198,14 @@ def contrast_calls(first: ev.Called | None, second: ev.Called | None) -> tuple[s
         verb = "answered" if first.ok else "failed with"
         answers = contrast(first.value, second.value)
         return f"{verb} {answers[0]}", f"{verb} {answers[1]}"
+    # Describe the first key, in alphabetical order, that the two calls changed differently.
     key = min(key for key, _ in set(first.changes) ^ set(second.changes))
     first_changes = dict(first.changes)
     second_changes = dict(second.changes)
     values = contrast(first_changes.get(key), second_changes.get(key))
-    return _describe_change(first_changes, key, values[0]), _describe_change(
-        second_changes, key, values[1]
-    )
+    first_text = _describe_change(first_changes, key, values[0])
+    second_text = _describe_change(second_changes, key, values[1])
+    return first_text, second_text
 
 
 def _describe_call(call: ev.Called | None) -> str:
@@ -228,7 +240,8 @@ def _first_wrong_key(actual: dict[str, str] | None, expected: dict[str, str]) ->
     if actual is None:
         return "they can't be read"
     key = min(key for key in actual | expected if actual.get(key) != expected.get(key))
-    return f"{key_text(key)} is {' instead of '.join(contrast(actual.get(key), expected.get(key)))}"
+    actual_text, expected_text = contrast(actual.get(key), expected.get(key))
+    return f"{key_text(key)} is {actual_text} instead of {expected_text}"
 
 
 def describe_effect(event: ev.Applied) -> str:

@@ -1,6 +1,9 @@
 """The linearizability checker.
 
-It uses Wing and Gong's search for a legal order of the operations, with Lowe's memoization. Keys
+An order of the operations is "legal" if it explains every answer, and each operation takes effect
+between its call and its answer. A history is linearizable if it has a legal order.
+
+The checker uses Wing and Gong's search for such an order, with Lowe's memoization. Keys
 are independent, so each has its own search (P-compositionality). The searches take turns: as soon
 as one key has no legal order, the history is refuted, however hard the others are.
 
@@ -181,6 +184,7 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
             open_searches.append(search)
         held_bytes += search.held_bytes - before_bytes
         if open_searches and held_bytes > MEMORY_BYTES:
+            # Give up the largest search. Another key may still refute the history.
             largest_search = max(open_searches, key=lambda open_search: open_search.held_bytes)
             open_searches.remove(largest_search)
             held_bytes -= largest_search.held_bytes
@@ -210,7 +214,7 @@ def _validate_history(history: Iterable[Operation]) -> list[Operation]:
                 f"operation {number} has the command {short_repr(operation.command)}; "
                 f"give {class_names('or')}"
             )
-        if not operation.began <= operation.ended:
+        if not operation.began <= operation.ended:  # unlike `>`, this also refuses NaN
             raise ConfigError(
                 f"operation {number}, {operation}, ended at {operation.ended:g}, "
                 f"before it began at {operation.began:g}"
@@ -236,7 +240,10 @@ def _by_key(history: Iterable[Operation]) -> dict[str, list[Operation]]:
 
 
 def _earliest_moments(order: Iterable[Operation]) -> list[float]:
-    """The earliest position at which each operation can take effect, given this order."""
+    """The earliest position at which each operation can take effect, given this order.
+
+    That is the latest call among the operation itself and those before it.
+    """
     return list(accumulate((operation.began for operation in order), max))
 
 

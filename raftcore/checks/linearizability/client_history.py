@@ -1,4 +1,9 @@
-"""Client operations with their calls and answers, which `history` reads from a run."""
+"""Client operations with their calls and answers, which `history` reads from a run.
+
+A "position" counts the events of the trace. An operation's "number" is its place in the order of
+calls. Its "execution" is the log entry that carried it out, with the effect (executions.py).
+Executions are collected only in runs with custom commands, which can't be checked without them.
+"""
 
 from bisect import bisect_left
 from collections.abc import Iterable
@@ -208,6 +213,8 @@ class ClientHistory:
         self._numbers = {
             key: number for key, number in parent._numbers.items() if number < begun_count
         }
+        # The parent may have learnt more since the savepoint. So an operation that was unanswered
+        # then is rebuilt from its Invoked event, if it has one, with the execution known by then.
         executions = dict(self._assigned)
         for number, operation in enumerate(parent._operations[:begun_count]):
             began = int(operation.began)
@@ -223,7 +230,7 @@ class ClientHistory:
 
     def absorb(self, events: Iterable[Event]) -> None:
         """Read the next events of the trace."""
-        position = self._position - 1
+        position = self._position - 1  # so that `_position` stays the same if there are no events
         relevant_types = frozenset(self.EVENT_TYPES)
         for position, event in enumerate(events, self._position):
             if self._collects_executions:
@@ -271,6 +278,7 @@ class ClientHistory:
     def _end(self, position: int, answer: Completed) -> None:
         number, sent_ms = self._open.pop((answer.client, answer.sequence_num))
         operation = self._operations[number]
+        # A read without an execution is placed at the log index that its answer names.
         is_unplaced_read = isinstance(answer.command, Get) and operation.execution is None
         if self._collects_executions and is_unplaced_read:
             operation = replace(operation, execution=Execution(answer.index, ()))

@@ -18,7 +18,7 @@ class Execution(Struct, frozen=True):
     """What the servers did with a command.
 
     Attributes:
-        index: The entry that was executed. Retries of the command have later ones.
+        index: The entry that was executed. Retries of the command may be at other indexes.
         changes: Each changed key with its new value, which is None if the key was removed.
         answer: For a custom command, whether its function succeeded, and the value. Otherwise None.
     """
@@ -29,7 +29,13 @@ class Execution(Struct, frozen=True):
 
 
 class ExecutionsSavepoint(Struct, frozen=True):
-    """The state of `Executions`. `log_events` and `applied` are lengths of growing collections."""
+    """The state of `Executions` at one moment.
+
+    Attributes:
+        log_events: The length of `_log_events`, which only grows.
+        applied: The length of `_first_applied`, which only grows.
+        called: The values of `_pending_calls`.
+    """
 
     log_events: int
     applied: int
@@ -41,7 +47,7 @@ class Executions:
     """Collects the execution of each command.
 
     Once servers disagree about an entry, or a command takes effect twice, later commands may have
-    run on a store that no order of the operations explains. So they are not collected.
+    run on a store that no order of the operations explains. So collection stops there.
     """
 
     def __init__(self) -> None:
@@ -69,6 +75,7 @@ class Executions:
         for event in (*parent._log_events[: savepoint.log_events], *savepoint.called):
             self.absorb(event)
         self._first_applied = dict(islice(parent._first_applied.items(), savepoint.applied))
+        # As in `_apply`, a retry replaces a command's first execution only if it changed the store.
         for command_id, execution in self._first_applied.values():
             if execution.changes or command_id not in self._execution_of:
                 self._execution_of[command_id] = execution

@@ -1,7 +1,8 @@
 """Checks a history with custom commands against one order: that of the log.
 
 A custom command may use any key, so keys are not independent. Its result is known only where the
-servers executed it, so no other order can be tried, and a failure proves nothing.
+servers executed it, so no other order can be tried. If the log's order does not explain the
+answers, the history may therefore still be linearizable.
 """
 
 from collections.abc import Sequence
@@ -20,6 +21,7 @@ def legal_prefix(operations: Sequence[Operation]) -> tuple[Operation, ...]:
     prefix = []
     for operation in sorted(filter(_has_happened, operations), key=_log_order_key):
         latest_call = max(latest_call, operation.began)
+        # An operation can't come after one that was called only after it had ended.
         if operation.ended < latest_call or not _is_explained(operation, store):
             break
         assert operation.execution

@@ -1,6 +1,7 @@
 """The search for a legal order of one key's operations (Wing and Gong, Lowe).
 
-Calls and answers are in a linked list, in chronological order. An operation that is linearized is
+Calls and answers are the "entries" of a linked list, in chronological order; they are not Raft's
+log entries. To "linearize" an operation is to choose it as the next one in the order. It is then
 removed from the list. The calls before the first remaining answer are those that may come next.
 Operations without an answer are in a second list and are tried after the others, since most
 histories need few of them. When no call is left to try, the search backtracks: it puts the last
@@ -60,6 +61,7 @@ class _EntryList:
     """
 
     def __init__(self, operations: Sequence[Operation]) -> None:
+        # A moment is (position, is_answer, the operation's number). In a tie, calls go first.
         calls = [(operation.began, False, number) for number, operation in enumerate(operations)]
         answers = [
             (operation.ended, True, number)
@@ -96,6 +98,7 @@ class _EntryList:
         self._join(self.open_head, [entry for entry in entries if self.answer[entry] == OPEN])
 
     def _join(self, head: int, entries: list[int]) -> None:
+        """Link the entries into a circular list that starts at `head`."""
         for left, right in zip([head, *entries], [*entries, head], strict=True):
             self._link(left, right)
 
@@ -108,6 +111,7 @@ class _EntryList:
             self.answers_left -= 1
 
     def put_back(self, call: int) -> None:
+        """Undo the latest `remove`. A removed entry still points to its former neighbours."""
         answer = self.answer[call]
         self.is_removed[call] = False
         if answer != OPEN:
@@ -205,7 +209,7 @@ class Search:
         steps = 0
         max_bytes = self._states_bytes + free_bytes
         while entries.answers_left and steps < limit and self._states_bytes <= max_bytes:
-            if entry > barrier:
+            if entry > barrier:  # every call that could come next has been tried
                 entry, barrier, linearized, state = self._backtrack(barrier, linearized, state)
                 if self.refuted:
                     return steps

@@ -4,7 +4,9 @@
   change is in progress.
 - Answered: clients have the outcomes of their commands.
 
-Both are checked in a single view; the caller decides when the time limit has passed.
+Each `check_…` function looks at one view, which is the cluster's state at one moment. The caller
+decides when the time limit has passed. A "backlog" is more unapplied entries than a leader may have
+in flight to one follower (`most_in_flight`).
 """
 
 from msgspec import Struct
@@ -53,9 +55,10 @@ def answer_limit_ms(config: Config, servers: int) -> float:
 def can_answer_in_time(config: Config, servers: int) -> bool:
     """Whether client timeouts and session timeouts are long enough for two attempts.
 
-    A client that asks the next server before a reply can arrive follows no redirect, so each
-    attempt may go to all servers in turn.
+    If `client_retry_ms` is very short, a client asks the next server before a reply can arrive. It
+    then never follows a redirect to the leader, so each attempt may go to all servers in turn.
     """
+    # Each attempt is allowed three round trips and four syncs.
     two_attempts_ms = 6 * round_trip_ms(config) + 8 * config.sync_ms
     if config.client_retry_ms <= broadcast_ms(config):
         two_attempts_ms += 2 * (servers - 1) * config.client_retry_ms
@@ -87,7 +90,7 @@ def makes_progress(before: ClusterView, now: ClusterView) -> bool:
 
 
 def works_off_backlog(before: ClusterView, now: ClusterView, config: Config) -> bool:
-    """Whether the cluster is making progress on more uncommitted entries than fit in flight."""
+    """Whether the leader has a backlog in either view, and the cluster is making progress."""
     has_backlog = _has_backlog(before, config) or _has_backlog(now, config)
     return has_backlog and makes_progress(before, now)
 
@@ -100,7 +103,7 @@ def _has_backlog(view: ClusterView, config: Config) -> bool:
 
 
 def still_catches_up(before: ClusterView, now: ClusterView, config: Config) -> bool:
-    """Whether the cluster is making progress while a member lags by more than fits in flight."""
+    """Whether the cluster is making progress while a member lags by over `most_in_flight`."""
     applied_indexes = [
         now.servers[name].last_applied
         for name in now.configuration.members
@@ -116,6 +119,7 @@ def still_catches_up(before: ClusterView, now: ClusterView, config: Config) -> b
 
 def most_in_flight(config: Config) -> int:
     """How many entries a leader may send to a follower before it has a reply."""
+    # An entry takes at least one byte, so the limit on bytes also limits the entries.
     return (
         min(config.max_entries_per_message, config.max_bytes_per_message)
         * config.max_messages_in_flight
@@ -152,7 +156,8 @@ def check_convergence(view: ClusterView) -> NotConverged | None:
     # without a no-op, entries of earlier terms stay uncommitted until a command arrives (§5.4.2)
     has_own_entry = last_term == leader.current_term
     required_index = last_index if has_own_entry else leader.commit_index
-    for server in map(view.servers.__getitem__, leader.configuration.members):
+    for member in leader.configuration.members:
+        server = view.servers[member]
         if not server.alive:
             continue
         if not server.follows(leader):
@@ -183,7 +188,7 @@ def uncommitted_on_majority(view: ClusterView) -> str:
     log = leader.log
     indexes = range(log.base_index, log.last_index + 1)
     index = next((index for index in indexes if log.term_at(index) == term), 0)
-    if index <= leader.commit_index:
+    if index <= leader.commit_index:  # also if the leader has no entry of its term, and index is 0
         return ""
     holders = []
     for server in view.servers.values():
@@ -232,7 +237,10 @@ def check_answered(view: ClusterView) -> NotConverged | None:
 
 
 def check_not_refused(view: ClusterView, outcome: Completed, config: Config) -> NotConverged | None:
-    """Report an outcome that a server called unknown although the session has it (thesis 6.3).
+    """Report a retry that was refused although the client's session has the answer (thesis 6.3).
+
+    A refusal shows as an unknown outcome (`ok` is None) before the client's time limit. It is right
+    only if the session has expired.
 
     No server may have crashed between the outcome and `view`. Otherwise the remaining servers may
     not know yet that the session has expired.

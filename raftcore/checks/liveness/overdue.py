@@ -3,8 +3,8 @@
 What Raft guarantees depends on the faults that remain:
 
 - Without faults, the cluster converges under a stable leader, and clients get answers.
-- With faults, there is a leader and clients get answers, provided that some server is eligible
-  (explain/eligible_leaders.py).
+- With faults, there is a leader and clients get answers, provided that some server is eligible:
+  it can be elected and commit despite the faults (explain/eligible_leaders.py).
 - Nothing is guaranteed while the whole network loses messages, or is too slow for the timeouts of
   some server (§5.6).
 
@@ -78,6 +78,7 @@ def overdue(
         exactly_at: Gives earlier views without rounding. Needed if `view_at` rounds, since a
             command may begin and end between two of its times.
     """
+    # Judge the network by the delays that the links really have, and by the fastest clock.
     effective_config = with_fastest_clock(now, with_actual_delays(now, config))
     if effective_config is None or not has_reliable_network(effective_config):
         return None
@@ -88,6 +89,7 @@ def overdue(
     before = view_at(now.at_ms - period_ms)
 
     if all_healthy(now, config) and not has_disruptive_server(now, config):
+        # `premise` becomes the part of the sentence that says why Raft should have succeeded.
         premise = "there was no fault"
         allow_snapshot = now.at_ms - since_ms < period_ms + snapshot_ms(now, config)
         violation = (
@@ -116,7 +118,8 @@ def overdue(
 def _slow_clock_ms(now: ClusterView, config: Config) -> float:
     """How much later a leader with a slow clock may step down or cancel a transfer.
 
-    Until then it may block all commands.
+    Until then it may block all commands. The result is the extra time that two of the longest
+    election timeouts take on the slowest clock, and 0 if no clock is slow.
     """
     slowest_rate = min(
         [1.0, *(server.clock_rate for server in now.servers.values() if server.alive)]
@@ -165,9 +168,10 @@ def _check_catching_up(
     last_term, _ = earlier_leader.log.end
     has_own_entry = last_term == earlier_leader.current_term
     required_index = last_index if has_own_entry else earlier_leader.commit_index
+    members = [now.servers[name] for name in leader.configuration.members]
     lagging_servers = [
         server
-        for server in map(now.servers.__getitem__, leader.configuration.members)
+        for server in members
         if server.alive
         and (server.last_applied < required_index or server.log.last_index < last_index)
     ]
@@ -286,6 +290,8 @@ def gave_up(
     outcome = _latest_timed_out(now, config)
     if outcome is None or not _reaches_all_servers(now, config, outcome.client):
         return None
+    # A leader with a faulty disk, clock or link may be slow or deposed at any time. That excuses
+    # a missing answer, unless the client waited long enough for another leader to be elected.
     outlasted_election = outcome.latency_ms >= convergence_limit_ms(config)
     servers = now.servers.values()
     if not outlasted_election and any(may_lead_badly(now, config, server) for server in servers):
@@ -302,6 +308,7 @@ def gave_up(
         remaining_ms = outcome.at_ms - counted_from_ms - config.client_retry_ms
         if remaining_ms < 1 or not _has_led_since(exactly_at(counted_from_ms), now):
             return None
+        # The tests below must judge by the part of the wait that counts.
         config = replace(config, client_limit_ms=remaining_ms)
 
     if not can_answer_in_time(config, len(now.servers)):

@@ -1,4 +1,8 @@
-"""State invariants that compare a server's state with other servers and with its disk."""
+"""State invariants that compare a server's state with other servers and with its disk.
+
+state_monitor.py collects the arguments of each `find_violation`, and calls it. A leader numbers its
+heartbeats in "rounds", and records the latest round that each server has answered.
+"""
 
 from collections.abc import Mapping, Sequence
 from typing import Protocol
@@ -135,7 +139,10 @@ class LeaseExcludesElection(StateInvariant):
 
 
 def lease_end_ms(me: NodeState, leader_state: LeaderState) -> float:
-    """When this leader's lease ends, extended by all answers that it has."""
+    """When this leader's lease would end if it counted every heartbeat reply that it has.
+
+    Each round that a quorum has answered gives a lease from the time when the round was sent.
+    """
     quorum_round = quorum_index(me.configuration, leader_state.answered)
     confirmed_send_times = [
         sent_ms for number, sent_ms in leader_state.sent if number <= quorum_round

@@ -1,6 +1,10 @@
 """State invariants of a single server.
 
-Each reads a bounded part of the state, never the whole log.
+Each reads a bounded part of the state, never the whole log. Users see the classes' docstrings.
+
+A leader numbers its heartbeats in "rounds". In its `leader_state`, `round` is the latest round,
+`answered` has the latest round that each server has answered, and `sent` has the number and send
+time of rounds that still wait for a quorum, oldest first.
 """
 
 from abc import ABC, abstractmethod
@@ -43,13 +47,14 @@ class IndexesInOrder(SingleServerInvariant):
     @staticmethod
     def find_violation(me: NodeState) -> str:
         log = me.log
-        if (
-            not log.base_index
+        are_in_order = (
+            log.base_index
             <= me.snapshot_index
             <= me.last_applied
             <= me.commit_index
             <= log.last_index
-        ):
+        )
+        if not are_in_order:
             return (
                 f"has a log from {log.base_index} to {log.last_index}, "
                 f"a snapshot up to {me.snapshot_index}, lastApplied {me.last_applied} "
@@ -145,6 +150,8 @@ class VotesMatchRole(SingleServerInvariant):
     There are none in term 0.
     """
 
+    # In term 0 there are no candidates, no leaders and no votes.
+
     name = "Votes Match Role"
     section = "§5.2"
     premise = election_started
@@ -227,8 +234,9 @@ class ProgressInOrder(SingleServerInvariant):
 
 
 def _check_progress(me: NodeState, progress: Progress) -> str:
+    """What is wrong with the leader's record of one follower; "" if nothing is."""
     last_index = me.log.last_index
-    in_flight = progress.in_flight
+    in_flight = progress.in_flight  # the last index of each unanswered message, oldest first
     if progress.next_index <= progress.match_index <= last_index:
         return "nextIndex must be higher"
     if not 0 <= progress.match_index < progress.next_index <= last_index + 1:
@@ -284,7 +292,8 @@ class RoundsInOrder(SingleServerInvariant):
         oldest_round, _ = sent_rounds[0]
         newest_round, _ = sent_rounds[-1]
         is_ordered = 0 < oldest_round <= newest_round <= leader_state.round
-        if not is_ordered or len(sent_rounds) > newest_round - oldest_round + 1:
+        has_too_many = len(sent_rounds) > newest_round - oldest_round + 1
+        if not is_ordered or has_too_many:
             return (
                 f"keeps {len(sent_rounds)} rounds from {oldest_round} to {newest_round}, "
                 f"but its latest round is {leader_state.round}"
@@ -354,12 +363,15 @@ class DeadlinesInBounds(StateInvariant):
 
 
 def _in_future(at_ms: float, now_ms: float) -> str:
-    return ", but the time is ".join(contrast_times(at_ms, now_ms))
+    """The end of a sentence about a time that is later than it can be."""
+    at_text, now_text = contrast_times(at_ms, now_ms)
+    return f"{at_text}, but the time is {now_text}"
 
 
 def _check_election_timer(me: NodeState, now_ms: float, tolerance_ms: float) -> str:
     earliest_ms = me.leader_heard_ms + me.min_timeout_ms - tolerance_ms
-    if not now_ms < me.deadline_ms < earliest_ms:
+    will_expire_early = now_ms < me.deadline_ms < earliest_ms
+    if not will_expire_early:
         return ""
     timer_clause = (
         f"heard from its leader at {me.leader_heard_ms:.3f} ms and has a timer until "
@@ -438,7 +450,8 @@ _INPUTS = attrgetter(
 def inputs_of_any_role(me: NodeState) -> tuple[object, ...] | None:
     """The values that the ANY_ROLE invariants depend on: while these are equal, so is the result.
 
-    None for a candidate or pre-candidate.
+    Returns None while the server collects votes or pre-votes, which these values don't include.
+    Such a server must always be checked.
     """
     if me.pre_votes or me.role is CANDIDATE:
         return None

@@ -1,8 +1,8 @@
 """Checks the state invariants of a simulated cluster, for the servers that took part in a step.
 
-It keeps what the states no longer show: the delivered rounds, the contents of the disks, and the
-latest leader. The cost of a step depends on the number of servers, not on the length of the log or
-the run.
+State invariants read the servers' variables directly. The monitor also keeps what those variables
+don't show: which heartbeat rounds were delivered, what each disk holds, and who was elected last.
+The cost of a step depends on the number of servers, not on the length of the log or the run.
 """
 
 from collections.abc import Callable, Iterable, Mapping
@@ -52,7 +52,8 @@ class CheckedServer(Protocol):
 class DurableState:
     """The contents of a server's disk: its log up to `index`, a term and a vote.
 
-    `trusted` becomes False once the disk may lose synced data.
+    `trusted` becomes False once a fault lets the disk lose synced data. The invariants about
+    durability are then no longer checked for this server.
     """
 
     def __init__(self) -> None:
@@ -77,7 +78,7 @@ class StateMonitor:
 
     def __init__(self, server_ids: tuple[ServerId, ...], config: Config, trace: Trace) -> None:
         self._trace = trace
-        self._emit = trace.emit
+        self._emit = trace.emit  # looked up once, since it is called for every event
         self._servers: Mapping[ServerId, CheckedServer] = {}
         self._disks: Mapping[ServerId, CheckedDisk] = {}
         self._active_servers: dict[ServerId, None] = dict.fromkeys(server_ids)
@@ -92,6 +93,7 @@ class StateMonitor:
         self._delivered_rounds: dict[tuple[ServerId, ServerId], tuple[Term, int]] = {}
         """The term and number of the latest delivered heartbeat round, by follower and leader."""
         self._latest_leader: tuple[Term, ServerId] = (0, "")
+        """The highest term that has had a leader, and that leader."""
         self._leases = LeasePolicy(server_ids, config)
         self._new_violations: list[StateViolation] = []
         """The violations since the last check."""
@@ -219,7 +221,7 @@ class StateMonitor:
     # ---- checks
 
     def check(self, now_ms: float) -> list[Violation]:
-        """The violations since the last check, each only once for the same servers."""
+        """The violations since the last check. An invariant is reported once per set of servers."""
         if not self._active_servers:
             return []
         active_servers = list(self._active_servers)
@@ -278,6 +280,7 @@ class StateMonitor:
         if not disk.trusted:
             return
         problem = SavedIndexIsDurable.find_violation(summary, max(disk.index, me.snapshot_index))
+        # The opposite mistake: the disk has synced everything, but the server has not noticed.
         if keeps_all and not server.paused and me.synced_index < me.log.last_index:
             problem = (
                 f"{me.id} has synced its log up to {me.synced_index} of {me.log.last_index}, "

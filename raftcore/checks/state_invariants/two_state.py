@@ -1,4 +1,7 @@
-"""State invariants that compare a server before and after a step, by a summary of its state."""
+"""State invariants that compare a server before and after a step, by a summary of its state.
+
+A leader numbers its heartbeats in "rounds", and must remember a round until a quorum has answered.
+"""
 
 from collections.abc import Mapping
 from typing import NamedTuple
@@ -130,11 +133,12 @@ class MonotonicRounds(StateInvariant):
             if new_round < old_round:
                 return f"lowered the answered round of {name} from {old_round} to {new_round}"
         quorum_round = max(before.quorum_round, after.quorum_round)
-        is_lost = (
+        has_forgotten_round = (
             before.oldest_pending_round > quorum_round
             and after.oldest_pending_round != before.oldest_pending_round
         )
-        if is_lost and before.configuration_index == after.configuration_index:
+        # A new configuration has other quorums, so the round may have been answered by one of them.
+        if has_forgotten_round and before.configuration_index == after.configuration_index:
             return (
                 f"forgot round {before.oldest_pending_round}, but a quorum has answered only up to "
                 f"round {quorum_round}"

@@ -1,4 +1,8 @@
-"""The commands `handout`, `grade` and `assignment` of `raft-lab`."""
+"""The commands `handout`, `grade` and `assignment` of `raft-lab`.
+
+`grade` splits the work into jobs: one task, such as an exercise, of one student or team. The result
+of a job is a "mark": either an Outcome with points, or NotGraded with the reason.
+"""
 
 import argparse
 import json
@@ -160,7 +164,7 @@ def _unpack_download(archive: Path, scratch: Path) -> Path:
 
 
 def _course_from_options(args: argparse.Namespace) -> Course:
-    """A course with one assignment, whose roster is the folder."""
+    """A course for --exercise or --project. Its students are those in the submissions folder."""
     assignment = (
         Assignment(args.exercise, exercises=(args.exercise,))
         if args.exercise
@@ -233,9 +237,8 @@ def _grade_class(args: argparse.Namespace, full_course: Course, scratch: Path) -
             sys.stdout.flush()
             progress(f"{graded_count} of {len(jobs)} graded")
     progress.clear()
-    if ungraded_ids := [
-        student.id for student in full_course.students if book.total(student) is None
-    ]:
+    ungraded_ids = [student.id for student in full_course.students if book.total(student) is None]
+    if ungraded_ids:
         book.notes.append(f"These are {NOT_GRADED}, and have no total: {', '.join(ungraded_ids)}.")
     book.notes.sort()  # tasks finish in any order
     write_results(book, output)
@@ -250,7 +253,8 @@ def _grade_class(args: argparse.Namespace, full_course: Course, scratch: Path) -
 def _submission_places(submissions: Path, course: Course) -> dict[str, list[Path]]:
     """The folders and archives in which to look for each assignment's submissions.
 
-    These are the ones named after the assignment. If none is, all assignments use `submissions`.
+    Each assignment uses the folders and archives in `submissions` that are named after it. If no
+    assignment has any, all assignments use `submissions` itself.
     """
     if not submissions.is_dir() or not students_in(submissions):
         raise ConfigError(
@@ -262,12 +266,11 @@ def _submission_places(submissions: Path, course: Course) -> dict[str, list[Path
         assignment.name: places_of(assignment, submissions) for assignment in course.assignments
     }
     ids = {student.id for student in course.students}
+    # If a student's id equals an assignment's name, a folder of that name may be the student's.
     is_divided = any(places and name not in ids for name, places in places_by_assignment.items())
-    return (
-        places_by_assignment
-        if is_divided
-        else {name: [submissions] for name in places_by_assignment}
-    )
+    if is_divided:
+        return places_by_assignment
+    return {name: [submissions] for name in places_by_assignment}
 
 
 def _find_jobs(book: Gradebook, places: dict[str, list[Path]], scratch: Path) -> list[GradingJob]:

@@ -1,4 +1,9 @@
-"""The command `raft-lab test`, which tests any complete Raft."""
+"""The command `raft-lab test`, which tests any complete Raft.
+
+The Raft under test is called a "node": a Python class, a program, or a solution to MIT's lab. There
+is one result for each named scenario and each random run. If a result failed with the same evidence
+as an earlier one, `result.like` is the title of that one, and its details are not repeated.
+"""
 
 import argparse
 import re
@@ -96,7 +101,8 @@ def run(args: argparse.Namespace) -> int:
             for line in _details(result, args):
                 _print_line(f"  {line}")
     _print_line(f"\n{_score(results)}")
-    if exclusions := str(results[0].left_out):
+    exclusions = str(results[0].left_out)  # every result has the same ones
+    if exclusions:
         _print_line(exclusions)
     if isinstance(node, MitRaft):
         _print_line(str(node.recognition))
@@ -114,15 +120,19 @@ def _chosen_node(args: argparse.Namespace) -> NodeType:
 
 
 def _score(results: Sequence[ScenarioResult]) -> str:
+    """A summary such as "7 of 9 passed, 1 not reached, 2 not applicable".
+
+    "Not reached" means that no attempt got to the situation that the scenario tests.
+    """
+    passed_count = sum(result.passed for result in results)
     applicable_count = sum(result.is_applicable for result in results)
-    remarks = (
-        f", {len(results) - applicable_count} not applicable"
-        if applicable_count < len(results)
-        else ""
-    )
-    if unreached_count := sum(not (result.is_reached or result.failed) for result in results):
-        remarks = f", {unreached_count} not reached{remarks}"
-    return f"{sum(result.passed for result in results)} of {applicable_count} passed{remarks}"
+    unreached_count = sum(not (result.is_reached or result.failed) for result in results)
+    score = f"{passed_count} of {applicable_count} passed"
+    if unreached_count:
+        score += f", {unreached_count} not reached"
+    if applicable_count < len(results):
+        score += f", {len(results) - applicable_count} not applicable"
+    return score
 
 
 def _print_line(line: str) -> None:
@@ -176,7 +186,8 @@ def _table(results: Sequence[ScenarioResult]) -> Iterator[str]:
         if part == RANDOM:
             yield from _failed_seeds(part_results)
         for result in part_results:
-            if not (result.failed or (result.is_applicable and result.is_reached)):
+            has_verdict = result.failed or (result.is_applicable and result.is_reached)
+            if not has_verdict:
                 yield f"  {'-':7}{result.name:25}{result.sentence}"
             elif result.was_run and part != RANDOM:
                 similarity = f" (like {result.like})" if result.like else ""

@@ -62,12 +62,16 @@ def update_copy(folder: Path) -> None:
         checksums[name] = original_checksum
         if user_checksum == original_checksum:
             continue
-        if user_checksum in (None, old_checksums.get(name)):
+        is_missing_or_unedited = user_checksum in (None, old_checksums.get(name))
+        if is_missing_or_unedited:
             _write(file, contents)
             copy_count += 1
         elif old_checksums.get(name) != original_checksum:
+            # Both the user and the original have changed. Keeping the old checksum makes the next
+            # update print this note again.
             checksums[name] = old_checksums.get(name, "")
             sys.stdout.write(f"Kept your {file}. To get the newer original, rename your file.\n")
+    # Remove unedited files that the labs no longer have, but never one outside the folder.
     for name in old_checksums.keys() - originals.keys():
         file = folder / name
         if (

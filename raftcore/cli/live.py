@@ -1,4 +1,8 @@
-"""The commands of `raft-lab live`, which start real servers and act as their client."""
+"""The commands of `raft-lab live`, which start real servers and act as their client.
+
+`serve`, `create` and `server` set up or run servers. The other commands are clients. Each command's
+function takes the parsed arguments, and returns the exit code.
+"""
 
 import argparse
 import asyncio
@@ -105,6 +109,8 @@ def add_commands(commands: Subcommands) -> None:
     )
     # the open file in which a LiveCluster passes its rules and nodes
     command.add_argument("--rules-from", type=int, help=argparse.SUPPRESS)
+    # Each command of the store, such as `set`, takes its fields as positional arguments. A read's
+    # `mode` is left out, and `expected` is the value that `cas` compares with.
     for name, kind in VERBS.items():
         command = _add_client_command(commands, name.lower(), kind.verb.summary, _execute)
         for field in kind.__struct_fields__:
@@ -246,6 +252,7 @@ def _serve(args: argparse.Namespace) -> int:
     # Imported here, since it loads the checks, which the other commands don't need.
     from raftcore.live.live_cluster import LiveCluster  # noqa: PLC0415
 
+    # Let SIGTERM raise KeyboardInterrupt, so that it stops the servers as Ctrl-C does.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     is_new = not (args.data / FILE_NAME).exists()
     # For an existing cluster, None keeps its setting.
@@ -319,6 +326,7 @@ def _fastest_loop() -> Callable[[], asyncio.AbstractEventLoop] | None:
 
 
 def _field_text(field: str, word: str) -> str | None:
+    """Convert a word on the command line to this field of a command. Only values are encoded."""
     if field == "expected" and word == ABSENT:
         return None
     return word if field == "key" else parse_shell_value(word)
@@ -383,6 +391,8 @@ def _unknown_effect(command: Command) -> str:
 
 
 def _why_no_answer(servers: Mapping[ServerId, Status | None]) -> str:
+    # Servers may disagree about the voters, so take the longest list. Without any list, assume
+    # that all are voters. A server that can't be reached has the status None.
     voter_lists = [status.configuration.all_voters for status in servers.values() if status]
     voters = max(voter_lists, key=len, default=()) or tuple(servers)
     reachable_voters = [server for server in voters if servers.get(server)]
@@ -409,7 +419,7 @@ async def _print_values(args: argparse.Namespace) -> int:
         try:
             async with asyncio.timeout(args.limit) as limit:
                 async for value in client.watch(args.key, _print_error, default=absent):
-                    limit.reschedule(None)
+                    limit.reschedule(None)  # the time limit applies only to the first value
                     text = None if value is absent else encode_value(value)
                     if args.json:
                         change = {"key": args.key, "value": None if value is absent else value}
@@ -433,7 +443,7 @@ def _bench(args: argparse.Namespace) -> int:
 
 
 def _change_membership(args: argparse.Namespace) -> int:
-    # "S1 S2 S2" for "S1 S2 S3" would remove S3
+    # A repeated name is probably a typing mistake: "S1 S2 S2" for "S1 S2 S3" would remove S3.
     for names in (args.voters, args.learners):
         if duplicates := [name for name in names if names.count(name) > 1]:
             raise ConfigError(
@@ -474,10 +484,7 @@ async def _request_membership(args: argparse.Namespace) -> str:
 def _status(args: argparse.Namespace) -> int:
     servers = asyncio.run(_ask_status(args.data))
     if args.json:
-        status_fields = {
-            name: status and asdict(status) | {"configuration": asdict(status.configuration)}
-            for name, status in servers.items()
-        }
+        status_fields = {name: _status_fields(status) for name, status in servers.items()}
         _print(msgspec.json.encode(status_fields).decode())
     else:
         _print(
@@ -489,13 +496,20 @@ def _status(args: argparse.Namespace) -> int:
     return DONE if _has_leader(servers) else FAILED
 
 
+def _status_fields(status: Status | None) -> dict[str, Any] | None:
+    """A server's status for --json; None if the server does not answer."""
+    if status is None:
+        return None
+    return asdict(status) | {"configuration": asdict(status.configuration)}
+
+
 async def _ask_status(data: Path) -> dict[ServerId, Status | None]:
     async with LiveClient(data) as client:
         return await client.status()
 
 
 def _membership_text(status: Status) -> str:
-    """What the server is in its own configuration."""
+    """The column "member": whether the server's own configuration has it as a voter or learner."""
     if status.server in status.configuration.all_voters:
         return "voter"
     return "learner" if status.server in status.configuration.learners else "no"

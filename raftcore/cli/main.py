@@ -55,6 +55,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def _run(words: Sequence[str]) -> int:
+    # Without a command, `open` is meant, as in `raft-lab --port 9000`.
     if not words or (words[0].startswith("-") and words[0] not in ("-h", "--help", "--version")):
         words = ["open", *words]
     if words[0] in LIVE_COMMANDS:
@@ -65,7 +66,7 @@ def _run(words: Sequence[str]) -> int:
     else:
         parser = _lab_parser(words[0])
     args, unknown_words = parser.parse_known_args(words)
-    if "other_arguments" in args:
+    if "other_arguments" in args:  # `open` passes the options that it does not know to JupyterLab
         args.other_arguments = unknown_words
     elif unknown_words:
         parser.error(

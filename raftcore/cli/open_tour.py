@@ -24,7 +24,8 @@ NO_NEWS = {"disabledExtensions": {"@jupyterlab/apputils-extension:announcements"
 
 def add_commands(commands: Subcommands) -> None:
     """Add `open` to the parser."""
-    # FOLDER is not declared, since argparse would take the value of an unknown option for it.
+    # FOLDER is not declared as an argument: in `--ip 0.0.0.0`, argparse would take "0.0.0.0" for
+    # the folder. Instead, `run` finds FOLDER at the start of `other_arguments`.
     command = commands.add_parser(
         "open",
         help="update your copy of the notebooks, and open the tour (default)",
@@ -72,7 +73,8 @@ def _refuse_other_folders(options: list[str]) -> None:
     """Refuse a folder among the options: JupyterLab would open it, and not find the tour there."""
     for previous_word, word in pairwise(["", *options]):
         may_be_value = previous_word.startswith("-") and "=" not in previous_word
-        if _setting(word) == "root_dir" or not (word.startswith("-") or may_be_value):
+        is_positional = not word.startswith("-") and not may_be_value
+        if _setting(word) == "root_dir" or is_positional:
             raise ConfigError(
                 f"{word} can't be used here; name the folder first: raft-lab open FOLDER [options]"
             )
@@ -86,7 +88,8 @@ def _default_folder() -> Path:
 def _update_labs(folder: Path) -> None:
     """Update the copy, unless the folder is used for something else."""
     advice = "name another folder: raft-lab open FOLDER"
-    if any(folder.glob("[!.]*")) and not any((folder / name).exists() for name in lab_files()):
+    has_visible_files = any(folder.glob("[!.]*"))
+    if has_visible_files and not any((folder / name).exists() for name in lab_files()):
         raise FileError(f"{folder} has other files, and none of the labs; {advice}")
     try:
         update_copy(folder)
@@ -112,7 +115,8 @@ def _run_jupyterlab(root: Path, notebook: Path, options: list[str]) -> None:
         scripts = sysconfig.get_path("scripts")
         path_prefixes = {"JUPYTER_PATH": settings, "JUPYTER_CONFIG_PATH": settings, "PATH": scripts}
         for variable, folder in path_prefixes.items():
-            os.environ[variable] = os.pathsep.join(filter(None, [folder, os.environ.get(variable)]))
+            old_path = os.environ.get(variable)
+            os.environ[variable] = f"{folder}{os.pathsep}{old_path}" if old_path else folder
         defaults = [
             "--ip=127.0.0.1",
             "--allow-root",  # as in a container
@@ -136,8 +140,11 @@ def _run_jupyterlab(root: Path, notebook: Path, options: list[str]) -> None:
 
 def _setting(option: str) -> str:
     """What an option sets: "ip" for both --ip and --ServerApp.ip=127.0.0.1."""
-    name = option.partition("=")[0].rpartition(".")[2].lstrip("-").replace("-", "_")
-    return {"debug": "log_level", "notebook_dir": "root_dir"}.get(name, name)
+    full_name, _, _ = option.partition("=")
+    _, _, short_name = full_name.rpartition(".")
+    name = short_name.lstrip("-").replace("-", "_")
+    aliases = {"debug": "log_level", "notebook_dir": "root_dir"}
+    return aliases.get(name, name)
 
 
 def _write_settings(settings: Path) -> None:
@@ -145,6 +152,7 @@ def _write_settings(settings: Path) -> None:
     from jupyterlab_server.workspaces_handler import WorkspacesManager  # noqa: PLC0415
 
     # The user may have a kernel of this name for a Python without the lab.
+    # This one comes first in the search path, and uses the Python that is running now.
     write_kernel_spec(settings / "kernels" / "python3")
     (settings / "labconfig").mkdir()
     (settings / "labconfig" / "page_config.json").write_text(json.dumps(NO_NEWS), "utf-8")

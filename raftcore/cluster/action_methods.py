@@ -377,6 +377,7 @@ class ActionMethods(ABC):
         changes = without_none(
             sync_ms=sync_ms, sync_fails=sync_fails, loses_writes=loses_writes, reads_fail=reads_fail
         )
+        # None means "no limit" here, so it can't also stand for an omitted argument.
         if not isinstance(capacity_bytes, str) or capacity_bytes != "unchanged":
             changes["capacity_bytes"] = capacity_bytes
         self._act_now(actions.SetDisk(0.0, plain_name(server), **changes))

@@ -2,6 +2,10 @@
 
 An action that is not possible now raises an error and changes nothing. `check_action` has already
 refused values that are never possible, so here all names are valid and all numbers are floats.
+
+So each function first checks, then records the action with `world.emit_action`, and then makes the
+change. `world.emit` is None if the run keeps no trace. `world.require_built_in` refuses an action
+if a server runs a user's own Raft.
 """
 
 import itertools
@@ -86,7 +90,7 @@ def apply_crash(world: SimWorld, action: act.Crash) -> None:
     server = check_process_action(world, action)
     world.emit_action(action)
     server.stop()
-    world.network.join(server.id, None)
+    world.network.join(server.id, None)  # without a receiver, messages to it are dropped
     disk = world.disks[server.id]
     if action.power_loss:
         disk.crash(world.disk_stream(server.id))
@@ -219,6 +223,7 @@ def apply_heal(world: SimWorld, action: act.Heal) -> None:
 @applies(act.SetConfig)
 def apply_set_config(world: SimWorld, action: act.SetConfig) -> None:
     config = changed_config(world.config, action)
+    # Apart from the network's delay and loss, the action can change only timeouts.
     with_old_network = replace(config, delay_ms=world.config.delay_ms, loss=world.config.loss)
     changes_timeouts = with_old_network != world.config
     if changes_timeouts:
@@ -252,6 +257,7 @@ def apply_submit(world: SimWorld, action: act.Submit) -> SubmittedCommand:
 def apply_swap_rules(world: SimWorld, action: act.SwapRules) -> None:
     if action.server is not None:
         world.server(action.server)  # raises if there is no such server
+    # A user's own Raft (a "node") has no rules to swap. Without a server, all servers are meant.
     if action.server is None or world.rules.node_of(action.server):
         world.require_built_in("use different rules")
     rules = world.rules.table(action.rules)

@@ -1,4 +1,7 @@
-"""Applies the actions that affect a single message; apply_action.py applies the others."""
+"""Applies the actions that affect a single message; apply_action.py applies the others.
+
+A `flight` is the MessageSent event of a message that has not arrived yet.
+"""
 
 from collections.abc import Callable, Mapping
 from typing import Any
@@ -65,6 +68,7 @@ def _find_message(world: SimWorld, action: act.MessageAction) -> MessageSent:
 
 
 def _describe_fate(world: SimWorld, message_id: int) -> str:
+    """Say why a message is not in flight: it was delivered, dropped, or not sent yet."""
     if message_id > world.network.last_id:
         return f"there is no message {message_id} yet"
     for event in reversed(world.trace or ()):

@@ -1,4 +1,9 @@
-"""The public class `Client`, whose methods run the cluster until the answer arrives."""
+"""The public class `Client`, whose methods run the cluster until the answer arrives.
+
+A lab can switch a cluster to another run at any time, as for Undo. So a client asks for the current
+simulation in each call, and `require_same_run` raises if a switch happened during the call.
+`own_clock` keeps the lab from advancing the time meanwhile.
+"""
 
 from collections.abc import Callable
 from random import Random
@@ -62,8 +67,9 @@ class Client(Named):
 
         A generator that you keep in a variable stays with its run, also after Undo in a lab.
         """
-        # A client program with this name has a separate stream. A replay does not repeat the
-        # caller's draws, so sharing one would change the program's numbers.
+        # This stream is separate from that of a client program with the same client name. A replay
+        # does not repeat the draws made here, so a shared stream would give the program other
+        # numbers in a replay.
         simulation = self._current_simulation()
         with simulation.lock:
             return simulation.world.stream(f"{self._id} caller")
@@ -154,6 +160,8 @@ class Client(Named):
         command = cas_command(key, expected, value)
         simulation = self._current_simulation()
         with simulation.own_clock():
+            # Expecting None may take a retry (see `next_cas`). All tries are one gesture, so that
+            # Undo takes them back together.
             with simulation.one_gesture() as gesture:
                 operation = simulation.submit(command, client=self._id)
             answer = self._finish(simulation, operation)

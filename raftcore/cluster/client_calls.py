@@ -1,4 +1,9 @@
-"""Turns arguments into commands and answers into results, for both simulated and live clients."""
+"""Turns arguments into commands and answers into results, for both simulated and live clients.
+
+Commands and answers hold values as encoded text (vocabulary/values.py). So a key that holds
+Python's None has the text "null", whereas None in place of a text means that the key is absent.
+In an answer, `ok` is None if the outcome is unknown.
+"""
 
 from typing import Any
 
@@ -26,7 +31,7 @@ from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.values import decode_value, encode_value
 
 _READ_AS_NONE = frozenset({None, encode_value(None)})
-"""What a key may hold when `get` returns None: nothing, or the text of None."""
+"""What a key may hold when `get` returns None: nothing at all, or an encoded None."""
 
 
 def get_command(key: str, default: object, mode: ReadMode | str | None) -> Get:
@@ -60,7 +65,8 @@ def next_cas(answer: Completed) -> Cas | None:
     command = answer.command
     if answer.ok is not False or not isinstance(command, Cas):
         return None
-    if {command.expected, answer.value} != _READ_AS_NONE:
+    has_found_other_none = {command.expected, answer.value} == _READ_AS_NONE
+    if not has_found_other_none:
         return None
     return replace(command, expected=answer.value)
 
@@ -86,7 +92,7 @@ def result_of(answer: Completed, default: object = None) -> Any:
 
 
 def value_or_default(text: str | None, default: object) -> Any:
-    """The value of a stored text, or `default` if there is none."""
+    """The decoded value of a stored text, or `default` if there is none."""
     return default if text is None else decode_value(text)
 
 

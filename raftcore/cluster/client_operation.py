@@ -19,7 +19,10 @@ from raftcore.vocabulary.public import public_class
 
 
 class _Entries(NamedTuple):
-    """The committed entries with one command, and what they did on the first server."""
+    """The committed entries with one command, and their effects on the first server to apply them.
+
+    There are several entries if retries were committed too. Only a custom command has `calls`.
+    """
 
     indexes: list[Index]
     applied: list[Applied]
@@ -55,6 +58,7 @@ class ClientOperation:
 
     @property
     def _state(self) -> SubmittedCommand:
+        """The command's progress in the current run, or the placeholder `unsent` if undone."""
         return self._submission.state_in(self._current_simulation()) or self._submission.unsent
 
     @property

@@ -9,7 +9,10 @@ from typing import Any, TypeAlias, TypeVar
 T = TypeVar("T")
 
 NEVER = (inf, 0, print, None)
-"""A call that is never due. It stays at the end of the queue, which is thus never empty."""
+"""A call that is never due. It stays at the end of the queue, which is thus never empty.
+
+`print` is only a placeholder for a function.
+"""
 
 
 ScheduledCall: TypeAlias = tuple[float, int, Callable[[Any], None], Any]
@@ -58,7 +61,7 @@ class VirtualClock:
         """
         queue = self.queue
         self._is_stopped = False
-        for _ in repeat(None, limit):
+        for _ in repeat(None, limit):  # like `range`, but faster
             if queue[0][0] > until_ms:
                 return True
             self.now_ms, _, function, argument = heappop(queue)

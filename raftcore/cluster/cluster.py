@@ -4,7 +4,9 @@ Time passes only in `run_for`, `run_to`, `run_until`, `step` and a client's comm
 
 A cluster is a handle: the whole state of its run is in one `Simulation`, and a lab can point the
 cluster at another with `switch_run`, as for Undo. Clients, servers and recordings refer to the
-cluster and not to the simulation, so that they follow such a switch.
+cluster and not to the simulation, so that they follow such a switch. Code that must stay with one
+run uses that run's "fixed" cluster, a separate handle that is never switched. A method that lets
+time pass calls `require_same_run`, which raises if a switch happened meanwhile.
 
 A lab's thread and a notebook cell may use the same cluster: one lock, held for a few milliseconds
 at a time, puts their actions in order. Only one of them advances the clock (`own_clock`).
@@ -102,7 +104,7 @@ PROGRAM_POLL_MS = 10.0
 """How often `run_until_finished` looks at the client programs."""
 
 REPR_WAIT_S = 0.5
-"""How long `repr` waits for the run's lock. Without it, the leader and violations are left out."""
+"""How long `repr` waits for the run's lock. After that, it omits the leader and violations."""
 
 
 @public_class
@@ -258,6 +260,7 @@ class Cluster(ActionMethods, RunHandle):
             ConfigError: An argument is invalid. An invalid action raises the same errors as `act`.
         """
         check_repeatable(scenario)
+        # A scenario lists its node among its rules. A node that is passed in replaces that one.
         names = [name for name in scenario.rules if node is None or name.rule != NODE]
         if rules is None and names:
             rules = Rulebook.named(names)
@@ -522,7 +525,7 @@ class Cluster(ActionMethods, RunHandle):
             ServerNotFound: A name is not in this cluster.
         """
         with self._lock:
-            self._world.server(server)
+            self._world.server(server)  # raises if there is no such server
             return {
                 name: bytes(file.content) for name, file in self._world.disks[server].files.items()
             }
@@ -618,6 +621,8 @@ class Cluster(ActionMethods, RunHandle):
                     f"fork(at_ms={at_ms:.13g}) creates a run that continues from there"
                 )
             relations = simulation.relations
+            # A new fork has a `replay_parent` until it has replayed the past up to the fork's time.
+            # Meanwhile the user's code shows no output and ignores breakpoints.
             with unattended() if relations.replay_parent else nullcontext():
                 simulation.run_to(max(at_ms, simulation.world.now_ms))
             if relations.replay_parent and relations.origin and relations.origin.at_ms == at_ms:
@@ -638,8 +643,9 @@ class Cluster(ActionMethods, RunHandle):
             differing_commands = self._world.commands.differing_from(
                 parent_simulation.world.commands
             )
-        # The cause may also be other custom code, which gave these commands different entries.
         if differing_commands:
+            # These custom commands had other results in the replay. Other custom code may have
+            # caused that by giving them different entries, so the error names that code too.
             other_code = self._world.custom_rules | self._rules.program_code()
             raise RuleError(different_past_message(other_code | differing_commands))
         custom_code = self._world.custom_rules | self._rules.application_code()
@@ -685,7 +691,7 @@ class Cluster(ActionMethods, RunHandle):
         runs_to_limit: bool,
     ) -> None:
         limit_ms = check_time("wait for", limit_ms)
-        # This comes first, so that the cluster never replaces a default, as in `lambda old=old: …`.
+        # Try without arguments first. Otherwise `lambda old=old: …` would get the cluster as `old`.
         if takes_no_arguments(condition):
             is_reached = condition
         elif takes_one_argument(condition):
@@ -876,7 +882,7 @@ class Cluster(ActionMethods, RunHandle):
             )
         with self._lock:
             if server is not None:
-                self._world.server(server)
+                self._world.server(server)  # raises if there is no such server
             self._world.rules, names = self._world.rules.name_table(rules)
             self._act_now(actions.SwapRules(0.0, names, server))
 
@@ -955,7 +961,7 @@ class Cluster(ActionMethods, RunHandle):
         name = plain_name(server)
         with self._lock:
             configuration = self._world.configuration
-            self._world.server(name)
+            self._world.server(name)  # raises if there is no such server
             if name not in configuration.members:
                 raise ControlError(
                     f"{name} is not a member; the members are {', '.join(configuration.members)}"
@@ -1082,10 +1088,11 @@ def separate_cluster(cluster: Cluster) -> Cluster:
 
 
 def _cluster_of(simulation: Simulation) -> Cluster:
+    """The first of the users' clusters that point at this run, or a new one if none is left."""
     with _HANDLES_LOCK:
-        clusters: list[Cluster] = live_targets(simulation.relations.clusters) or [
-            _new_handle(simulation)
-        ]
+        clusters: list[Cluster] = live_targets(simulation.relations.clusters)
+        if not clusters:
+            clusters = [_new_handle(simulation)]
         simulation.relations.clusters = [weakref.ref(cluster) for cluster in clusters]
         return clusters[0]
 
@@ -1096,6 +1103,7 @@ def _cluster_unless_freed(reference: weakref.ref[Simulation]) -> Cluster | None:
 
 
 def _fixed_cluster(simulation: Simulation) -> Cluster:
+    """The cluster that always points at this run. It is created when needed, and held weakly."""
     relations: RunRelations[Cluster, Simulation] = simulation.relations
     with _HANDLES_LOCK:
         cluster = relations.fixed() if relations.fixed else None
@@ -1106,6 +1114,7 @@ def _fixed_cluster(simulation: Simulation) -> Cluster:
 
 
 def _new_handle(simulation: Simulation) -> Cluster:
+    """A cluster for an existing run. This skips `__init__`, which would start a new run."""
     cluster = object.__new__(Cluster)
     cluster._simulation = simulation
     return cluster
@@ -1147,7 +1156,8 @@ def run_until_view(
     """Call `Cluster.run_until` with a condition on the cluster's view.
 
     If the wait fails, the clock stays at the last step before the limit. Hunts continue from there.
-    If `after` has event types, the condition is tested only after those, and before the limit.
+    If `after` has event types, the condition is tested after events of those types and after each
+    batch of steps, instead of after every event.
     """
 
     def is_reached() -> object:

@@ -1,4 +1,9 @@
-"""Checks a cluster: its events in batches, and its servers' state after each step."""
+"""Checks a cluster: its events in batches, and its servers' state after each step.
+
+The `Monitor` checks the events of the trace. Two other checkers run during the steps themselves: a
+`StateMonitor` with `checks="full"`, and a `RuleComparison` if custom rules have reference rules.
+Their violations are merged into the monitor's list, in the order of the trace.
+"""
 
 from collections.abc import Callable, Mapping
 from typing import Literal, Self, TypeAlias

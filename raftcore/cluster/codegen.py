@@ -2,9 +2,9 @@
 
 Each action becomes one line. A test ends with assertions about the run's outcome.
 
-The run may come from a file that somebody else wrote. So its values are written as literals (repr),
-as names that Python's grammar accepts (CustomRule), or in comments of printable characters; rules
-of other packages are not imported unless they are trusted.
+The run may come from a file that somebody else wrote, so nothing in it may turn into code. Values
+are written with `repr`, comments have only printable characters, and `CustomRule` accepts only
+valid Python names. Rules from other packages are imported only if the run is `trusted`.
 """
 
 from collections import Counter
@@ -113,7 +113,7 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
         *(rule for action in swaps for rule in action.rules),
         *(rule_names.reference or ()),
     ]
-    has_tables = (
+    uses_rules_class = (
         bool(swaps)
         or rule_names.reference is not None
         or any(rule.rule not in (SERVER_CLASS, NODE) for rule in scenario.rules)
@@ -122,7 +122,7 @@ def import_lines(scenario: Scenario, names: list[str], rule_names: RuleNames) ->
     is_used = {
         "Config": bool(changed_settings),
         "Rulebook": has_rulebook,
-        "Rules": has_tables,
+        "Rules": uses_rules_class,
     }
     imported_names = sorted([*names, *(name for name in is_used if is_used[name])])
     if imported_names:
@@ -141,6 +141,10 @@ def _run_lines(
     refused: Refused = NONE_REFUSED,
     operation_positions: Collection[int] = (),
 ) -> Iterator[str]:
+    """The lines that create the cluster and repeat its actions.
+
+    The Submit actions at `operation_positions` are assigned to variables, for later assertions.
+    """
     variables = _operation_variables(operation_positions)
     checks = ['checks="full"'] if state_invariants else []
     yield f"cluster = Cluster({', '.join([*cluster_arguments(scenario, rule_names), *checks])})"
@@ -277,7 +281,7 @@ def _assertions(view: ClusterView) -> Iterator[str]:
         yield "assert cluster.leader is None"
         best_informed_server = max(view.servers.values(), key=lambda server: server.commit_index)
     # Deposed leaders may still believe that they lead, so assert those too.
-    if [server.id for server in view.leaders] not in ([], [view.leader]):
+    if any(server.id != view.leader for server in view.leaders):
         leader_terms = {server.id: server.current_term for server in view.leaders}
         yield "leaders = [server for server in cluster.servers.values() if server.role == 'leader']"
         yield f"assert {{server.id: server.term for server in leaders}} == {leader_terms}"
@@ -289,6 +293,7 @@ def _log_assertions(server: ServerState) -> Iterator[str]:
 
     The last entry's index and term determine all entries before it (Log Matching, §5.3).
     """
+    # A Raft that does not report its commit index still reports what it has applied.
     index = server.commit_index or server.last_applied
     if not index:
         return
@@ -326,6 +331,7 @@ def _latest_operations(scenario: Scenario, view: ClusterView) -> dict[int, Compl
     The latest finished operations map to their answers. The last operation of each client that is
     still waiting maps to None.
     """
+    # A client's nth Submit has the sequence number n.
     counts: Counter[str] = Counter()
     positions = {}
     for position, action in enumerate(scenario.actions):
@@ -384,5 +390,5 @@ def _workload_assertions(view: ClusterView) -> Iterator[str]:
 
 def _comment(command: Command) -> str:
     """The command in printable characters."""
-    text = repr(format_command(command))[1:-1]
+    text = repr(format_command(command))[1:-1]  # without the quotes
     return text if len(text) <= 40 else f"{text[:39]}…"

@@ -1,6 +1,9 @@
 """Groups actions into gestures. A gesture is one call or click, or the moving of one slider.
 
 Undo takes back one gesture, and a challenge counts gestures. They never affect the run itself.
+
+Dragging a slider makes many changes of one setting at the same simulated time, and these are merged
+into one gesture. A range, such as the election timeout, has two sliders: its start and its width.
 """
 
 from collections.abc import Iterator, Sequence
@@ -33,7 +36,12 @@ class Gesture(Struct, frozen=True, eq=False, gc=False):
 
 
 class _SliderMove(NamedTuple):
-    """A change of one setting. See `slider_setting` and `_range_part` for the last two fields."""
+    """A change of one setting.
+
+    Attributes:
+        setting: Which setting, such as ("loss",), or ("S1", "S2", "loss") for one link.
+        range_part: "start" or "width" if only that part of a range has changed; otherwise None.
+    """
 
     gesture: Gesture
     setting: tuple[str, ...]
@@ -41,9 +49,10 @@ class _SliderMove(NamedTuple):
 
     def continues(self, previous_move: "_SliderMove") -> bool:
         is_same_moment = self.gesture.at_ms == previous_move.gesture.at_ms
-        # The Undo of a slider must not take back what a cell has prepared.
+        # Undoing a slider must not also take back a setting that a notebook cell has made.
         is_same_origin = self.gesture.is_click == previous_move.gesture.is_click
-        is_same_part = {self.range_part, previous_move.range_part} != {"start", "width"}
+        parts = self.range_part, previous_move.range_part
+        is_same_part = None in parts or self.range_part == previous_move.range_part
         is_same_slider = self.setting == previous_move.setting and is_same_part
         return is_same_moment and is_same_origin and is_same_slider
 
@@ -131,6 +140,7 @@ def can_continue(gesture_actions: Sequence[Action], action: Action) -> bool:
                 next_link.source,
                 next_link.target,
             }
+            # A gesture that begins with Heal may schedule later changes of one link.
             is_flapping = is_same_link and isinstance(gesture_actions[0], act.Heal)
             return is_same_moment or is_flapping
         case act.SetConfig(), act.SetConfig():
@@ -141,6 +151,7 @@ def can_continue(gesture_actions: Sequence[Action], action: Action) -> bool:
             | (act.Pause(), act.Resume())
         ):
             return is_same_moment
+        # One call or click can do the same thing to several servers or messages.
         case act.ServerAction() | act.HoldMessage() | act.ReleaseMessage() | act.SwapRules(), _:
             return is_same_moment and type(action) is type(previous)
     return False

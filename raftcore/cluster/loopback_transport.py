@@ -101,6 +101,7 @@ class _DirectedLink:
             self.last_arrival_ms = 0.0
         self.link = link
         has_faults = not link.up or link.loss > 0 or link.duplication > 0 or link.reordering > 0
+        # Late replies also need the slower path that faulty links take in `send`.
         self.is_faulty = has_faults or bool(self.network.late_replies_ms)
         # On an untraced link, messages travel without a MessageSent event.
         self.is_untraced = not self.is_faulty and not self.network.has_ids
@@ -174,9 +175,12 @@ class LoopbackTransport:
 
     Args:
         emit: Receives the events; None if the run keeps no trace.
-        quantiles: `Config.delay_quantiles`.
-        late_replies_ms: The setting of this name in Config.
-        reply_delays_ms: The setting of this name in Config.
+        healthy: The state of a link without faults, in which every link starts.
+        quantiles: The distribution of delays, as evenly spaced quantiles from a link's shortest
+            delay (0) to its longest (1). If empty, delays are uniform.
+        late_replies_ms: Quantiles of an extra delay for replies, which others may overtake.
+        reply_delays_ms: Quantiles of the delay of replies. If given, they replace the usual delay
+            on links whose delay has not been changed.
 
     Attributes:
         has_ids: Whether messages have ids, by which actions can name them. A run without a trace is
@@ -279,7 +283,10 @@ class LoopbackTransport:
         return sorted(directions_with_changes)
 
     def set_healthy(self, healthy: Link, **changes: Any) -> list[tuple[Address, Address]]:
-        """Redefine a healthy link, apply `changes` to all links, and list the unhealthy ones."""
+        """Redefine the healthy state, and apply `changes` to all links.
+
+        Returns the directions that were unhealthy before this call.
+        """
         unhealthy_links = self.changed_links()
         self.healthy = healthy
         for directions in self._directions.values():
@@ -350,7 +357,7 @@ class LoopbackTransport:
     def _schedule_flight(
         self, direction: _DirectedLink, flight: MessageSent, is_lost: bool
     ) -> None:
-        """Schedule the delivery of one message, or its loss halfway."""
+        """Schedule the delivery of one message, or its loss halfway to its receiver."""
         if self.emit:
             self.emit(flight)
         if is_lost or not direction.link.up:

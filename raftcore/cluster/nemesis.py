@@ -1,7 +1,8 @@
 """Faults that come and go while time passes, one at a time, as with Jepsen's nemesis.
 
-Each fault and repair is an action that a person could take. They follow from the seed and the state
-of the cluster, so a scenario has only the nemesis's start and stop.
+Each fault and repair is an action that a person could take. These actions follow from the seed and
+the state of the cluster, so a scenario records only the nemesis's start and stop. Below, `ends` is
+one direction of a link, as (source, target).
 """
 
 from collections.abc import Callable, Iterable
@@ -103,11 +104,13 @@ class Nemesis:
         network = self._world.network
         if not all(network.link(*ends).up for ends in network.changed_links()):
             return None  # a new partition would reconnect what a person has cut
+        # The victim gets so few companions that, with 3 or more servers, they are a minority.
         companion_count = self._random.randrange(max(1, len(other_servers) // 2))
         minority = sorted([victim, *self._random.sample(other_servers, companion_count)])
         self._apply(act.Partition(self._world.now_ms, (tuple(minority),)))
         cut_links = _between(minority, [name for name in other_servers if name not in minority])
-        return partial(self._restore, "up", False, dict.fromkeys(cut_links, True))
+        original_values = dict.fromkeys(cut_links, True)
+        return partial(self._restore, "up", False, original_values)
 
     def _degrade(
         self, victim: ServerId, other_servers: list[ServerId], field: str, value: Any
@@ -124,6 +127,7 @@ class Nemesis:
     # ---- repairs, unless a person has already made them
 
     def _restart(self, victim: Server) -> None:
+        # A restart creates a new Server, so the same object means that the victim is still down.
         if self._world.servers[victim.id] is victim:
             self._apply(act.Restart(self._world.now_ms, victim.id))
 
@@ -134,7 +138,10 @@ class Nemesis:
     def _restore(
         self, field: str, faulty_value: object, original_values: dict[Direction, Any]
     ) -> None:
-        """Undo the change of one field of some links, by Heal if that has the same effect."""
+        """Give one field of some links its original value, where it still has the faulty value.
+
+        If that leaves every link healthy, a single Heal replaces the SetLink actions.
+        """
         network = self._world.network
         now_ms = self._world.now_ms
         changes = {

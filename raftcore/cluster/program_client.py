@@ -1,4 +1,9 @@
-"""The public class `ProgramClient`, whose methods a client program awaits."""
+"""The public class `ProgramClient`, whose methods a client program awaits.
+
+A client program is a user's `async def` function, which program_runner.py runs in simulated time.
+Each method hands that runner something to wait for, through `wait_for`: a Submit action, or a
+number of milliseconds to sleep.
+"""
 
 from collections.abc import Awaitable, Callable
 from functools import partial
@@ -18,7 +23,7 @@ from raftcore.vocabulary.validation import check_time
 from raftcore.vocabulary.values import encode_value
 
 OnAnswer: TypeAlias = Callable[[Completed], object]
-"""Turns an answer into the result of a client's call, or into the next Wait of that call."""
+"""Turns an answer into the result of a client's call, or into another awaitable for a retry."""
 
 
 @public_class
@@ -71,6 +76,7 @@ class ProgramClient:
 
     def sleep(self, ms: float) -> Awaitable[None]:
         """Wait for this many simulated milliseconds."""
+        # A sleep has no answer, so `result_of` is never called.
         return self._wait_for(check_time("sleep for", ms), result_of)
 
     def run(self, command: Command | str, *, through: ServerId | None = None) -> Awaitable[Any]:
@@ -142,5 +148,5 @@ class ProgramClient:
         action = check_action(Submit(self.now_ms, self._id, command, through))
         self._world.check_names(action)
         if through is not None:
-            self._world.server(through)
+            self._world.server(through)  # raises if there is no such server
         return action

@@ -1,7 +1,11 @@
 """Runs client programs: coroutines that the simulated clock resumes, without asyncio.
 
-An exception in a program becomes a ProgramFailed event, which is reported as a violation. A program
-that can't be simulated ends the run with a RuleError. docs/decisions/simulation.md has the reasons.
+Each call of a program's client returns a `Wait`. Awaiting it suspends the program and hands the
+Wait to the runner, which submits the command or starts the sleep, and resumes the program later.
+
+An exception in a program becomes a ProgramFailed event, which is reported as a violation. A
+"mistake" is something that can't be simulated, such as using asyncio or forgetting an `await`. It
+ends the run with a RuleError. docs/decisions/simulation.md has the reasons.
 """
 
 import inspect
@@ -38,6 +42,7 @@ Without it, a correct loop of commands would stop time in a network without dela
 """
 
 MAX_STEPS_PER_MS = 1_000
+"""How often a program may start a sleep within one simulated millisecond."""
 
 MAX_CANCELLED_WAITS = 100
 """How often a stopped program's awaits are cancelled before it is left suspended.
@@ -91,7 +96,8 @@ class Wait:
         self.callers = lines[1:]
 
     def __await__(self) -> Generator["Wait", Completed | None, Any]:
-        if 0 < self._runner.cancelled_waits < MAX_CANCELLED_WAITS:
+        is_closed = self._runner.cancelled_waits > 0
+        if is_closed and self._runner.cancelled_waits < MAX_CANCELLED_WAITS:
             self._runner.cancelled_waits += 1
             raise GeneratorExit  # a closed coroutine must not suspend, not even in `finally`
         try:
@@ -99,8 +105,8 @@ class Wait:
         except GeneratorExit:
             self._runner.cancelled_waits += 1
             raise
-        result = self._on_answer(answer) if answer else None
-        if isinstance(result, Wait):
+        result = self._on_answer(answer) if answer else None  # a sleep has no answer
+        if isinstance(result, Wait):  # a compare-and-set must be retried
             return (yield from result.__await__())
         return result
 
@@ -125,12 +131,13 @@ class ProgramRunner:
         self._wait: Wait | None = None
         """The client call that the program made in this step, and must await."""
         self._mistake: RuleError | None = None
-        """The program's first mistake. It is raised after the step, where it can't be caught."""
+        """The first mistake. It is raised after the step, so that the program can't catch it."""
         self._counted_ms = 0
         self._steps_in_ms = 0
+        """How many sleeps the program has started in the millisecond `_counted_ms`."""
         self._is_stopped = False
         self.cancelled_waits = 0
-        """Above 0 once the coroutine is closed, by `stop` or by the garbage collector."""
+        """How many awaits were cancelled. `stop` or the garbage collector cancels the first."""
         world.clock.call_after(0.0, self._step, None)
 
     def stop(self) -> None:
@@ -210,6 +217,7 @@ class ProgramRunner:
     # ---- mistakes
 
     def _check_awaited(self) -> None:
+        """Note a mistake if the program has called its client in this step, and not awaited it."""
         if self._wait:
             self._note_mistake(NOT_AWAITED, self._wait.line)
 

@@ -16,15 +16,15 @@ Line: TypeAlias = tuple[str, int] | None
 
 
 class ProgramState(Struct):
-    """One client's program.
+    """The progress of one client's program, for messages that say where it waits.
 
     Attributes:
         command: Its latest command, with the line that sent it.
-        sleep: The length and the line of its sleep, unless it awaits `command`.
+        sleep: The length and the line of its current sleep; None while it awaits `command`.
         longest_sleep_ms: The length of its longest sleep so far.
         ended_ms: When it returned or raised an exception. A stopped program has done neither.
         raised: The name of that exception and its line, or None.
-        callers: The lines that led to the one that sent `command`, innermost first.
+        callers: If a helper function sent `command`, the lines that called it, innermost first.
     """
 
     client: ClientId
@@ -58,6 +58,7 @@ class ProgramState(Struct):
         text = f"{short_command(command)}{_at(line)}"
         if line is None or not self.callers:
             return text
+        # Name a file only where it differs from that of the place before.
         places = [
             f"line {number}" if file == previous_file else line_of(file, number)
             for (previous_file, _), (file, number) in pairwise([line, *self.callers])

@@ -2,6 +2,11 @@
 
 A savepoint never changes and refers to nothing after its time, so runs can share it.
 docs/decisions/simulation.md has the reasons and the costs.
+
+The "world" is the simulated servers, disks, network and clock. The monitor, which checks the
+invariants, is copied separately. A run takes regular savepoints as its trace grows, and a lab takes
+extra ones so that Undo is fast. An action is "requested" when a user asks for it, and "taken" when
+its time has come.
 """
 
 from typing import TypeVar
@@ -43,7 +48,7 @@ The events are counted from the previous action.
 
 
 class RunSavepoint(Struct, frozen=True, kw_only=True):
-    """A run between two steps, with no action due at that instant. Later ones may be scheduled.
+    """A run between two steps. No action is due at that instant, but some may be due later.
 
     Attributes:
         world: A copy of the world, with an empty trace.
@@ -62,7 +67,10 @@ class RunSavepoint(Struct, frozen=True, kw_only=True):
     monitor: Monitor | None = None
 
     def precedes(self, position: int, at_ms: float) -> bool:
-        """Whether the action at this position of the requests, due at `at_ms`, is still to come."""
+        """Whether this savepoint is before an action, which was not yet requested or not yet due.
+
+        `position` is the action's place among the requested actions, and `at_ms` is its time.
+        """
         return self.requested <= position or self.world.now_ms < at_ms
 
 
@@ -87,7 +95,10 @@ def events_to_next_savepoint(world: SimWorld) -> int:
 def with_undo_savepoint(
     savepoints: list[RunSavepoint], new_savepoint: RunSavepoint
 ) -> list[RunSavepoint]:
-    """Add a savepoint for Undo. Of the older ones, keep the latest that an action has followed."""
+    """Add a savepoint for Undo, and keep only the latest few.
+
+    An older savepoint is dropped if no action was taken between it and the new one.
+    """
     before_actions = [
         savepoint for savepoint in savepoints if savepoint.taken < new_savepoint.taken
     ]
@@ -95,14 +106,18 @@ def with_undo_savepoint(
 
 
 def thin_copies(copies: list[Copy], limit: int) -> list[Copy]:
-    """If there is one too many, drop the older copy that leaves the smallest gap."""
+    """If there are more than `limit` copies, drop the one whose neighbours are closest together.
+
+    The latest RECENT_COPIES are never dropped.
+    """
     if len(copies) <= limit:
         return copies
     positions = [0, *(copy.position for copy in copies)]
 
     def gap_without(number: int) -> int:
-        # rounded, so that the oldest of similar gaps is chosen and the spacing stays even
+        # `positions` starts with 0, so this copy's neighbours are at `number` and `number + 2`.
+        # The gap is rounded, so that the oldest of similar gaps is chosen and spacing stays even.
         return round((positions[number + 2] - positions[number]) / SAVEPOINT_EVERY)
 
-    dropped_position = min(range(len(copies) - RECENT_COPIES), key=gap_without)
-    return copies[:dropped_position] + copies[dropped_position + 1 :]
+    dropped_number = min(range(len(copies) - RECENT_COPIES), key=gap_without)
+    return copies[:dropped_number] + copies[dropped_number + 1 :]

@@ -26,7 +26,7 @@ SHOWN_AT_EACH_END = 5
 _COLUMNS = ("index", "term", "entry", "client")
 
 
-# This is a dataclass because pandas makes a row of each, so pd.DataFrame(log) works.
+# This is a dataclass because pandas turns a dataclass into a table row, so pd.DataFrame(log) works.
 @public_class
 @dataclass(frozen=True)
 class LogEntry:
@@ -47,7 +47,8 @@ class LogEntry:
         sequence_num: The client's number for the command; negative if it opens a session.
     """
 
-    # With slots=True, assigning an unknown attribute would raise an obscure TypeError.
+    # The slots are written out: with `dataclass(slots=True)`, assigning an unknown attribute would
+    # raise an obscure TypeError.
     __slots__ = (
         "arguments",
         "client",
@@ -215,6 +216,7 @@ class ServerLog(ReadOnly):
         )
 
     def _extent(self) -> str:
+        """Which entries the log has, such as "entries 4 to 9 after a snapshot up to index 3"."""
         if not self:
             entries_text = "no entries"
         elif len(self) == 1:

@@ -1,7 +1,9 @@
 """The servers as users see them, with the names and values of the table `run.servers`.
 
-They hold no state. Each attribute is read from the current view of their source, so a cluster's
-servers follow it, even into another run.
+These objects hold no state. Each has a source, usually a cluster, and reads every attribute from
+the source's current view: an immutable picture of the cluster at one moment. So a server is always
+up to date, even after a lab has switched its cluster to another run. With a `ClusterState` as its
+source, a server stays at one moment.
 """
 
 from collections.abc import ItemsView, Iterator, Mapping, ValuesView
@@ -21,10 +23,12 @@ from raftcore.vocabulary.values import decode_value
 
 if TYPE_CHECKING:
     import pandas as pd
-MaybeNone: TypeAlias = Any
-"""Marks a result that is None only with another Raft, so type checkers don't demand a check.
 
-The name and the convention come from typeshed.
+MaybeNone: TypeAlias = Any
+"""Marks a result that is None only if a user's own Raft does not report it.
+
+Unlike `| None`, it does not make type checkers demand a test for None. The name and the convention
+come from typeshed.
 """
 
 _COLUMNS = ("server", "role", "term", "last_index", "commit_index", "last_applied", "keys")
@@ -146,6 +150,7 @@ class ServerState(ReadOnly, Named):
         """Whether it is a voter or a learner in the configuration of the latest leader."""
         server = self._server
         view = self._source.view
+        # Until a leader has been elected, the server's own configuration decides.
         deciding_server = view.servers[view.last_elected] if view.last_elected else server
         return self.id in deciding_server.configuration.members
 

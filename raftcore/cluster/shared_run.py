@@ -47,8 +47,9 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
     """What a URL carries: a run up to one moment.
 
     Attributes:
-        scenario: The run. Actions after `at_ms` were already scheduled.
+        scenario: The run. Any actions after `at_ms` had already been scheduled at that time.
         digest: A hash of the trace up to `at_ms`.
+        full_checks: Whether the run was made with `checks="full"`.
         challenge: The name of the challenge that the run attempts.
     """
 
@@ -61,6 +62,7 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
 
     def __post_init__(self) -> None:
         caption: object = self.caption
+        # The pattern finds lone surrogates, which can't be encoded as UTF-8.
         is_text = isinstance(caption, str) and not re.search("[\ud800-\udfff]", caption)
         if not is_text or len(self.caption) > LONGEST_CAPTION:
             raise ConfigError(
@@ -77,7 +79,12 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
         full_checks: bool,
         taken_gestures: Sequence[Gesture] = (),
     ) -> "SharedRun":
-        """Describe the run up to `at_ms`. Raises ControlError if it can't be shared."""
+        """Describe the run up to `at_ms`. Raises ControlError if it can't be shared.
+
+        `requests` supply the actions that were already scheduled for a later time.
+        `taken_gestures` has the gesture (the call or click) of each action taken so far. Without
+        it, the gestures are read from the run's scenario.
+        """
         past_count = sum(action.at_ms <= at_ms for action in run.scenario.actions)
         past = run.scenario.until(at_ms, past_count)
         later_requests = _scheduled_requests(requests, at_ms)
@@ -95,7 +102,8 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
             name for action in actions if isinstance(action, SwapRules) for name in action.rules
         )
         for name in (*scenario.rules, *swapped_rules):
-            if name.rule == NODE or not name.is_builtin:
+            is_other_raft = name.rule == NODE
+            if is_other_raft or not name.is_builtin:
                 raise ControlError(
                     f"this run uses {name.display_name}, which a link can't carry; "
                     "copy the run as code instead"
@@ -137,10 +145,11 @@ class SharedRun(Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=T
         text = _decompress(unquote(fragment))
         try:
             fields = msgspec.json.decode(text, type=dict[str, Any])
-            if "edited" in fields:
+            if "edited" in fields:  # links of release 0.3.0 carried code in this field
                 raise FileError(HAS_CODE)
             shared_run = msgspec.json.decode(text, type=cls)
             check_time("open a link at", shared_run.at_ms)
+            # Decoding gave the omitted settings Config's defaults, but they mean PRODUCTION's.
             config_in_link = fields["scenario"].get("config", {})
             settings = {name: getattr(shared_run.scenario.config, name) for name in config_in_link}
             scenario = replace(shared_run.scenario, config=replace(PRODUCTION, **settings))
@@ -179,6 +188,7 @@ def _scheduled_requests(requests: Iterable[RequestedAction], at_ms: float) -> li
 def _decompress(fragment: str) -> bytes:
     stream = zlib.decompressobj()
     try:
+        # "==" restores base64's padding. One byte beyond the limit reveals an oversized link.
         text = stream.decompress(urlsafe_b64decode(fragment + "=="), MAX_JSON_BYTES + 1)
     except (ValueError, zlib.error):
         raise FileError(DAMAGED) from None

@@ -40,7 +40,8 @@ class SubmittedCommand:
     """A command that was submitted to a client.
 
     Attributes:
-        called_at_ms: When the client began it, or None while it is queued.
+        through: The server to ask first, or None for the server that the client asked last.
+        called_at_ms: When the client began the command, or None while it is queued.
         answer: The outcome, or None until the command ends.
         on_answer: Called with the outcome.
     """
@@ -75,8 +76,8 @@ class SimClient:
     Args:
         servers: The servers that it may ask. The list may grow.
         submitted: The number of the last command that an earlier client of this name sent.
-        backs_off: Whether it waits longer for the answer to a large command. A simulated client
-            need not, since size costs no time there.
+        backs_off: Whether the client waits longer for the answer to a large command. A simulated
+            client need not, since a large message is as fast as a small one in a simulation.
     """
 
     __slots__ = (
@@ -150,6 +151,7 @@ class SimClient:
         self._session_id: Index = 0
         """The index of the entry that opened the session; 0 without a session."""
         self._session_request_count = submitted
+        """Numbers the OpenSession requests. See `_ask_for_session`."""
         self._session_active_ms = 0.0
         """The servers last received a request of this session at this time or later."""
 
@@ -220,7 +222,7 @@ class SimClient:
         if message.is_answer:
             self._take_answer(operation, message)
         elif message.is_unknown:
-            # an earlier attempt may have been applied within the session, with another answer
+            # Don't retry: an earlier attempt may have been applied, and its answer is lost.
             if message.reason is Reason.SESSION_EXPIRED:
                 self._session_id = 0
             self._finish(operation, None)
@@ -239,6 +241,7 @@ class SimClient:
             self._finish(self._current_operation, None)
 
     def _take_answer(self, operation: SubmittedCommand, reply: ClientReply) -> None:
+        """Finish the command, or send it now if this reply has only opened its session."""
         if type(self._request.command) is OpenSession:
             self._session_id = reply.index
             self._session_active_ms = self._request_began_ms
@@ -281,8 +284,9 @@ class SimClient:
     def _session_may_be_over(self) -> bool:
         """Whether there is no session, or it may expire before the next command arrives.
 
-        A new session costs a round trip. A command that is refused because its session has expired
-        has an unknown outcome.
+        The client gives a session up after half of its timeout. A new session costs only a round
+        trip, whereas a command that is refused because its session has expired has an unknown
+        outcome.
         """
         silence_ms = self._clock.now_ms - self._session_active_ms
         return not self._session_id or silence_ms > self.config.session_timeout_ms / 2
@@ -329,13 +333,14 @@ class SimClient:
         self._wait(self.config.client_retry_ms)
 
     def _follow_redirect(self, leader: ServerId | None) -> None:
-        # if this server was asked before, the refusal may be a duplicate of an earlier one
+        # A refusal proves that the latest attempt was not accepted, unless this server was asked
+        # before: then the refusal may belong to the earlier attempt.
         if not self._is_repeat_target:
             self._latest_in_doubt = False
         self._redirects += 1
         if leader is not None and self._redirects <= len(self._servers):
             self._ask(leader)
-        else:  # there is no leader yet
+        else:  # no leader is known, or the redirects go in circles
             self._wait(self.config.heartbeat_ms)
 
     # ---- waiting
@@ -344,7 +349,7 @@ class SimClient:
         """Wait for an answer, or for an election.
 
         Backing off means waiting longer each time: the leader may only be busy, and each copy of a
-        large command adds to its work. With a small one it matters more to find a new leader soon.
+        large command adds to its work. For a small command, finding a new leader soon matters more.
         """
         size = value_bytes(self._request.command) if self._backs_off else 0
         if size > LARGE_BYTES:

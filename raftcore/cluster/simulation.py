@@ -10,8 +10,14 @@ Steps run in batches of at most STEPS_PER_BATCH, inside three context managers:
 - `Uninterrupted`, which delays a keyboard interrupt until the current step is complete.
 - `step_guard`, which ends the run if an error leaves a step half done.
 
-A public call that lets time pass holds `own_clock()` from its first look at the run to its last.
-Between its batches, other threads can read and act, but they can't advance the clock.
+A public call that lets time pass holds `own_clock()` for the whole call. Between its batches,
+other threads can read and act, but they can't advance the clock.
+
+An action is first requested, and then taken, either at once or at a scheduled time. A gesture is
+the group of actions from one call or click. A fork is a new run that repeats this one up to some
+moment, perhaps without some actions; that is how Undo works. To save time, a fork starts from a
+savepoint, which is a copy of the world. Regular savepoints are spread over the whole run, and Undo
+savepoints are taken just before a user's actions.
 """
 
 import math
@@ -125,7 +131,8 @@ def _catch_up_messages(world: SimWorld, actions: list[Action]) -> int:
 class RequestedAction(Struct, gc=False):
     """An action requested at `requested_ms`, to be taken at its own `at_ms`.
 
-    `is_undone` means that this fork omits it, and `was_refused` that it was impossible when due.
+    `is_undone` means that this run is a fork that leaves the action out. `was_refused` means that
+    the action was impossible when its time came.
     """
 
     requested_ms: float
@@ -140,7 +147,10 @@ class RequestedAction(Struct, gc=False):
         return self.is_undone or self.was_refused
 
     def in_fork(self, at_ms: float, undone: bool) -> "RequestedAction":
-        """Copy this action for a fork at `at_ms`, in which a later refusal may not happen."""
+        """Copy this request for a fork at `at_ms`.
+
+        A refusal after `at_ms` is forgotten, since the action may be possible in the fork.
+        """
         return replace(
             self,
             is_undone=self.is_undone or undone,
@@ -149,7 +159,10 @@ class RequestedAction(Struct, gc=False):
 
 
 def scenario_requests(scenario: Scenario, latest_ms: float = math.inf) -> list[RequestedAction]:
-    """A request for each action of a scenario: at its own time, but by `latest_ms`."""
+    """A request for each action of a scenario.
+
+    Each action counts as requested at its own time, or at `latest_ms` if that is earlier.
+    """
     gestures: dict[int, Gesture] = {}
     requests = []
     for action, number in zip(scenario.actions, gesture_numbers(scenario), strict=True):
@@ -183,8 +196,10 @@ class Simulation:
         self.initial_rules = rules
         """The rules at time 0. `world.rules` has the current ones."""
         self.requested_checks = checks
-        if rules.nodes and isinstance(checks, str) and checks == "full":
-            checks = True  # the state invariants read the private state of the built-in Raft
+        has_other_raft = bool(rules.nodes)
+        if has_other_raft and isinstance(checks, str) and checks == "full":
+            # Fall back to the ordinary checks: the full ones read the built-in Raft's own state.
+            checks = True
         self.checks = ClusterChecks(checks, scenario.config, trace, rules.supervised_reference())
         create_world = rules.with_server_limits(
             lambda: SimWorld(scenario, rules, self.checks.emit, self.checks.comparison, trace)
@@ -216,7 +231,7 @@ class Simulation:
 
         self._supervise_world()
         self._run_clock: RunClock = self.checks.run
-        if rules.server is not Server:
+        if rules.server is not Server:  # a custom server class, whose steps have a timeout
             self._run_clock = _one_step_per_call(rules.with_server_limits(self.checks.run))
         self._apply_action: Handler = rules.with_server_limits(apply_action)
         self.lock = RLock()
@@ -274,7 +289,8 @@ class Simulation:
 
         It is a bare lock, since an interrupt could keep Python code from releasing it.
         """
-        # The owner may be waiting for `lock`, so a thread that has it must not wait for the owner.
+        # The clock's owner may be waiting for `lock`. A thread that holds `lock` would deadlock if
+        # it waited for the clock, so it just takes `lock` again, which also keeps the owner out.
         return self.lock if _is_held_here(self.lock) else self._clock_lock
 
     def own_clock_if_free(self, stack: ExitStack) -> bool:
@@ -295,7 +311,7 @@ class Simulation:
         return now_ms if is_same_time(at_ms, now_ms) else at_ms
 
     def run_for(self, duration_ms: float) -> None:
-        """Run for this long, including what is due only a rounding error after the end."""
+        """Run for this long, and also run any step that misses the end by only a rounding error."""
         until_ms = time_after(self.world.now_ms, duration_ms)
         self.run_to(until_ms)
         while True:
@@ -350,8 +366,9 @@ class Simulation:
     ) -> None:
         """Run until the condition with this name holds. Raises ConditionNotReached.
 
-        It is checked after events of these kinds (of any kind if empty), and after each batch.
-        Without `runs_to_limit`, the wait gives up at the last step before the limit.
+        The condition is tested after each event of a kind in `after`, and after each batch. If
+        `after` is empty, it is tested after every event. With `runs_to_limit`, the clock moves on
+        to the limit even when no step is left before it. Otherwise it stays at the last step.
         """
         self.require_trace()
         until_ms = self._end_of_wait(limit_ms)
@@ -372,7 +389,10 @@ class Simulation:
         return min(end_ms, LONGEST_MS)
 
     def _pass_idle_time(self, until_ms: float) -> None:
-        """Move towards a time before which nothing is due, since a condition may read the clock."""
+        """Move the clock a little towards `until_ms`, although no step is due before then.
+
+        A condition may depend on the time alone, so it must be tested along the way.
+        """
         now_ms = self.world.now_ms
         idle_ms = now_ms - self.require_trace().end_ms
         step_ms = max(IDLE_POLL_MS, idle_ms // 100)  # The steps grow, since a limit may be years.
@@ -411,7 +431,7 @@ class Simulation:
         return elected_leader
 
     def run_until_won(self, limit_ms: float = 60_000) -> ServerId:
-        """Run until a server wins the next election, and return it before any other knows of that.
+        """Run until a server wins the next election, and return it before the others know.
 
         Raises ConditionNotReached.
         """
@@ -616,7 +636,10 @@ class Simulation:
 
     @property
     def _is_quiet(self) -> bool:
-        """Whether many events have followed the latest action. If not, a script may be acting."""
+        """Whether many events have followed the latest action.
+
+        Actions in quick succession probably come from a script, and get no Undo savepoints.
+        """
         if not self.taken_actions:
             return True
         trace = self.require_trace()
@@ -640,7 +663,11 @@ class Simulation:
         )
 
     def savepoints_for_fork(self, at_ms: float, without: Container[int]) -> list[RunSavepoint]:
-        """The savepoints up to `at_ms`, and before the actions at the positions `without`."""
+        """The savepoints that a fork at `at_ms` can start from, oldest first.
+
+        `without` has the positions in `requested_actions` of the actions that the fork leaves out.
+        A savepoint is usable only if it precedes all of those actions.
+        """
         undone_actions = [
             (position, request.action.at_ms)
             for position, request in enumerate(self.requested_actions)
@@ -669,7 +696,8 @@ class Simulation:
         requests: list[RequestedAction],
     ) -> None:
         """Move this new run to the last of its parent's savepoints, and schedule what follows."""
-        # The fork may have reference rules that its parent lacks, and must then replay everything.
+        # Unlike its parent, the fork may compare its rules with reference rules. Then it can't use
+        # a savepoint, and replays everything.
         if savepoints and self._can_be_copied:
             self.savepoints = [savepoint for savepoint in savepoints if not savepoint.is_for_undo]
             self._undo_savepoints = [savepoint for savepoint in savepoints if savepoint.is_for_undo]
@@ -679,6 +707,7 @@ class Simulation:
     def _restore(
         self, parent: Self, savepoint: RunSavepoint, requests: list[RequestedAction]
     ) -> None:
+        """Take over the parent's trace, checks, world and actions, as they were at a savepoint."""
         assert self._trace is not None
         assert parent._trace is not None
         self._trace.inherit(parent._trace, savepoint.position)
@@ -692,7 +721,7 @@ class Simulation:
         ]
         self.checks.inherit(parent.checks, savepoint.position, monitors)
         self.world = copy_world(savepoint.world, self._trace)
-        # later actions may swap in functions that were not known yet
+        # Later actions may swap in rule functions that were not yet known at the savepoint.
         self.world.rules = replace(self.world.rules, functions=self.initial_rules.functions)
         self.taken_actions = parent.taken_actions[: savepoint.taken]
         self.taken_gestures = parent.taken_gestures[: savepoint.taken]
@@ -738,7 +767,7 @@ class Simulation:
     def act(self, action: Action) -> None:
         """Take an action now, or schedule it for a later `at_ms`.
 
-        Events that are due now come first, even if it is refused.
+        Events that are due now come first, even if the action is then refused.
         """
         world = self.world
         action = check_action(parse_action(action, world.scenario.commands))
@@ -786,7 +815,8 @@ class Simulation:
         Such reads are safe, so a Submit does not warn: hunts send them on purpose.
         """
         has_leases = self.world.config.leader_guard
-        if mode is ReadMode.LEASE and not has_leases and not self.initial_rules.nodes:
+        has_other_raft = bool(self.initial_rules.nodes)
+        if mode is ReadMode.LEASE and not has_leases and not has_other_raft:
             warnings.warn(
                 "lease reads work like ReadMode.READ_INDEX in this cluster, since leases need "
                 "leader stickiness; use config=PRODUCTION, or Config(leader_guard=True)",

@@ -1,4 +1,8 @@
-"""Finds a submitted command again after a lab has pointed its cluster at another run."""
+"""Finds a submitted command again after a lab has pointed its cluster at another run.
+
+A lab does that when the user undoes an action, for example. The other run is usually a fork, which
+repeats part of this run with its own clients, and so has its own copy of the command or none.
+"""
 
 from weakref import ref
 
@@ -36,7 +40,7 @@ class Submission:
         )
 
     def state_in(self, simulation: Simulation) -> SubmittedCommand | None:
-        """The command in this run; None if it is not part of it."""
+        """The command's state in this run, or None if the run does not include the command."""
         last_simulation, operation = self._last_lookup
         if last_simulation() is not simulation:
             with simulation.lock:

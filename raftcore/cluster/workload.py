@@ -39,7 +39,8 @@ def clients_needed(workload: StartWorkload, config: Config, size: int) -> int:
     if workload.programs:
         return max(PROGRAM_CLIENTS, len(workload.programs))
     client_count = ceil(_commands_in_progress(workload, config, size) / USUAL_BUSY_SHARE)
-    return min(max(client_count, StartWorkload(0.0).clients), MAX_WORKLOAD_CLIENTS)
+    default_count = StartWorkload(0.0).clients
+    return min(max(client_count, default_count), MAX_WORKLOAD_CLIENTS)
 
 
 def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> str | None:
@@ -62,10 +63,12 @@ def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> s
 def _commands_in_progress(workload: StartWorkload, config: Config, size: int) -> float:
     """Estimate how many clients are busy at a time in a cluster without faults (Little's law)."""
     shortest_ms, longest_ms = config.delay_ms
+    # The quantiles are fractions of the range of delays. Without them, the mean is in the middle.
     request_ms = shortest_ms + (longest_ms - shortest_ms) * _mean(config.delay_quantiles, 0.5)
     reply_ms = _mean(config.reply_delays_ms, request_ms) + _mean(config.late_replies_ms, 0.0)
     round_trip_ms = request_ms + reply_ms
-    # a lost request or reply costs a timeout
+    # An attempt succeeds only if both the request and the reply arrive, and each failed attempt
+    # costs a timeout. The 1e-9 avoids a division by zero when all messages are lost.
     delivery_share = 1 - config.loss
     retries = 1 / max(delivery_share * delivery_share, 1e-9) - 1
     to_leader_ms = round_trip_ms + retries * config.client_retry_ms
@@ -91,7 +94,7 @@ def read_share(workload: StartWorkload) -> float:
 
 
 def _mean(quantiles: Sequence[float], default: float) -> float:
-    """The mean of a distribution that is given as evenly spaced quantiles, if it is given."""
+    """The mean of a distribution that is given as evenly spaced quantiles; `default` if none."""
     return fmean(map(fmean, pairwise(quantiles))) if quantiles else default
 
 
@@ -142,7 +145,7 @@ class Workload:
         while self._pool:
             client = self._world.client(self._pool.pop())
             client.on_idle = self._pool.append
-            # A person or an earlier workload may have given it a command.
+            # A client in the pool may be busy with a command from a person or an earlier workload.
             if client.is_idle:
                 return client.id
         name = self._turns.popleft()

@@ -2,7 +2,10 @@
 
 All randomness of a run is here and in loopback_transport.py: one stream for each server's timeouts,
 each disk, each direction of a link, the workload and the nemesis, seeded from the run's seed and
-its name. apply_action.py applies actions.
+the stream's name. The nemesis injects random faults. apply_action.py applies actions.
+
+A server's node is the Raft that it runs. `rules.nodes` is empty unless a server runs a Raft other
+than the built-in one. Such a node is opaque if the lab can't read its messages and its disk.
 """
 
 from collections.abc import Callable
@@ -177,7 +180,7 @@ class SimWorld:
         self.workload_commands = 0
         """How many commands all workloads have submitted so far."""
         self.warm_up_totals: Totals | None = None
-        """The totals at the end of the warm-up, so that throughput needs no trace."""
+        """The totals once the first workload has warmed up. Throughput is measured from there."""
         self.has_begun_action = False
         """Whether the latest action has passed its checks, and so can't be refused any more."""
         self.disks: dict[ServerId, SimDisk] = {}
@@ -186,6 +189,7 @@ class SimWorld:
         """All servers, including crashed ones. A restart replaces the Server and keeps its disk."""
         self._commit_index_before_restarts = 0
         """The highest commit index that a server has forgotten by restarting."""
+        # The key None means "every server", so it is not a name to check.
         for name in (*rules.by_server, *filter(None, rules.nodes), *filter(None, rules.commands)):
             if name not in self.server_ids:
                 raise self.server_not_found(name)
@@ -206,7 +210,7 @@ class SimWorld:
             raise
 
     def close(self) -> None:
-        """End the nodes of all servers."""
+        """Shut down each Raft other than the built-in one, since it may run in its own process."""
         for server in self.servers.values():
             if self.rules.node_of(server.id):
                 cast(Adapter, server.node).finish()
@@ -232,7 +236,8 @@ class SimWorld:
     def add_server(self, name: ServerId, terms: str = "", current_term: Term = 0) -> None:
         """Start a new server, with its own random streams.
 
-        Its disk has a log with these terms and this current term, or is empty.
+        If `current_term` is 0, its disk is empty. Otherwise the disk has that term, and a log with
+        an entry for each term in `terms`.
         """
         self._draws[name] = Random(f"{self._seed} {name} timeouts").random
         self.disks[name] = SimDisk(self.call_after, self._healthy_disk)
@@ -303,6 +308,7 @@ class SimWorld:
         server.start()
 
     def _give_application(self, server: Server) -> None:
+        """Give a server the user's commands and invariants, and record what they print."""
         call_recording_prints = PrintRecorder(server.id, self.clock, self.emit).call
         commands = self.commands.of_server(server.id)
         server.use_application(
@@ -328,6 +334,7 @@ class SimWorld:
         )
 
     def _rules_of(self, name: ServerId) -> Rules:
+        """A server's rules, wrapped to record their prints and to compare them with a reference."""
         rules = self.rules.of_server(name)
         if self._comparison:
             rules = self._comparison.watch(rules, name, self.clock)
@@ -434,7 +441,7 @@ class SimWorld:
                 server.set_config(config)
 
     def begin_warm_up(self) -> None:
-        """Arrange to keep the totals at the end of the warm-up. Only the first one counts."""
+        """Record `warm_up_totals` in WARM_UP_MS, unless an earlier workload has recorded them."""
         self.clock.call_after(WARM_UP_MS, self._end_warm_up, None)
 
     def _end_warm_up(self, _subject: None) -> None:
@@ -480,6 +487,7 @@ class SimWorld:
         leaders = [state for state in running_states if state.role is LEADER]
         leaders.sort(key=lambda state: state.current_term, reverse=True)
         for leader in leaders:
+            # An opaque node does not say whom it follows, so being in the leader's term is enough.
             followers = {
                 state.id
                 for state in running_states
@@ -519,12 +527,16 @@ class SimWorld:
 
 
 def restarted_event(now_ms: float, old: Server, new: Server) -> Restarted:
-    """The event that says how much of its log, term and vote a server still has."""
+    """The event that says how much of its log, term and vote a server still has.
+
+    The event does not repeat the whole log. It has `kept_index`, up to which the recovered log
+    equals the log that the trace already shows, and the recovered entries after that index.
+    """
     old_log = old.node.state.log
     state = new.node.state
     base = state.log.base_index
-    kept_index = base  # the trace already has the recovered log up to here
-    # losing a snapshot brings back entries that the trace has dropped
+    kept_index = base
+    # A server that lost its snapshot recovers older entries, which the trace no longer shows.
     has_lost_snapshot = old.node.state.snapshot_index > base
     if not has_lost_snapshot:
         kept_index = min(old_log.last_index, base + len(state.log.entries))

@@ -1,6 +1,8 @@
 """Detects in a trace the premises of scenarios: the situations that they are meant to test.
 
-Detection uses only what opaque nodes show too: terms, leaders, applied entries and message labels.
+An opaque node is a Raft whose messages and log the lab can't read, such as one written for MIT's
+course. So that detection works for those too, it uses only terms, leaders, applied entries and the
+labels of messages. A label is the name of a message's type or RPC, such as "RequestVote".
 """
 
 from collections import defaultdict
@@ -86,7 +88,7 @@ class _Calls:
 
     def __init__(self) -> None:
         self.clocks: dict[ServerId, tuple[float, float, float]] = {}
-        """For each server: the lab's time and its own at the last change of rate, and the rate."""
+        """The last change of each server's clock rate: (the lab's time, its own time, new rate)."""
         self.deadlines: dict[int, float] = {}
         """Maps a request's id to the time on the caller's clock at which the call fails."""
         self.last_sent: dict[tuple[ServerId, ServerId, str], int] = {}
@@ -101,12 +103,14 @@ class _Calls:
             case ev.ClockRateChanged(server=server):
                 self.clocks[server] = event.at_ms, self._own_ms(server, event), event.rate
             case ev.MessageSent(message=Opaque(is_reply=True)):
+                # A reply is taken to answer the last request that arrived from the reply's target.
                 link = event.target, event.source
                 self.request_ids[event.id] = self.last_delivered.get(link, 0)
             case ev.MessageSent(message=Opaque(label=label), copy_of=0):
                 kind = (event.source, event.target, label)
                 now_ms = self._own_ms(event.source, event)
                 if kind in self.last_sent and now_ms < self.deadlines[self.last_sent[kind]]:
+                    # The call is repeated, so the earlier one now waits ten times CALL_MS in all.
                     self.deadlines[self.last_sent[kind]] += 9 * CALL_MS
                 self.last_sent[kind] = event.id
                 self.deadlines[event.id] = now_ms + CALL_MS
@@ -114,10 +118,12 @@ class _Calls:
                 self.last_delivered[event.source, event.target] = event.id
 
     def has_given_up(self, reply: ev.MessageDelivered) -> bool:
+        """Whether the call that this reply answers has timed out. An unknown call never has."""
         deadline_ms = self.deadlines.get(self.request_ids.get(reply.id, 0), inf)
         return self._own_ms(reply.target, reply) > deadline_ms
 
     def _own_ms(self, server: ServerId, event: ev.Event) -> float:
+        """The time of the event on this server's clock."""
         since_ms, own_ms, rate = self.clocks.get(server, (0, 0, 1))
         return own_ms + (event.at_ms - since_ms) * rate
 
@@ -132,7 +138,10 @@ class _History:
         self.terms: dict[tuple[ServerId, Index], Term] = {}
         """The term of the entry that each server has at each index."""
         self.origins: dict[int, tuple[int, _Server]] = {}
-        """Maps a message's id to the id of its original, and the sender's state at that time."""
+        """Maps the id of each message between servers to (original id, sender's state).
+
+        The original id differs only for a duplicate. The state is as of sending the original.
+        """
         self.delivered_ids: set[int] = set()
         self.newest_request: defaultdict[tuple[ServerId, ServerId], int] = defaultdict(int)
         """The highest id of a leader's request that has arrived over each link."""
@@ -147,11 +156,13 @@ class _History:
             case ev.MessageSent() if not isinstance(event.message, ClientRequest | ClientReply):
                 sender = self.servers[event.source]
                 self.origins[event.id] = self.origins.get(event.copy_of, (event.id, sender))
+                # A server that sends a request although it does not lead is asking for votes.
                 if not (event.copy_of or sender.leads or is_reply(event.message)):
                     self.servers[event.source] = sender._replace(candidate_term=sender.term)
             case ev.MessageDelivered() if event.id in self.origins:
                 return self._absorb_delivery(event)
             case ev.MessageDelivered() if (leader := self.servers[event.target]).leads:
+                # The message is not from a server, so it is a client's command.
                 self.servers[event.target] = leader._replace(has_command=True)
             case ev.MessageDropped() if event.id in self.origins:
                 _, sender = self.origins[event.id]
@@ -167,7 +178,8 @@ class _History:
             case ev.Applied():
                 yield Premise.APPLIED
                 is_first = all(other.last_applied < event.index for other in self.servers.values())
-                if is_first and 0 < self.terms.get((event.server, event.index), 0) < server.term:
+                entry_term = self.terms.get((event.server, event.index), 0)  # 0 if it is unknown
+                if is_first and 0 < entry_term < server.term:
                     yield Premise.INHERITED
                 server = server._replace(
                     last_applied=max(server.last_applied, event.index), has_command=False
@@ -214,15 +226,17 @@ class _History:
         is_repeated = original_id in self.delivered_ids
         self.delivered_ids.add(original_id)
         if is_reply(event.message):
-            is_dropped = is_repeated or self.calls.has_given_up(event)  # as by an RPC library
+            # An RPC library would not pass a repeated or timed-out reply on to the Raft.
+            is_dropped = is_repeated or self.calls.has_given_up(event)
             return [] if is_dropped else _premises_of_reply(sender, receiver)
         if sender.leads:
             link = event.source, event.target
             self.newest_request[link] = max(self.newest_request[link], original_id)
-            return _premises_of_leader_request(
-                event.message, sender, receiver, original_id < self.newest_request[link]
-            )
-        if "pre" in label_of(event.message).lower():  # a voter may grant several pre-votes
+            is_overtaken = original_id < self.newest_request[link]
+            return _premises_of_leader_request(event.message, sender, receiver, is_overtaken)
+        # Any other request asks for a vote or a pre-vote.
+        is_pre_vote = "pre" in label_of(event.message).lower()
+        if is_pre_vote:  # a voter may grant several pre-votes, so their senders are not rivals
             return _premises_of_vote_request(sender, receiver, is_repeated)
         first_candidate, restarts = self.first_candidates.setdefault(
             (event.target, sender.term), (event.source, receiver.restarts)
@@ -264,13 +278,12 @@ def _premises_of_leader_request(
     if sender.term < follower.term:
         return [Premise.OLD_LEADER]
     if is_snapshot(request):
+        is_new_but_applied = follower.snapshot_index < sender.snapshot_index < follower.last_applied
         return _true_premises(
             {
                 Premise.SNAPSHOT: True,
                 Premise.OLD_SNAPSHOT: sender.snapshot_index < follower.snapshot_index,
-                Premise.APPLIED_SNAPSHOT: follower.snapshot_index
-                < sender.snapshot_index
-                < follower.last_applied,
+                Premise.APPLIED_SNAPSHOT: is_new_but_applied,
             }
         )
     return _true_premises(

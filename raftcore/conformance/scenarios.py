@@ -1,7 +1,16 @@
 """The named scenarios, in the order in which a Raft is usually written.
 
-A part needs nothing from a later one: elections have no commands, nothing restarts or starts with a
-log before persistence, and the store offers snapshots only in the last part.
+They form four parts: elections, replication, persistence and snapshots. A part needs nothing from a
+later one: elections have no commands, nothing restarts or starts with a log before persistence, and
+the store offers snapshots only in the last part.
+
+Each scenario drives a cluster through a `Script`, whose methods raise an error if the Raft under
+test misbehaves. `script.leader()` waits for a leader, and `script.commit()` for new commands to be
+applied. A held message stays in the network until the scenario releases it; `holding` and `copying`
+yield the ids of such messages.
+
+The Raft under test is called a node. It is opaque if the lab can't read its messages and its log.
+`script.is_mit` means that it was written in Go for MIT's course.
 """
 
 from collections.abc import Callable, Mapping
@@ -108,7 +117,7 @@ def lost_leader(script: Script) -> None:
             script.cluster.heal()
     script.expect_leader_stays(1_000)
     script.expect_saved_terms()
-    # the former leader's vote is still free, but it must refuse the requests of earlier terms
+    # The former leader has not voted in this term, but must still refuse these old vote requests.
     script.release(requests)
 
 
@@ -146,7 +155,9 @@ def deposed_leader(script: Script) -> None:
     script.cluster.mend(old_leader, script.others(old_leader, new_leader)[0])
     script.expect_deposed_by_reply(old_leader)
     script.cluster.heal()
-    if script.is_mit:  # repeat it, because the lab delays the goroutines of only some heartbeats
+    if script.is_mit:
+        # This race needs a heartbeat whose goroutine starts late. The lab delays only some
+        # goroutines, so try many times.
         for _ in range(24):
             _depose_during_heartbeat(script)
     script.leader()
@@ -175,12 +186,12 @@ def _await_heartbeat(script: Script, leader: ServerId) -> float:
     """Run until the leader next sends, and return that time. Gives up after 200 ms."""
     after_ms = script.cluster.now_ms + 5  # the previous heartbeat may have a delayed goroutine
 
-    def sent_ms(view: ClusterView) -> list[float]:
+    def send_times(view: ClusterView) -> list[float]:
         messages = view.messages.values()
         return [sent.at_ms for sent in messages if sent.source == leader and sent.at_ms > after_ms]
 
-    script.run(200, sent_ms)
-    return min(sent_ms(script.cluster.view), default=script.cluster.now_ms)
+    script.run(200, send_times)
+    return min(send_times(script.cluster.view), default=script.cluster.now_ms)
 
 
 @scenario(ELECTIONS, 3, Premise.RIVALS, repeats=30)
@@ -296,7 +307,8 @@ def messages_for_commands(script: Script) -> None:
     start_ms = script.cluster.now_ms
     script.commit(20)
     heartbeats = _heartbeats(script, script.cluster.now_ms - start_ms)
-    script.expect_messages(2 * heartbeats + 20 * 10 * 2, before, "for 20 commands")
+    command_messages = 20 * 10 * 2  # 20 commands, 10 messages each, 2 followers
+    script.expect_messages(2 * heartbeats + command_messages, before, "for 20 commands")
 
 
 @scenario(REPLICATION, 3, Premise.APPLIED)
@@ -308,7 +320,8 @@ def bytes_for_commands(script: Script) -> None:
         script.expect_applied()
     # An opaque message may contain a command twice: as a field, and encoded for transport.
     encodings = 3 if script.is_opaque else 1
-    script.expect_bytes(20 * 5_000 * 6 * 2 * encodings, "for 20 commands of 5,000 bytes")
+    command_bytes = 20 * 5_000 * 6 * 2  # 20 commands, sent 6 times to each of 2 followers
+    script.expect_bytes(command_bytes * encodings, "for 20 commands of 5,000 bytes")
 
 
 @scenario(REPLICATION, 3, Premise.LAGGING_CANDIDATE)
@@ -459,7 +472,8 @@ def inherited_entries(script: Script) -> None:
         script.cluster.partition([old_leader], clients)
         script.favour(heir, voters)
         script.cluster.partition([old_leader], clients)
-        script.submit(int(has_command), heir)
+        if has_command:
+            script.submit(1, heir)
         script.run(800)
         script.recover()
 
@@ -537,7 +551,8 @@ def crashes_after_votes(script: Script) -> None:
     def has_voted(server: ServerView, view: ClusterView) -> bool:
         if server.known >= Facts.FIGURE_2:
             return server.voted_for not in (None, server.id)
-        # a candidate sends to all the others, and a voter answers only one
+        # An opaque node does not report its vote, so guess from its messages in flight: a
+        # candidate sends to all the others, whereas a voter answers only one server.
         return (
             len({sent.target for sent in view.messages.values() if sent.source == server.id}) == 1
         )
@@ -576,7 +591,8 @@ def _ask_restarted_voter(script: Script) -> None:
         for side, message_ids in zip(sides, requests, strict=True):
             script.cluster.partition(side)
             script.release(message_ids, 0)
-            script.cluster.set_link(side[0], voter, up=False)  # a heartbeat might make it save
+            # Cut the link, since a heartbeat might make a faulty voter save its vote after all.
+            script.cluster.set_link(side[0], voter, up=False)
             script.run(100)
             script.reboot(voter)
             script.run(50)
@@ -642,7 +658,7 @@ def crashing_leaders(script: Script) -> None:
         if len(crashed_servers) > 1:
             script.cluster.restart(crashed_servers.pop(0))
     script.recover()
-    if script.is_mit:  # the paper leaves this optional, but the course's part C needs it
+    if script.is_mit:  # fast backtracking is optional in the paper, but MIT's part C requires it
         _repair_long_conflict(script)
 
 
@@ -686,6 +702,7 @@ def _churn(script: Script) -> None:
         crashed_servers = [
             server.id for server in cluster.view.servers.values() if not server.alive
         ]
+        # With no server down, crash one. With two down, restart one. Otherwise toss a coin.
         if len(crashed_servers) > random.randrange(2):
             cluster.restart(random.choice(crashed_servers))
         else:
@@ -732,7 +749,9 @@ def install_snapshot(script: Script) -> None:
         script.cluster.set_link(script.leader(script.others(lagging)), lagging, up=True)
         script.run(80)
         script.recover()
-    if script.is_mit:  # the service pauses only after some of the entries on applyCh
+    if script.is_mit:
+        # This race needs a pause while entries are read from the Raft's applyCh. The lab pauses
+        # after only some entries, so try several times.
         script.commit(clients=6)
         for _ in range(4):
             _install_while_applying(script)
@@ -757,6 +776,7 @@ def _install_while_applying(script: Script) -> None:
         with script.holding(is_request) as snapshots:
             script.run(60)
         script.cluster.heal()
+        # Deliver the last request with entries, then the snapshots, and then the earlier requests.
         script.release(entries[-1:] + snapshots + entries[:-1], 10)
     script.recover()
 
@@ -930,7 +950,8 @@ def _compact_without(
 ) -> tuple[list[list[int]], list[int]]:
     """Cut the link to a follower, and commit commands until the leader drops one from its log.
 
-    Returns the requests to the follower for each command, and the snapshots. All are held.
+    Returns the ids of the leader's messages to the follower, all of which are held: first a list
+    of requests for each command, and second the snapshots.
     """
 
     def may_have_entries(sent: MessageSent) -> bool:

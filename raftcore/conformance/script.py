@@ -3,6 +3,10 @@
 A scenario expects only what every correct Raft does, within a time limit that even bad luck does
 not exceed. So it never expects a particular server to win an election, or a command to get a
 particular index.
+
+A held message stays in the network until the scenario releases it, and is known by its id. The Raft
+under test is opaque if the lab can't read its messages and its log. A function named `why_not`
+describes an expectation: it returns what is still missing as a sentence, or "" once it is met.
 """
 
 import re
@@ -53,13 +57,16 @@ EXPECTATIONS = frozenset(
     {NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, NOT_COMPACTED, SLOW_BACKUP, WRONG_TIMER, GIVEN_UP}
     | {TOO_MANY_MESSAGES, TOO_MANY_BYTES, NOT_DEPOSED, NOT_FOLLOWING, NOT_SAVED, NONDETERMINISTIC}
 )
-"""The names of the failures that only their own scenario detects. They can't be shrunk."""
+"""The names of the failures that a scenario's expectations detect, rather than the lab's checks.
+
+Shrinking replays only the actions, without the expectations, so these failures can't be shrunk.
+"""
 
 LIMIT_MS = 20_000
 """How long an expectation waits: enough for 60 split votes, or 300 steps back of nextIndex."""
 
 SLICE_MS = 5
-"""The step of a run. It is shorter than a message's delay, so a scenario can act on each one."""
+"""Time passes in slices shorter than a message's delay, so a scenario can catch each message."""
 
 MAX_BEFORE_COMMIT = 100
 """A scenario stops waiting if a leader has this many entries and nothing was ever committed.
@@ -77,7 +84,7 @@ SLOWEST_RATE = 0.01
 """The clock rate for a server that should not time out for many seconds."""
 
 COMPACTION_MS = 1_000
-"""How long a scenario waits for a server that compacts its log some time after the offer."""
+"""How long a scenario waits for a server to compact its log after it was offered a snapshot."""
 
 MAX_HELD = 40
 """The most messages that a scenario holds in one go, since each is an action of the run."""
@@ -87,7 +94,7 @@ TIMER_RULES = (
     ProgressRule.KEEP_ELECTION_TIMER,
     ProgressRule.START_ELECTION,
 )
-"""A departure from one of these explains why a server starts no election."""
+"""If a server has departed from one of these rules, that explains why it starts no election."""
 
 Group = Sequence[ServerId]
 Filter = Callable[[MessageSent], object]
@@ -143,6 +150,7 @@ class Script:
             raise node_error(f"after {waited_ms:,.0f} ms, {sentence}{detail}", name)
 
     def _never_commits(self, view: ClusterView) -> bool:
+        """Whether a leader has so many uncommitted entries that waiting longer is pointless."""
         commit_index = self.cluster.totals.commit_index
         max_index = commit_index + MAX_UNCOMMITTED if commit_index else MAX_BEFORE_COMMIT
         return any(server.log.last_index > max_index for server in view.leaders)
@@ -176,6 +184,7 @@ class Script:
 
     @contextmanager
     def _holding(self, is_wanted: Filter, pick: Callable[[int], int]) -> Iterator[list[int]]:
+        """`pick` maps the id of a wanted message to the id to hold: its own, or a new copy's."""
         cluster = self.cluster
         held_ids: list[int] = []
         seen_ids = set(self._held_ids)
@@ -208,10 +217,11 @@ class Script:
         self.run(50)
 
     def repeat(self, copies: Iterable[int], then_ms: float = 100) -> None:
-        """Deliver these held messages now, and leave time for the answers. They stay held."""
+        """Deliver a duplicate of each held message, and let time pass. The originals stay held."""
         self.release(map(self._duplicate, copies), then_ms)
 
     def _duplicate(self, message_id: int) -> int:
+        """Duplicate a message, and return the duplicate's id, which is the highest so far."""
         self.cluster.duplicate_message(message_id)
         return max(self.cluster.view.messages)
 
@@ -321,7 +331,7 @@ class Script:
         cluster = self.cluster
         term = cluster.view.servers[leader].current_term
 
-        def is_over(view: ClusterView) -> bool:
+        def has_later_term(view: ClusterView) -> bool:
             return any(server.current_term > term for server in view.servers.values())
 
         if cluster.view.servers[candidate].current_term != term:
@@ -330,9 +340,9 @@ class Script:
         with self.slowing(candidate):  # so that it does not time out before the first heartbeat
             self.run(500, lambda _: self._has_just_heard(candidate, leader))
             self.run(100)
-        if is_over(cluster.view) or not self._has_just_heard(candidate, leader):
+        if has_later_term(cluster.view) or not self._has_just_heard(candidate, leader):
             return
-        self.run(700, is_over)
+        self.run(700, has_later_term)
         if not self._has_just_heard(candidate, leader):
             return
         server = cluster.view.servers[candidate]
@@ -367,7 +377,7 @@ class Script:
         """
         term = self.cluster.view.servers[leader].current_term
 
-        def is_told(view: ClusterView) -> bool:
+        def has_reply_of_later_term(view: ClusterView) -> bool:
             return any(
                 isinstance(sent.message, AppendEntriesReply | Opaque)
                 and sent.target == leader
@@ -381,7 +391,7 @@ class Script:
                 for sent in view.messages.values()
             )
 
-        if not self.run(300, is_told):
+        if not self.run(300, has_reply_of_later_term):
             return
         still_leads_text = (
             f"{leader} still leads in term {term}, although it got a reply with a later term"
@@ -537,7 +547,10 @@ class Script:
         group = among or self.servers
 
         def needs_command(view: ClusterView) -> bool:
-            """Whether a leader without a no-op needs a command to commit old entries (§5.4.2)."""
+            """Whether the leader itself has not applied the commands.
+
+            If it appends no no-op, only a new command lets it commit older entries (§5.4.2).
+            """
             leader = _leader_name(group, view)
             return bool(leader) and view.servers[leader].last_applied < index
 
@@ -608,7 +621,11 @@ class Script:
         self._wait(NOT_COMPACTED, why_not)
 
     def expect_fast_backup(self, follower: ServerId, limit: int, since_ms: float) -> None:
-        """Expect prevLogIndex to fall at most this often in opaque requests to this follower."""
+        """Expect a leader to lower prevLogIndex for this follower at most `limit` times.
+
+        Only opaque requests since `since_ms` count. Their field is recognised by its name, such as
+        PrevLogIndex or prevIdx.
+        """
         prev_indexes = []
         for event in self.cluster.trace:
             if type(event) is not MessageSent or type(event.message) is not Opaque:
@@ -671,7 +688,8 @@ def _why_not_applied(group: Group, index: int, view: ClusterView) -> str:
 
 def _why_not_compacted(group: Group, view: ClusterView) -> str:
     interval = view.config.snapshot_every
-    for server in map(view.servers.__getitem__, group):
+    for name in group:
+        server = view.servers[name]
         entry_count = server.last_applied - server.log.base_index
         if entry_count > 2 * interval:
             return (

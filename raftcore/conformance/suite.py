@@ -1,6 +1,11 @@
 """Runs named scenarios and random runs with a node, and shrinks what fails.
 
-The results depend only on the node and the seed, and not on the number of cores.
+The node is the Raft under test. The results depend only on the node and the seed, and not on the
+number of cores.
+
+A job is a ScenarioResult whose run is still to come. Running it gives an Outcome, from which the
+final result is built. A scenario's premise is the situation that it is meant to test; if a run does
+not reach it, the job is attempted again with another seed.
 """
 
 import re
@@ -90,8 +95,14 @@ TIMING_FAILURES = NO_LEADER, DEPOSED, NO_ANSWER, NOT_APPLIED, TOO_MANY_MESSAGES,
 COMPARED_RUNS = 4
 """How many seeds a failed scenario is tried with on each of the two networks."""
 
-_VALUES = re.compile(r"had last received .*|\([^()]*\)|\{.*|\S{0,100}\d\S*|\b[A-Z]{3,} \S+")
-"""Matches what varies between reports of one mistake: inputs, fields, numbers, names, commands."""
+_VALUES = re.compile(
+    r"had last received .*"  # the node's last input
+    r"|\([^()]*\)"  # anything in parentheses, such as a message's fields
+    r"|\{.*"  # everything from a brace on, such as the fields of an opaque message
+    r"|\S{0,100}\d\S*"  # a word with a digit, such as 150 or S3
+    r"|\b[A-Z]{3,} \S+"  # a command and its key, such as SET x
+)
+"""Matches the parts of a sentence that vary between reports of the same mistake."""
 
 
 @public_class
@@ -156,7 +167,7 @@ class ScenarioResult(Struct, frozen=True):
             return self.found.cluster()
         cluster, play = _begin(self)
         try:
-            play(bool)
+            play(lambda: False)  # never stop early
         except BaseException:
             cluster.close()
             raise
@@ -208,7 +219,7 @@ def check_node(
     jobs = [job for job in all_jobs if job.is_applicable]
     count = count_cores(cores)
     with unattended():
-        Cluster(3, rules=rules).close()
+        Cluster(3, rules=rules).close()  # raises RuleError at once if the node can't even start
     with progress_callback(on_progress) as show:
         outcomes = _run_all(jobs, count, show, on_first_failure)
         results = _results(jobs, outcomes)
@@ -238,7 +249,7 @@ def run_scenarios(
         return []
     all_jobs = [_new_job(*run, rules, Exclusions(ignored)) for run in _chosen_runs(names, seed, 0)]
     jobs = [job for job in all_jobs if job.is_applicable]
-    remaining_results = iter(_results(jobs, _run_all(jobs, count_cores(cores), bool, bool)))
+    remaining_results = iter(_results(jobs, _run_all(jobs, count_cores(cores), silent, silent)))
     return [next(remaining_results) if job.is_applicable else job for job in all_jobs]
 
 
@@ -336,7 +347,10 @@ def _run_all(
 
 
 def _hangs(job: ScenarioResult, outcome: Outcome) -> bool:
-    """Whether the job hit a limit other than the step budget, which ends a run quickly."""
+    """Whether the node hung: the run ended because it hit a limit.
+
+    A named scenario that exceeds MAX_STEPS (a RUNAWAY) does not count, since it ends quickly.
+    """
     if not isinstance(outcome, Failure) or not outcome.is_timeout:
         return False
     return job.part == RANDOM or outcome.violation.property != RUNAWAY
@@ -358,6 +372,7 @@ def _run(jobs: Sequence[ScenarioResult], position: int) -> tuple[Outcome, int, b
         outcome, has_premise = _run_once(replace(job, attempt=attempt))
         is_reached |= has_premise
         if outcome is not None or (is_reached and attempt + 1 >= repeats):
+            # An error message counts as reached, so that it is reported as a failure.
             return outcome, attempt, is_reached or isinstance(outcome, str)
     return None, attempt, False
 
@@ -372,7 +387,8 @@ def _run_once(job: ScenarioResult, config: Config = CONFIG) -> tuple[Outcome, bo
             return run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure, True
         cluster, play = _begin(job, config)
         with cluster:  # the checks at the end submit commands
-            failure = run_and_check(cluster, play, None, job.part != ELECTIONS, ignored).failure
+            check_end = job.part != ELECTIONS  # a Raft with only elections can't take commands yet
+            failure = run_and_check(cluster, play, None, check_end, ignored).failure
             return failure, SCENARIOS[job.name].premise in premises_in(cluster.trace)
     except RuleError as error:
         return str(error), False
@@ -381,7 +397,10 @@ def _run_once(job: ScenarioResult, config: Config = CONFIG) -> tuple[Outcome, bo
 def _begin(
     job: ScenarioResult, config: Config = CONFIG
 ) -> tuple[Cluster, Callable[[Callable[[], object]], None]]:
-    """Create the job's cluster at time 0, and the function that runs it."""
+    """Create the job's cluster at time 0, and the function that runs it.
+
+    That function takes a condition for stopping early, which only a random run uses.
+    """
     if job.part == RANDOM:
         run = RandomRun(job.seed, job.rules, min_size=job.left_out.min_size)
         return run.cluster, run.run
@@ -418,7 +437,9 @@ def _blame_slow_network(
             cause = Cause(failure.violation.at_ms, sentence)
         new_failure = replace(failure, cause=replace(cause, sentence=sentence, is_likely=True))
         outcomes[position] = new_failure
-        results[position] = _with_failure(results[position], _cut(results[position], new_failure))
+        results[position] = _with_failure(
+            results[position], _unshrunk_counterexample(results[position], new_failure)
+        )
 
 
 def _needs_slow_network(job: ScenarioResult, failure: Failure) -> bool:
@@ -431,7 +452,7 @@ def _needs_slow_network(job: ScenarioResult, failure: Failure) -> bool:
         if outcome is not None or not has_premise:
             return False
     # A rare failure would vanish with any change of timing, so it must also be a frequent one.
-    failure_count = 1
+    failure_count = 1  # the first of `runs` is the one that has failed already
     for run in runs[1:]:
         outcome, _ = _run_once(run)
         if isinstance(outcome, Failure) and outcome.kind == failure.kind:
@@ -449,7 +470,9 @@ def _results(jobs: Sequence[ScenarioResult], outcomes: Sequence[Outcome]) -> lis
         if outcome is None:
             continue
         if isinstance(outcome, Failure):
-            result = _with_failure(results[position], _cut(jobs[position], outcome))
+            result = _with_failure(
+                results[position], _unshrunk_counterexample(jobs[position], outcome)
+            )
         else:
             result = replace(results[position], sentence=outcome)
         evidence = _evidence(outcome)
@@ -488,7 +511,7 @@ def _with_failure(result: ScenarioResult, counterexample: Counterexample) -> Sce
     return replace(result, sentence=str(counterexample.diagnosis), found=counterexample)
 
 
-def _cut(job: ScenarioResult, failure: Failure) -> Counterexample:
+def _unshrunk_counterexample(job: ScenarioResult, failure: Failure) -> Counterexample:
     """Build a counterexample from the run up to its failure, without shrinking it."""
     scenario = failure.full_scenario.until(failure.violation.at_ms)
     actions = len(scenario.actions)
@@ -551,7 +574,7 @@ def _shrink_one(
             min_size=job.left_out.min_size,
         )
     else:
-        counterexample = _cut(job, failure)
+        counterexample = _unshrunk_counterexample(job, failure)
         at_ms = counterexample.violation.at_ms
         # If the node is not deterministic, a replay may not show the failure, so report that.
         repeat = partial(repeat_run, counterexample.scenario, at_ms)

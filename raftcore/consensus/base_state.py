@@ -2,6 +2,8 @@
 
 `NodeState` in state.py inherits from `BaseState`, and adds the state of Figure 2.
 The methods in the last section let the lab change a running server's clock and timeouts.
+
+A leader numbers its heartbeats in rounds, and replies repeat the number; see extensions/reads.py.
 """
 
 from abc import abstractmethod
@@ -99,13 +101,18 @@ class BaseState:
 
     # pre-vote (thesis 9.6)
     pre_votes: set[ServerId] = field(default_factory=set)  # empty unless a pre-vote is in progress
-    asked_ms: float = 0.0  # when the pre-vote began; replies repeat it, so it is never rescaled
-    withdrew_pre_vote: bool = False  # whether it has yielded to another candidate in this term
+    # When the pre-vote began. Replies repeat this time to identify the attempt, so it must stay the
+    # same when the clock's rate changes.
+    asked_ms: float = 0.0
+    withdrew_pre_vote: bool = False  # whether it gave way to another candidate in this term
 
     # leaders
     leader_state: LeaderState | None = None
-    removed_peers: tuple[ServerId, ...] = ()  # stay in `progress` until they know of their removal
-    transfer_target: ServerId | None = None  # a former leader's target, until the winner is known
+    # Servers that were removed, but stay in `progress` so that they hear of their removal.
+    removed_peers: tuple[ServerId, ...] = ()
+    # After this server has lost its leadership during a transfer: the server that was meant to take
+    # over. It is kept until the next leader is known.
+    transfer_target: ServerId | None = None
 
     def __post_init__(self) -> None:
         self._scale_timeouts()
@@ -169,8 +176,8 @@ class BaseState:
             return True
         if self.log.configuration_index <= self.commit_index:
             return False
-        _, previous = self.log.configurations[-2]
-        return self.id in previous.all_voters
+        _, previous_configuration = self.log.configurations[-2]
+        return self.id in previous_configuration.all_voters
 
     def adopt_configuration(self) -> None:
         """Use the log's latest configuration.
@@ -247,7 +254,8 @@ class BaseState:
     def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
         """Make the election timeout end in `remaining_ms`, as if the clock had jumped.
 
-        The jump also moves the time when the leader was last heard.
+        The jump also moves back the time when the leader was last heard, if necessary, so that at
+        least the shortest election timeout lies between that time and the new deadline.
         """
         self.deadline_ms = now_ms + remaining_ms
         self.leader_heard_ms = min(self.leader_heard_ms, self.deadline_ms - self.min_timeout_ms)
@@ -300,7 +308,8 @@ class BaseState:
             self.leader_state.rescale(now_ms, factor)
             heard_ms = self.leader_state.quorum_heard_ms
             until_ms = self.leader_state.lease_until_ms
-            if until_ms > -inf:
+            has_had_lease = until_ms > -inf
+            if has_had_lease:
                 self.emit(QuorumHeard(now_ms, self.id, heard_ms, until_ms))
 
     def _scale_timeouts(self) -> None:

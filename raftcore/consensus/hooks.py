@@ -1,4 +1,7 @@
-"""Connects the extensions to `RaftNode.step`: their inputs, and the extra duties of a leader."""
+"""Connects the extensions to `RaftNode.step`: their inputs, and the extra duties of a leader.
+
+A round is one numbered set of heartbeats; extensions/reads.py explains what the numbers are for.
+"""
 
 from typing import Protocol, assert_never
 
@@ -214,10 +217,12 @@ def _start_transfer(node: HookedNode, target: ServerId) -> None:
     me = node.state
     transfer = me.leader_state and me.leader_state.transfer
     is_in_progress = transfer and transfer.target == target
-    if not why_no_transfer(me, target):
+    objection = why_no_transfer(me, target)
+    if not objection:
         start_transfer(me, target)
         node.rules.advance_transfer(me)
     elif target != me.id and not is_in_progress:
+        # Report a failure, except for a needless cancellation or a repeat of the current transfer.
         me.emit(TransferEnded(me.now_ms, me.id, target, done=False))
     node.replicate()
 

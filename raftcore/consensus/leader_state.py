@@ -1,4 +1,9 @@
-"""A leader's state for the extensions: heartbeat rounds, lease, reads, transfer and change."""
+"""A leader's state for the extensions: reads, its lease, transfers and membership changes.
+
+A leader numbers its heartbeats in rounds, and each reply repeats the number of its round. So the
+leader can tell whether a reply answers a message that was sent before or after some event. The
+catch-up rounds of a membership change, in `ConfChange`, are unrelated to these heartbeat rounds.
+"""
 
 from collections import deque
 from math import inf
@@ -83,7 +88,7 @@ class PendingRead(Struct, frozen=True):
 EXACT_ROUNDS = 100
 """A leader records the send time of every unanswered round, up to this many rounds.
 
-Beyond that it skips more and more of them, so that the list grows only logarithmically.
+Beyond that it skips more and more rounds, so that `LeaderState.sent` grows only logarithmically.
 """
 
 MAX_PENDING_READS = 10_000
@@ -154,6 +159,7 @@ class LeaderState(Struct):
         if rounds:
             first_round, first_ms = rounds[0]
             last_round, last_ms = rounds[-1]
+            # "Close" means within a small fraction of the span that the recorded rounds cover.
             close_in_number = self.round - last_round <= (last_round - first_round) / EXACT_ROUNDS
             close_in_time = now_ms - last_ms <= (last_ms - first_ms) / EXACT_ROUNDS
             if close_in_number and close_in_time:

@@ -27,7 +27,7 @@ class LogStore:
     last_index: Index  # 0 in an empty log, like last_term
     last_term: Term
     configuration: Configuration  # the latest one, committed or not (§6)
-    configurations: list[tuple[Index, Configuration]]  # by index, starting at base_index
+    configurations: list[tuple[Index, Configuration]]  # each with the index where it begins
     version: int  # changes with every modification
     changed_from: Index  # the first index written since forget_changes, or 0
     truncated: bool  # whether entries were removed since then
@@ -83,9 +83,10 @@ class LogStore:
         return tuple(self.entries[begin : begin + limit])
 
     def batch(self, index: Index, limit: int, limit_bytes: int) -> tuple[Entry, ...]:
-        """The entries after `index` for one message, at least one.
+        """The entries after `index` that fit into one message.
 
-        There are at most `limit` of them, and their values total at most `limit_bytes`.
+        There are at most `limit` of them, and their commands' values total at most `limit_bytes`.
+        The first entry is included even if it is larger than that.
 
         The latest result is cached, because a leader asks for the same entries for each follower,
         with the same limits.

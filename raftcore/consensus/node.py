@@ -46,7 +46,7 @@ class RaftNode:
     __all__ = ("rules", "start", "state", "step")
     __slots__ = ("_output", "rules", "state")
 
-    emits_timers = False  # the server emits each new deadline
+    emits_timers = False  # the server that drives this node emits the events about its timer
 
     def __init__(
         self,

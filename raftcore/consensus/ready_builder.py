@@ -42,8 +42,8 @@ class ReadyBuilder:
         apply_from = me.last_applied + 1
         if me.installed_snapshot:  # SnapshotInstalled already reports the new commit index
             self._emitted_commit = me.last_applied
-        is_applied = me.commit_index == me.last_applied == self._emitted_commit
-        apply = () if is_applied else self._newly_committed()
+        is_up_to_date = me.commit_index == me.last_applied == self._emitted_commit
+        apply = () if is_up_to_date else self._newly_committed()
         ready = Ready(
             save,
             me.outbox,
@@ -64,7 +64,8 @@ class ReadyBuilder:
         """The committed entries that are not applied yet. They now count as applied."""
         me = self.state
         last_applied = me.last_applied
-        if me.commit_index != self._emitted_commit:  # a leader has already emitted it
+        # A leader emits its commit index as soon as it advances, but a follower only here.
+        if me.commit_index != self._emitted_commit:
             self.emit_commit()
         if me.commit_index < last_applied:  # a custom rule lowered it; applied entries stay applied
             return ()
@@ -78,7 +79,10 @@ class ReadyBuilder:
         me.emit(Committed(me.now_ms, me.id, me.commit_index))
 
     def _records_to_save(self) -> list[Record]:
-        """The records for all unsaved changes. A new snapshot needs just one checkpoint."""
+        """The records for all unsaved changes.
+
+        After a new snapshot, one Checkpoint with the whole state replaces the other records.
+        """
         me = self.state
         self._saved_version = me.log.version
         records: list[Record] = []

@@ -4,6 +4,9 @@ A leader probes with one message at a time until it knows where a follower's log
 own; each refusal skips a whole conflicting term. After that it pipelines. Each reply carries
 everything needed to interpret it, so late, repeated and reordered replies do no harm. A reply
 counts only in the term of its request.
+
+A leader numbers its heartbeats in rounds. Each request carries the latest number, and the reply
+repeats it, so the leader can tell roughly when the request was sent.
 """
 
 from raftcore.consensus.base_state import refuse
@@ -173,6 +176,7 @@ def handle_refusal(me: NodeState, progress: Progress, reply: AppendEntriesReply)
         if reply.round <= progress.match_round or reply.reason not in _LOG_REASONS:
             return
         progress.forget_match()
+    # Go back at least to the refused index, but not into entries that are known to match.
     retry_from = max(progress.match_index + 1, min(backtrack(me.log, reply), reply.prev_log_index))
     if retry_from < progress.next_index:
         progress.probe_from(retry_from)

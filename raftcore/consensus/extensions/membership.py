@@ -3,6 +3,9 @@
 New servers first catch up as learners (4.2.1). A change of a single voter then takes one step,
 since any two majorities overlap (4.1); any other change uses a joint configuration (4.3). A leader
 takes each step only after the previous one is committed.
+
+Catching up happens in rounds. In each round, the new servers must receive all entries that the
+leader had when the round began. They have caught up once a round takes at most an election timeout.
 """
 
 from raftcore.consensus.extensions.reads import has_committed_in_its_term

@@ -100,6 +100,7 @@ def confirm_rounds(me: NodeState, leader_state: LeaderState) -> None:
     confirmed_round = me.quorum_index(leader_state.answered)
     while leader_state.reads and leader_state.reads[0].round <= confirmed_round:
         me.reads.append(leader_state.reads.popleft().request)
+    # `sent` has pairs of a round and its send time. Find the time of the latest confirmed round.
     heard_ms = None
     while leader_state.sent and leader_state.sent[0][0] <= confirmed_round:
         _, heard_ms = leader_state.sent.popleft()

@@ -43,6 +43,7 @@ def take_snapshot(me: NodeState, index: Index, data: bytes) -> None:
         return
     term = me.log.term_at(index)
     me.snapshot = Snapshot(index, term, me.log.configuration_at(index), data)
+    # Keep spare entries for followers that are slightly behind, but at most half of those covered.
     spare_count = min(max_entries_in_flight(me), (index - me.log.base_index) // 2)
     base_index = min(index - spare_count, *needed_by_followers(me, index), index)
     update_catching_up(me, index)
@@ -58,9 +59,10 @@ def max_entries_in_flight(me: NodeState) -> int:
 
 
 def needed_by_followers(me: NodeState, index: Index) -> list[Index]:
-    """The indexes after which followers need every entry, to avoid yet another snapshot.
+    """For each follower that is catching up by snapshot, the index after which it needs entries.
 
-    Followers that are too far behind `index` are left out. This bounds the log.
+    If the leader dropped those entries, the follower would need yet another snapshot. Followers
+    that are too far behind `index` are left out, so that the log can't grow without bound.
     """
     earliest = max(me.log.base_index, index - max_lag(me))
     positions = map(needed_after, me.progress.values())
@@ -79,9 +81,10 @@ def update_catching_up(me: NodeState, index: Index) -> None:
 
 
 def max_lag(me: NodeState) -> int:
-    """How many entries could be sent in the time that the transfer of the snapshot takes.
+    """How many entries a follower may fall behind while it receives the snapshot.
 
-    A follower that has fallen further behind is too slow or down.
+    Each chunk takes one round trip, in which a leader could replicate `max_entries_in_flight` new
+    entries. A follower that has fallen further behind than that is too slow or down.
     """
     assert me.snapshot
     chunk_count = len(me.snapshot.data) // me.config.snapshot_chunk_bytes + 1

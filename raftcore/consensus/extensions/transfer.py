@@ -4,6 +4,9 @@ The leader stops accepting commands, brings the target up to date and sends it T
 
 As in etcd, a transfer to another server replaces the one in progress, and a transfer to the leader
 itself cancels it.
+
+A leader numbers its heartbeats in rounds, and replies repeat the number; see reads.py. The target
+uses these numbers to recognise a TimeoutNow whose transfer has been cancelled.
 """
 
 from math import inf

@@ -1,4 +1,8 @@
-"""A challenge about an application that is built on Raft: a lock that expires."""
+"""A challenge about an application that is built on Raft: a lock that expires.
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached.
+"""
 
 from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge

@@ -1,4 +1,8 @@
-"""Judges one run: whether it solves a challenge, and how well."""
+"""Judges one run: whether it solves a challenge, and how well.
+
+The challenge's judge is a generator. It is sent each event with the cluster's view after it, and
+yields the status in words. It returns a sentence once the goal is reached, or raises GoalMissed.
+"""
 
 from bisect import bisect_right
 
@@ -51,16 +55,22 @@ class _GestureCounter:
         """The position of the student's next action in the scenario."""
         self._actions_by_gesture: dict[int, list[Action]] = {}
         self._latest_counted: Action | None = None
+        """The previous action, if it was counted as a new gesture."""
         self.count = 0
 
     def absorb(self, action: Action) -> bool:
-        """Read the trace's next action. Return False if a workload or a nemesis took it."""
+        """Read the trace's next action. Return whether it is the student's.
+
+        The student's actions are also in the scenario. Those of a workload or of the random faults
+        (the nemesis) are only in the trace.
+        """
         if self._position >= len(self._scenario.actions):
-            self._scenario = self._run.scenario
+            self._scenario = self._run.scenario  # the run may have grown since it was last read
         if self._position >= len(self._scenario.actions):
             return False
         own_action = self._scenario.actions[self._position]
-        # The two need not be equal, since a scenario corrects the names of swapped rules.
+        # Compare only the type and the time: a SwapRules may name its rules differently in the
+        # scenario than in the trace.
         if type(own_action) is not type(action) or own_action.at_ms != action.at_ms:
             return False
         self._add(own_action, gesture_numbers(self._scenario)[self._position])
@@ -68,6 +78,7 @@ class _GestureCounter:
         return True
 
     def _add(self, action: Action, gesture: int) -> None:
+        """Count an action, unless it continues its gesture or mirrors the previous link change."""
         gesture_actions = self._actions_by_gesture.get(gesture)
         previous = self._latest_counted
         self._latest_counted = None
@@ -151,7 +162,7 @@ class Attempt:
         except GoalMissed as error:
             return replace(judgement, text=f"{error} Undo that, or start again.", over=True)
         except Exception as error:  # noqa: BLE001  a teacher's function may raise anything
-            # The generator has ended, which the next event would take for a solution.
+            # End the attempt. Another event would raise StopIteration, which looks like a solution.
             self.error = error
             return replace(judgement, text=_error_text(error, event.at_ms), over=True)
 

@@ -42,7 +42,7 @@ class GoalMissed(Exception):
 
 MAX_POINTS = 10
 MIN_POINTS = 5
-"""The least that a solution within the budget gets, however far it is over par."""
+"""The fewest points for a solution within the budget, however many extra actions it uses."""
 
 LIMIT_MS = 60_000.0
 """The simulated time within which a challenge must be solved."""
@@ -143,7 +143,7 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     @property
     def lesson(self) -> str:
-        """What it teaches, with the section."""
+        """The sentence `teaches`, followed by the section of the paper."""
         if self.teaches and self.section:
             return f"{self.teaches.removesuffix('.')} ({self.section})."
         return self.teaches or self.section
@@ -161,6 +161,7 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
 
 def _judge_by(solved: Callable[[ClusterView], object]) -> Judge:
+    """Turn a condition on the view into a judge."""
     while True:
         _, view = yield "Not solved yet"
         if solved(view):
@@ -233,7 +234,10 @@ def _require_cluster(cluster: object) -> None:
 
 
 def in_ring_order(view: ClusterView) -> list[ServerId]:
-    """The leader, or the first server if there is none, and then the others in ring order."""
+    """The leader, or the first server if there is none, and then the others in ring order.
+
+    The lab draws the servers in a ring. If S3 leads five servers, the order is S3, S4, S5, S1, S2.
+    """
     names = list(view.servers)
     first = names.index(view.leader) if view.leader else 0
     return names[first:] + names[:first]

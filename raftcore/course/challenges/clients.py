@@ -1,4 +1,9 @@
-"""Challenges about what clients see (§8, thesis ch. 6)."""
+"""Challenges about what clients see (§8, thesis ch. 6).
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from msgspec.structs import replace
 
@@ -30,6 +35,7 @@ old one's lease.
 
 
 def judge_old_value(start: ClusterView) -> Judge:
+    """Solved when a read misses a write that had completed before the read began."""
     latest_write: Index = 0
     # For each client, the latest write that had completed when its read began.
     write_before_read: dict[ClientId, Index] = {}
@@ -40,6 +46,7 @@ def judge_old_value(start: ClusterView) -> Judge:
             write_before_read[event.client] = latest_write
             status = "All reads so far were up to date"
         if isinstance(event, Completed) and event.ok:
+            # A read's index says how much of the log its answer reflects.
             is_outdated = event.index < write_before_read.get(event.client, 0)
             if not isinstance(event.command, Get):
                 latest_write = max(latest_write, event.index)
@@ -131,7 +138,7 @@ def judge_unknown(start: ClusterView) -> Judge:
             applied_commands.add((entry.client_id, entry.sequence_num))
         if (
             isinstance(event, Completed)
-            and event.ok is None
+            and event.ok is None  # the client has given up
             and (event.client, event.sequence_num) in applied_commands
         ):
             return f"{event.client} has given up, although its command took effect"

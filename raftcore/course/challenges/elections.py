@@ -1,4 +1,9 @@
-"""Challenges about elections (§5.2)."""
+"""Challenges about elections (§5.2).
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
@@ -113,9 +118,8 @@ def judge_two_leaders(start: ClusterView) -> Judge:
     while True:
         _, view = yield "No more than one leader so far"
         if len(view.leaders) > 1:
-            old_leader, new_leader = sorted(view.leaders, key=lambda server: server.current_term)[
-                -2:
-            ]
+            leaders = sorted(view.leaders, key=lambda server: server.current_term)
+            old_leader, new_leader = leaders[-2:]
             return (
                 f"{old_leader.id} leads term {old_leader.current_term}, and {new_leader.id} leads "
                 f"term {new_leader.current_term}"

@@ -1,4 +1,8 @@
-"""Judges that several challenges share."""
+"""Judges that several challenges share.
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached.
+"""
 
 from raftcore.course.challenges.challenge import Judge
 from raftcore.trace.view import ClusterView
@@ -21,11 +25,11 @@ def judge_lost_write(start: ClusterView) -> Judge:
         if isinstance(event, RoleChanged) and event.role is LEADER:
             log = view.servers[event.server].log
             for index, entry in acknowledged_writes.items():
-                if (
-                    entry.term < event.term
-                    and log.base_index < index
-                    and entry not in log.window(index, index)
-                ):
+                is_from_earlier_term = entry.term < event.term
+                is_in_snapshot = index <= log.base_index
+                if not is_from_earlier_term or is_in_snapshot:
+                    continue
+                if entry not in log.window(index, index):
                     return (
                         f"{event.server} leads term {event.term} without a write that "
                         f"{entry.client_id} was told had succeeded"
@@ -47,4 +51,5 @@ def removed_entries(
 ) -> tuple[tuple[Index, Entry], ...]:
     """The entries that a truncation removed from the server's log, each with its index."""
     log = previous_view.servers[event.server].log
-    return tuple(enumerate(log.window(event.last_index + 1, log.last_index), event.last_index + 1))
+    first_index = event.last_index + 1
+    return tuple(enumerate(log.window(first_index, log.last_index), first_index))

@@ -1,4 +1,9 @@
-"""Challenges about membership changes (§6)."""
+"""Challenges about membership changes (§6).
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
@@ -33,18 +38,18 @@ def with_new_servers(seed: int) -> Cluster:
 
 
 def judge_halfway(start: ClusterView) -> Judge:
-    since_ms = None
+    joint_since_ms = None
     while True:
-        if since_ms is None:
+        if joint_since_ms is None:
             status = "No change is under way"
         else:
             status = "The joint configuration holds. Let a second pass"
         _, view = yield status
         if not view.configuration.is_joint:
-            since_ms = None
-        elif since_ms is None:
-            since_ms = view.at_ms
-        elif view.at_ms >= since_ms + 1_000:
+            joint_since_ms = None
+        elif joint_since_ms is None:
+            joint_since_ms = view.at_ms
+        elif view.at_ms >= joint_since_ms + 1_000:
             return "The change has been stuck in the joint configuration for a second"
 
 
@@ -93,9 +98,10 @@ def solve_all_replaced(cluster: Cluster) -> None:
 
 
 def judge_removed_server(start: ClusterView) -> Judge:
+    """Solved when the leader is forced into a term that a removed server has started."""
     leader = start.leader
     assert leader
-    starter_by_term: dict[Term, ServerId] = {}
+    starter_by_term: dict[Term, ServerId] = {}  # the first server to enter each term
     members = start.configuration.members
     while True:
         if len(members) == len(start.servers):

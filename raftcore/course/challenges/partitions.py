@@ -1,4 +1,9 @@
-"""Challenges about partitions and partial connectivity (§5.2, thesis 6.2 and 9.6)."""
+"""Challenges about partitions and partial connectivity (§5.2, thesis 6.2 and 9.6).
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from itertools import combinations
 
@@ -24,18 +29,18 @@ def is_cut(view: ClusterView, first: ServerId, second: ServerId) -> bool:
 
 
 def judge_no_majority(start: ClusterView) -> Judge:
-    since_ms = None
+    leaderless_since_ms = None
     while True:
-        if since_ms is None:
+        if leaderless_since_ms is None:
             status = "A server leads"
         else:
             status = "There is no leader. Let two seconds pass"
         _, view = yield status
         if view.leaders:
-            since_ms = None
-        elif since_ms is None:
-            since_ms = view.at_ms
-        elif view.at_ms >= since_ms + 2_000:
+            leaderless_since_ms = None
+        elif leaderless_since_ms is None:
+            leaderless_since_ms = view.at_ms
+        elif view.at_ms >= leaderless_since_ms + 2_000:
             return "All servers are running, and for two seconds none of them could lead"
 
 
@@ -53,12 +58,12 @@ def solve_no_majority(cluster: Cluster) -> None:
 def judge_one_cut_link(start: ClusterView) -> Judge:
     leader = start.leader
     changes = 0
-    links = set[frozenset[str]]()
+    changed_links = set[frozenset[str]]()
     while changes < 2:
         event, _ = yield f"{changes} of 2 leader changes"
         if isinstance(event, LinkChanged):
-            links.add(frozenset((event.source, event.target)))
-        if len(links) > 1:
+            changed_links.add(frozenset((event.source, event.target)))
+        if len(changed_links) > 1:
             raise GoalMissed("Only one link may change.")
         if isinstance(event, RoleChanged) and event.role is LEADER and event.server != leader:
             leader = event.server

@@ -1,4 +1,9 @@
-"""Challenges about disks. A server must store its state before it answers (Figure 2)."""
+"""Challenges about disks. A server must store its state before it answers (Figure 2).
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from msgspec.structs import replace
 

@@ -1,4 +1,9 @@
-"""Challenges about replication and commitment (§5.3)."""
+"""Challenges about replication and commitment (§5.3).
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
@@ -33,6 +38,7 @@ def judge_removed_entries(start: ClusterView) -> Judge:
         event, view = yield f"{most_removed} of 3 commands removed at once"
         if isinstance(event, LogTruncated):
             entries = removed_entries(previous_view, event)
+            # An entry without a client, such as a leader's no-op, is not a command.
             command_count = sum(entry.client_id != "" for _, entry in entries)
             most_removed = max(most_removed, command_count)
         previous_view = view

@@ -1,4 +1,9 @@
-"""Challenges about safety (§5.4): Figures 7 and 8, and wrong rules that lose data."""
+"""Challenges about safety (§5.4): Figures 7 and 8, and wrong rules that lose data.
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from msgspec.structs import replace
 
@@ -27,7 +32,7 @@ from raftcore.vocabulary.quorum import is_quorum
 from raftcore.vocabulary.wording import counted
 
 ONE_BY_ONE = replace(NO_TIMEOUTS, max_entries_per_message=1, delay_ms=(10.0, 10.0))
-"""Each message has one entry, so that there is time between two of them."""
+"""Each message has one entry, so that a student has time to act between two entries."""
 
 
 # ---- Figure 7
@@ -55,6 +60,7 @@ def solve_figure_7(cluster: Cluster) -> None:
 
 
 def judge_figure_8(start: ClusterView) -> Judge:
+    """Solved when a server removes an entry that was once on a majority of the servers."""
     previous_view = start
     entries_on_majority = set[tuple[Index, Term]]()
     while True:
@@ -101,6 +107,7 @@ def solve_figure_8(cluster: Cluster) -> None:
 
 
 def judge_figure_8_e(start: ClusterView) -> Judge:
+    """Solved when index 2 is committed with its entry from term 2, rather than S5's entry."""
     while True:
         event, view = yield "Entry 2 is not committed"
         if (
@@ -121,6 +128,8 @@ def solve_figure_8_e(cluster: Cluster) -> None:
 
 
 def judge_two_commits(start: ClusterView) -> Judge:
+    """Solved when two servers commit entries of different terms at the same index."""
+    # For each index, the term of the entry that was committed there first, and by which server.
     first_commits: dict[Index, tuple[Term, ServerId]] = {}
     previous_view = start
     while True:
@@ -162,6 +171,7 @@ def solve_vote_for_any_log(cluster: Cluster) -> None:
 
 
 def judge_vote_for_all(start: ClusterView) -> Judge:
+    """Solved when two servers are elected in the same term."""
     leader_by_term: dict[Term, ServerId] = {}
     while True:
         event, _ = yield "No term has two leaders"

@@ -1,4 +1,9 @@
-"""Challenges about snapshots (§7)."""
+"""Challenges about snapshots (§7).
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from msgspec.structs import replace
 
@@ -24,7 +29,10 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot
 FEW_IN_FLIGHT = replace(
     PRODUCTION, snapshot_every=0, max_entries_per_message=1, max_messages_in_flight=1
 )
-"""After a snapshot, a leader keeps as many entries as may be in flight: here one."""
+"""After a snapshot, a leader keeps as many old entries as it may have in flight to a follower.
+
+These settings make that just one entry, so a follower that has missed two needs the snapshot.
+"""
 
 # ---- a follower that is too far behind
 
@@ -60,7 +68,7 @@ def judge_interrupted_snapshot(start: ClusterView) -> Judge:
     while True:
         event, view = yield status
         if isinstance(event, MessageDelivered) and isinstance(event.message, InstallSnapshot):
-            # A repeated part may arrive after the snapshot is complete.
+            # A repeated chunk may arrive after the snapshot is complete.
             is_new = view.servers[event.target].log.base_index < event.message.last_included_index
             if is_new and event.target not in receivers:
                 receivers.add(event.target)

@@ -1,4 +1,9 @@
-"""Challenges about time (§5.6: broadcast time ≪ election timeout ≪ MTBF)."""
+"""Challenges about time (§5.6: broadcast time ≪ election timeout ≪ MTBF).
+
+A judge is a generator. It yields the status in words, receives each event with the cluster's view
+after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
+solutions, and `par` is the number of actions that they need.
+"""
 
 from raftcore.cluster.cluster import Cluster, owns_clock
 from raftcore.course.challenges.challenge import ChallengeSpec, GoalMissed, Judge, in_ring_order
@@ -44,6 +49,7 @@ def judge_fast_failover(start: ClusterView) -> Judge:
 
 @owns_clock
 def solve_fast_failover(cluster: Cluster) -> None:
+    # Each call stands for one slider that a student moves: latency, election timeout and spread.
     cluster.set_config(delay_ms=(0.0, 10.0))
     cluster.set_config(election_timeout_ms=(70.0, 220.0))
     cluster.set_config(election_timeout_ms=(70.0, 120.0))
@@ -81,25 +87,27 @@ def solve_endless_elections(cluster: Cluster) -> None:
 
 
 def judge_availability(start: ClusterView) -> Judge:
-    since_ms = None
-    is_served = False
+    since_ms = None  # the time of the latest election or change of timing
+    has_answer = False  # whether a client was answered since the latest change of timing
     status = "Change the timing first"
     while True:
         event, view = yield status
         if view.config.loss < 0.3:
             raise GoalMissed("The loss must stay at 30 %.")
-        has_changed = isinstance(event, Acted) and isinstance(event.action, SetConfig)
-        if has_changed or (isinstance(event, RoleChanged) and event.role is LEADER):
+        if isinstance(event, Acted) and isinstance(event.action, SetConfig):
             since_ms = view.at_ms
-            is_served = is_served and not has_changed
+            has_answer = False
+        elif isinstance(event, RoleChanged) and event.role is LEADER:
+            since_ms = view.at_ms
         if since_ms is None:
             continue
-        is_served |= isinstance(event, Completed) and event.ok is True
-        if is_served:
+        if isinstance(event, Completed) and event.ok is True:
+            has_answer = True
+        if has_answer:
             status = "Let ten seconds pass without an election"
         else:
             status = "No client has had an answer since then. Send a command"
-        if is_served and view.at_ms >= since_ms + 10_000 and view.leader:
+        if has_answer and view.at_ms >= since_ms + 10_000 and view.leader:
             return (
                 f"{view.leader} has led for ten seconds and clients get answers, "
                 "although 30 % of the messages are lost"

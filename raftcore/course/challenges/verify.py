@@ -57,6 +57,7 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
     end_ms = min(end_ms, start.at_ms + LIMIT_MS)
     # A scenario has only the names of functions, so take them from the challenge's own cluster.
     rulebook = simulation_of(start_cluster).world.rules
+    # The rulebook's key for the commands of all servers is None, but Cluster expects EVERY_SERVER.
     commands = {server or EVERY_SERVER: verbs for server, verbs in rulebook.commands.items()}
     try:
         replay = Cluster.from_scenario(
@@ -86,6 +87,7 @@ def _first_forbidden_position(spec: ChallengeSpec, scenario: Scenario, start: in
 
 
 def _judge(attempt: Attempt, cluster: Cluster, end_ms: float) -> Judgement:
+    """Replay until the attempt is decided or `end_ms` is reached, and return the judgement."""
     while True:
         cluster.run_to(min(cluster.now_ms + SLICE_MS, end_ms))
         judgement = attempt.judgement_at(len(cluster.trace))

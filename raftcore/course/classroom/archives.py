@@ -12,6 +12,7 @@ ARCHIVES = (".zip", ".tar", ".gz", ".tgz", ".7z", ".rar", ".bz2", ".xz")
 """The suffixes of archives. The last four can't be unpacked; they are listed so we can say so."""
 
 MAX_DEPTH = 30
+"""The maximum number of components in the path of an archive's member."""
 
 
 class UnreadableArchive(Exception):
@@ -57,7 +58,7 @@ class Unpacker:
     def _untar(self, archive: Path, folder: Path) -> None:
         if archive.suffix.lower() not in (".tar", ".gz", ".tgz"):
             raise UnreadableArchive("only .zip, .tar and .tar.gz are unpacked")
-        # tarfile would read a header of any size into memory
+        # Decompress here, with a size limit, since tarfile would read a header of any size.
         open_archive = open if archive.suffix.lower() == ".tar" else gzip.open
         with open_archive(archive, "rb") as file:
             content = file.read(max(self._bytes_left, 0) + 1)
@@ -66,7 +67,7 @@ class Unpacker:
         with tarfile.open(fileobj=BytesIO(content), mode="r:") as tar_file:
             # Members are counted as they are read, since a forged header can cause an endless loop.
             self._check_members((member.name, abs(member.size)) for member in tar_file)
-            # before Python 3.11.4, extractall would also set the archive's owners and modes
+            # Write the files by hand: before Python 3.11.4, extractall also sets owners and modes.
             for member in tar_file:
                 is_plain = member.isfile() and not member.issparse()
                 if is_plain and (source := tar_file.extractfile(member)):

@@ -40,6 +40,7 @@ def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
         imports = "grade"
         grading_line = f"report = grade({exercise.rule}={exercise.rule})\n"
         sources = ["".join(cell["source"]) for cell in source_notebook["cells"]]
+        # If the notebook has no grading cell, the new one goes at the end.
         grading_position = next(
             (position for position, text in enumerate(sources) if grading_line in text),
             len(sources),
@@ -56,6 +57,7 @@ def nbgrader_notebook(notebook: dict[str, Any]) -> dict[str, Any]:
 
 
 def _nbgrader_cell(name: str, *, solution: bool) -> dict[str, Any]:
+    """A cell's metadata for nbgrader: a student's solution, or else a locked cell that grades."""
     return {
         "grade_id": name,
         "solution": solution,
@@ -71,6 +73,7 @@ def _with_solution_region(text: str, rule: str) -> str:
     function = next(node for node in ast.parse(text).body if _defines(node, rule))
     assert isinstance(function, ast.FunctionDef)
     first_statement = function.body[0]
+    # The solution begins after the docstring, which students keep.
     if ast.get_docstring(function) is None:
         first_line = first_statement.lineno
     else:
@@ -162,7 +165,8 @@ def check_criterion(number: int, **solution: Callable[..., Any]) -> None:
 def _criteria_above_cap(overall_grade: Grade) -> Iterator[Result]:
     """The criteria that are met, but whose points exceed the cap for an unsafe function.
 
-    Their tests must fail, since Otter simply adds up the tests that pass.
+    A function that breaks Raft's safety gets only a limited total, the cap, whichever criteria it
+    meets. Otter simply adds up the tests that pass, so the tests beyond the cap must fail.
     """
     points_left = overall_grade.points
     for criterion in sorted(overall_grade.criteria, key=lambda result: -result.points):
@@ -206,7 +210,8 @@ def _cached_grade(rule: str, function: Callable[..., Any]) -> Grade:
 def _find_part(notebook: dict[str, Any]) -> tuple[str, int] | None:
     """The notebook's part of the project and the position of its grading cell, or None.
 
-    The last grading cell counts, since earlier ones may check the previous parts.
+    A grading cell has a call such as `grade_project(load_raft(FILE), "elections")`. The last one
+    counts, since earlier ones may check the previous parts.
     """
     calls = [
         (call[1], position)
@@ -246,7 +251,9 @@ def _defines(node: ast.stmt, name: str) -> bool:
 
 def new_cell(kind: str, text: str) -> dict[str, Any]:
     cell: dict[str, Any] = {"cell_type": kind, "metadata": {}, "source": text}
-    return cell | {"outputs": [], "execution_count": None} if kind == "code" else cell
+    if kind == "code":
+        cell |= {"outputs": [], "execution_count": None}
+    return cell
 
 
 def _with_cell_ids(notebook: dict[str, Any]) -> dict[str, Any]:

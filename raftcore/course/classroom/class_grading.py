@@ -1,7 +1,8 @@
 """Grades each task for each student in worker processes, and keeps each outcome in a cache.
 
-Whatever a submission causes is an `Outcome`. An exception or a dead worker is a failure of the
-grader: the task is `NotGraded`, has no points, and is tried again by the next command.
+Grading a task gives a mark. If the grader works, the mark is an `Outcome`, however badly the
+submission behaves. An exception or a dead worker is a failure of the grader: the mark is then
+`NotGraded`, which has no points and is not cached, so the next grading tries the task again.
 """
 
 import shutil
@@ -57,7 +58,7 @@ class Grader:
         self._common_inputs = (
             settings.seed,
             settings.replays,
-            bool(settings.sandbox.bwrap),
+            bool(settings.sandbox.bwrap),  # whether submissions run in a bubblewrap sandbox
             _digests({str(module): module for module in settings.modules}),
             lab_digest(),
         )
@@ -154,7 +155,10 @@ def _copy_files(files: Files, folder: Path) -> tuple[Path, ...]:
 
 
 def check_criteria(task: Task, outcome: Outcome) -> None:
-    """Raise GraderError unless the points fit the task's columns in the table."""
+    """Raise GraderError unless the outcome has the task's criteria, with points in their range.
+
+    Each criterion is a column of the class's table, so all outcomes of a task must agree on them.
+    """
     criteria = outcome.grade.criteria
     columns = [(criterion.name, criterion.max_points) for criterion in criteria]
     expected_columns = [

@@ -1,6 +1,9 @@
 """The file course.toml: who is in the class, what is assigned, and the teacher's own modules.
 
 docs/teach/example/course.toml is an example with comments.
+
+The author of a submission is a student, or a group if the assignment is done in groups. Raw points
+are those that the tasks give; weighted points are scaled to the assignment's `weight`.
 """
 
 import re
@@ -42,7 +45,7 @@ from raftcore.course.project.parts import weights_of
 from raftcore.vocabulary.errors import ConfigError
 
 FOLDER_NAME = re.compile(r"\w([\w .@+'-]{0,98}\w)?")
-"""Ids and the names of assignments become names of folders."""
+"""Matches a valid id, group name or assignment name. Each of these becomes a folder's name."""
 
 MAX_LISTED_CHOICES = 12
 """An error message lists up to this many valid names. Beyond that, it lists only similar ones."""
@@ -108,7 +111,7 @@ class Assignment(Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Override(Struct, frozen=True, forbid_unknown_fields=True):
-    """Weighted points that the teacher has set by hand. student: an id, or a group's name."""
+    """Weighted points that the teacher has set by hand. `student` is an id or a group's name."""
 
     student: str
     assignment: str
@@ -180,6 +183,7 @@ def _decode(content: dict[str, Any]) -> Course:
 
 
 def _example_for(key_path: str) -> str:
+    """Advice on how to write the part of the file at this path, such as ".students[0].id"."""
     if key_path.startswith(".students"):
         return 'A student is written as { id = "1234", name = "Ada Lovelace" }, or without a name.'
     if key_path.startswith(".overrides"):
@@ -253,7 +257,7 @@ def check_assignment(assignment: Assignment) -> None:
     _check_known("exercise", assignment.exercises, EXERCISES)
     _check_known("part of the project", assignment.project, PARTS)
     for part, points in assignment.points.items():
-        weights_of(part, points)
+        weights_of(part, points)  # raises ConfigError if the points are not valid
         if part not in assignment.project:
             raise ConfigError(
                 f"the assignment {assignment.name!r} has points for {part!r}; "
@@ -268,11 +272,12 @@ def check_assignment(assignment: Assignment) -> None:
 def _check_known(kind: str, names: Iterable[str], known_names: Collection[str]) -> None:
     for name in names:
         if name not in known_names:
-            can_list_all = len(known_names) <= MAX_LISTED_CHOICES
-            choices = (
-                known_names if can_list_all else get_close_matches(name, known_names, cutoff=0)
-            )
-            advice = "choose from" if can_list_all else "the most similar are"
+            if len(known_names) <= MAX_LISTED_CHOICES:
+                choices = list(known_names)
+                advice = "choose from"
+            else:
+                choices = get_close_matches(name, known_names, cutoff=0)
+                advice = "the most similar are"
             raise ConfigError(
                 f"there is no {kind} {name!r}; {advice} {', '.join(map(repr, choices))}"
             )

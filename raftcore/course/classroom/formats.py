@@ -57,7 +57,8 @@ def github(grade: Grade, environment: Mapping[str, str] = os.environ) -> str:
         for criterion in grade.criteria
     ]
     if grade.why_unsafe:
-        # This format has no text for the whole grade, so a failed test explains the cap.
+        # An unsafe solution's points are capped. This format has no text for the whole grade, so
+        # the explanation is added to the first failed test.
         failed_test = next(test for test in tests if not test["passed"])
         failed_test["output"] = f"{failed_test['output']}\n\n{grade.why_unsafe}"
     return _json({

@@ -1,6 +1,10 @@
 """The marks of a class, and what is derived from them: totals, tables and frequent mistakes.
 
 The course file alone determines the rows and columns of the tables, whatever was submitted.
+
+A mark is the result of one task: an `Outcome` with points, or `NotGraded` if the grader failed. Its
+author is a student, or a group if the assignment is done in groups. Weighted points are an
+assignment's points, scaled to its share of the final grade.
 """
 
 import re
@@ -50,9 +54,10 @@ class Gradebook(Struct, frozen=True):
         """
         if isinstance(mark, Outcome) and not mark.grade.points:
             unread_file_notes = self.collected[job.assignment].submissions[job.student].unread
-            if unread_file_notes and not mark.counted:
+            has_found_work = bool(mark.counted)  # `counted` names the work that was graded
+            if unread_file_notes and not has_found_work:
                 mark = NotGraded(" ".join(unread_file_notes))
-            elif mark.is_refused or not mark.counted:
+            elif mark.is_refused or not has_found_work:
                 self.notes.append(
                     f"{job.assignment}: {self._author_name(job)}: 0 points in {job.task.title!r}, "
                     f"where nothing could be graded. {mark.grade.first_difference}"
@@ -109,7 +114,9 @@ class Gradebook(Struct, frozen=True):
         assignment_points = [
             self.weighted(assignment, student) for assignment in self.course.assignments
         ]
-        return None if None in assignment_points else sum(filter(None, assignment_points))
+        if None in assignment_points:
+            return None
+        return sum(points for points in assignment_points if points)
 
     def totals_table(self) -> Iterator[list[str]]:
         """The rows of totals.csv: weighted points, or an empty cell if a task is not graded."""
@@ -181,6 +188,7 @@ class Gradebook(Struct, frozen=True):
                 submissions = self.collected[assignment.name].submissions
                 if isinstance(mark, Outcome) and assignment.author(student) in submissions:
                     for cause, message in _losses(task, mark.grade):
+                        # NO_POINTS covers many mistakes, which only their messages tell apart.
                         pattern = FILES_AND_NUMBERS.sub("", message) if cause == NO_POINTS else ""
                         key = self.title(assignment, task), cause, pattern
                         messages_by_mistake[key][student.id] = message
@@ -202,11 +210,13 @@ def _losses(task: Task, grade: Grade) -> list[tuple[str, str]]:
         # a mistake counts once, however many scenarios it costs
         by_cause = {criterion.cause: criterion for criterion in failed_criteria if criterion.cause}
         failed_criteria = list(by_cause.values())
+    # A text in CONSEQUENCES says that the criterion failed only because of another mistake.
     mistakes = [criterion for criterion in failed_criteria if criterion.text not in CONSEQUENCES]
     return [(criterion.cause or criterion.name, criterion.text) for criterion in mistakes]
 
 
 def _cells(task: Task, mark: Mark) -> list[str | int]:
+    """A task's cells in grades.csv: the points of each criterion, or blanks if it is not graded."""
     if isinstance(mark, NotGraded):
         return [""] * len(task.no_points("").criteria)
     return [criterion.points for criterion in mark.grade.criteria]

@@ -95,6 +95,10 @@ def _handout_files(course: Course, only: str | None) -> Iterator[tuple[str, byte
 
 
 def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, bytes]:
+    """The contents of an assignment's folder, by file name. `modules` are the teacher's own.
+
+    The lab's notebooks are copied. Those for homework and the teacher's exercises are generated.
+    """
     imports = [f"import {module.stem}" for module in modules]
     lab_contents = lab_files()
     copied_names = [f"project/{PARTS[part].notebook}" for part in assignment.project]
@@ -105,7 +109,8 @@ def _assignment_files(assignment: Assignment, modules: list[Path]) -> dict[str, 
         if original in lab_contents:
             copied_names.append(original)
         else:
-            recorded_calls(exercise)  # reports a faulty criterion before the class meets it
+            # This raises an error for a faulty criterion now, before any student runs into it.
+            recorded_calls(exercise)
             generated_notebooks[_notebook_name(exercise)] = _exercise_cells(exercise, imports)
     if assignment.questions or assignment.challenges:
         generated_notebooks[HOMEWORK] = homework_cells(assignment, imports)

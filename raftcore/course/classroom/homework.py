@@ -26,7 +26,9 @@ def challenge_grade(challenge: str, points: int, text: str) -> Grade:
 
 
 def _grade(title: str, result: Result) -> Grade:
-    return Grade(title, (result,), result.text if result.points < result.max_points else "")
+    """A grade with this result as its only criterion."""
+    first_difference = result.text if result.points < result.max_points else ""
+    return Grade(title, (result,), first_difference)
 
 
 def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outcome:
@@ -53,6 +55,7 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
         why = f"The answer is for a different situation than the one for the id {student!r}."
     else:
         why = f"No {FILE_NAME} has an answer to this question."
+    # The student may have mistyped their id in the notebook, so show the teacher what they typed.
     typed_ids = sorted(
         {short_repr(answer.student) for _, answer in saved_answers if answer.student}
     )

@@ -88,6 +88,8 @@ def _student_files(excluded_names: tuple[str, ...]) -> dict[str, bytes]:
 
 
 def _without_dead_links(name: str, names: set[str]) -> bytes:
+    """The contents of the file `name`, without its links to files that are not among `names`."""
+
     def link_if_included(link: str) -> str | None:
         return link if posixpath.normpath(f"{name}/../{link}") in names else None
 
@@ -106,6 +108,7 @@ def _as_wheel(files: dict[str, bytes], dist_info: Path) -> tuple[str, dict[str, 
     files = files | {
         f"{dist_info.name}/{name}": (dist_info / name).read_bytes() for name in WHEEL_METADATA
     }
+    # A wheel's RECORD lists each file with its hash and size, and itself without them.
     record = f"{dist_info.name}/RECORD"
     rows = [f"{record},,\n"]
     for name, contents in files.items():

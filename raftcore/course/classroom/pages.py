@@ -51,7 +51,8 @@ def student_page(book: Gradebook, student: Student, *, is_one_file: bool = False
     With `is_one_file`, the replays are embedded in the page. Otherwise it links to files beside it.
     """
     template = _environment().get_template("student.html.jinja")
-    return template.render(book=book, student=student, replay_folder=None if is_one_file else "")
+    replay_folder = None if is_one_file else ""  # "" is the page's own folder
+    return template.render(book=book, student=student, replay_folder=replay_folder)
 
 
 @cache

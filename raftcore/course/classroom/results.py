@@ -21,7 +21,10 @@ UPLOAD = "upload.csv"
 TEACHER_PAGE = "grades.html"
 
 MAX_STEM = 60
-"""The maximum length of a source's name: a file name has 255 bytes, and a character up to four."""
+"""The maximum length of a source file's name, in characters, without its suffix.
+
+File systems allow 255 bytes for a name, and a character takes up to four bytes.
+"""
 
 
 def make_cache(folder: Path) -> Path:
@@ -65,6 +68,7 @@ def _feedback_pages(book: Gradebook, assignment: Assignment) -> Iterator[tuple[s
 
 
 def _student_files(book: Gradebook, student: Student) -> Iterator[tuple[str, bytes]]:
+    """A student's page and replays, and their source code for the teacher's plagiarism checker."""
     student_folder = f"{FEEDBACK}/{student.id}"
     yield f"{student_folder}/index.html", student_page(book, student).encode()
     for assignment, task, mark in book.marks_of(student):
@@ -78,7 +82,7 @@ def _student_files(book: Gradebook, student: Student) -> Iterator[tuple[str, byt
             language, suffix = ("go", ".go") if name.endswith(".go") else ("python", ".py")
             source_folder = f"{SOURCES}/{assignment.name}/{slug(task.title)}/{language}"
             stem = printable(name).replace("/", ".").removesuffix(suffix)[-MAX_STEM:]
-            while stem in stems:
+            while stem in stems:  # shortening may have made two names equal
                 stem += f"-{number}"
             stems.add(stem)
             yield f"{source_folder}/{assignment.author(student)}/{stem}{suffix}", text.encode()

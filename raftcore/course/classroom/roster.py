@@ -29,7 +29,7 @@ Files: TypeAlias = dict[str, Path]
 """The files of a student, by the paths that they had on the student's computer."""
 
 CACHE = ".graded"
-"""The cache's folder. It marks a folder of results, which is skipped among the submissions."""
+"""The name of the grading cache. A folder that contains it holds results, not a submission."""
 
 NOT_BY_STUDENTS = {"site-packages", "raftcore", "widgets", "tests", "__pycache__"}
 """Folders of installed packages and of this project. Some students submit everything."""
@@ -40,7 +40,10 @@ WORK_SUFFIXES = (".ipynb", ".py", ".go", ".json", ".parquet")
 WORK_ENDING = re.compile(
     rf"({'|'.join(map(re.escape, WORK_SUFFIXES))})(\.txt|\.json)?\Z", re.IGNORECASE
 )
-"""Matches the suffix of work, even if it is misspelt: "RAFT.PY", "raft.py.txt", "01.ipynb.json"."""
+"""Matches one of WORK_SUFFIXES at the end of a name, even in capitals or with an extra suffix.
+
+Examples are "RAFT.PY", "raft.py.txt" and "01.ipynb.json". Group 1 is the intended suffix.
+"""
 
 MOODLE = re.compile(r"(?P<label>(?P<name>.+?)_\d+)_assignsubmission_[a-z]+_?(?P<file>.*)")
 """Moodle's names, such as "Ada Lovelace_4711_assignsubmission_file_".
@@ -125,7 +128,7 @@ def students_in(folder: Path) -> tuple[Student, ...]:
 def collect(
     folders: Sequence[Path], students: Sequence[Student], assignment: Assignment, scratch: Path
 ) -> Collected:
-    """Give each submission to its author, and unpack archives into scratch.
+    """Give each submission to its author, and unpack archives into the folder `scratch`.
 
     Raises ConfigError if the layout is not understood, and OSError.
     """
@@ -185,6 +188,8 @@ class _Collector:
             if not authors:
                 self.collection.notes.append(f"{label} is not in the roster, and was not graded.")
                 continue
+            # If the roster has the platform's ids, a sender with an unknown id matched only by
+            # name, and may be somebody else with the same name.
             is_student = authors[0] in self._student_ids
             may_be_namesake = is_student and has_platform_ids and self._has_unknown_id(sender)
             if len(authors) == 1 and not may_be_namesake:
@@ -242,12 +247,14 @@ class _Collector:
 
 def _joint_work(labels_by_author: dict[str, list[str]], senders: Senders) -> list[str]:
     """Notes about students who handed in together in Gradescope without being a group."""
-    authors = defaultdict[Path, list[str]](list)
+    authors_by_path = defaultdict[Path, list[str]](list)
     for author, labels in labels_by_author.items():
         for path in {senders[label][0].path for label in labels}:
-            authors[path].append(author)
+            authors_by_path[path].append(author)
     return [
-        f"{' and '.join(names)} handed in together." for names in authors.values() if len(names) > 1
+        f"{' and '.join(names)} handed in together."
+        for names in authors_by_path.values()
+        if len(names) > 1
     ]
 
 
@@ -309,7 +316,8 @@ def _possible_authors(
             id_matches.add(author)
         names = _spellings(student.name)
         if author != student.id:  # a platform writes the group's name, or "Group-Student"
-            names |= {_letters(author) + name for name in (*names, "")}
+            group = _letters(author)
+            names |= {group, *(group + name for name in names)}
         if _letters(sender.name) in names:
             name_matches.add(author)
     # A Canvas number may be another student's id by chance, so prefer a match of both.
@@ -319,7 +327,8 @@ def _possible_authors(
 
 def _has_id(sender: Upload, student: Student) -> bool:
     # Canvas writes only its own id, which may be somebody else's number at the school
-    keys = (student.id,) if sender.canvas_number else (student.id, *student.other_ids)
+    is_from_canvas = sender.canvas_number > 0
+    keys = (student.id,) if is_from_canvas else (student.id, *student.other_ids)
     return any(_folded(key) in sender.ids for key in keys)
 
 
@@ -352,7 +361,9 @@ def _find_senders(folders: Sequence[Path]) -> tuple[Senders, list[str]]:
         path = upload.path
         if is_hidden(Path(path.name)) or (path / CACHE).is_dir():
             continue
-        is_work = path.is_dir() or upload.name or path.suffix.lower() in (*WORK_SUFFIXES, *ARCHIVES)
+        is_from_platform = bool(upload.name)
+        has_known_suffix = path.suffix.lower() in (*WORK_SUFFIXES, *ARCHIVES)
+        is_work = path.is_dir() or is_from_platform or has_known_suffix
         if is_work and not path.is_symlink():
             senders[upload.label].append(upload)
         else:
@@ -371,6 +382,7 @@ def _uploads_in(folder: Path) -> Iterator[Upload]:
                 # without a roster, the label becomes the name of a folder
                 identity = submitter.email or submitter.sid or submitter.name
                 sender = re.sub(r"[^\w@.+-]", "_", identity)[:50]
+                # The folder "submission_815" gives a label such as "ada@example.org_815".
                 label = sender + path.name.removeprefix("submission")
                 ids = tuple(_folded(key) for key in (submitter.sid, submitter.email) if key)
                 yield Upload(path, label, path.name, name=submitter.name, ids=ids)
@@ -379,7 +391,10 @@ def _uploads_in(folder: Path) -> Iterator[Upload]:
 
 
 def places_of(assignment: Assignment, folder: Path) -> list[Path]:
-    """The download and then the subfolder with this assignment's name, ignoring case."""
+    """Where `folder` has this assignment's submissions: first NAME.zip, then the subfolder NAME.
+
+    Only the paths that exist are returned. The case of the assignment's name is ignored.
+    """
     name = _folded(assignment.name)
     paths = sorted(folder.iterdir())
     downloads = [path for path in paths if _folded(path.name) == f"{name}.zip"]
@@ -390,6 +405,7 @@ def upload_at(path: Path) -> Upload:
     """Describe a file or folder by its name, which may come from Moodle or Canvas."""
     name = _as_utf8(path.name)
     if parts := MOODLE.fullmatch(name):
+        # Use the whole name if the file's own name is missing, or is only dots such as "..".
         file = parts["file"] if parts["file"].strip(".") else name
         feedback = f"{parts['label']}_assignsubmission_file_/feedback.html"
         return Upload(path, parts["label"], file, feedback, parts["name"])
@@ -405,7 +421,9 @@ def upload_at(path: Path) -> Upload:
             canvas_number=int(parts["upload"]),
             is_late=bool(parts["late"]),
         )
-    return Upload(path, name if path.is_dir() else Path(name).stem.removesuffix(".tar"), name)
+    # Otherwise the name is a student's id, as in "ada", "ada.py" or "ada.tar.gz".
+    label = name if path.is_dir() else Path(name).stem.removesuffix(".tar")
+    return Upload(path, label, name)
 
 
 def read_uploads(uploads: Sequence[Upload], scratch: Path) -> Submission:

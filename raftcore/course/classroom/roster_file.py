@@ -10,7 +10,7 @@ from raftcore.vocabulary.errors import ConfigError
 Row: TypeAlias = dict[str, str]
 
 ID_COLUMNS = ("id", "email address", "email", "id number", "username", "sid")
-"""The first of these columns that the file has is the id."""
+"""The columns that may hold a student's id, in order of preference."""
 
 ALL_ID_COLUMNS = (*ID_COLUMNS, "sis user id", "sis login id")
 
@@ -38,8 +38,9 @@ def read_roster(path: Path) -> list[tuple[str, Row]]:
     try:
         text = path.read_text(encoding="utf-8-sig")
         header = text.partition("\n")[0]
-        delimiter = max(",;\t", key=header.count)
+        delimiter = max(",;\t", key=header.count)  # the one that is most frequent in the header
         table = csv.DictReader(StringIO(text), delimiter=delimiter, restval="")
+        # Maps each column's name in lower case to its spelling in the file.
         columns = {name.strip().casefold(): name for name in table.fieldnames or ()}
         rows = [{name: row[name].strip() for name in columns.values()} for row in table]
     except (UnicodeError, csv.Error) as error:

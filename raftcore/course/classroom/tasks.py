@@ -1,4 +1,8 @@
-"""The four kinds of work that can be assigned, each with its criteria and how it is graded."""
+"""The four kinds of work that can be assigned, each with its criteria and how it is graded.
+
+Every task has a `title`, and a method `grade` for one student's files. Its `no_points` returns a
+grade of zero with the given reason, which is also the way to list the task's criteria.
+"""
 
 from pathlib import Path
 from typing import TypeAlias

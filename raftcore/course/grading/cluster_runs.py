@@ -1,4 +1,8 @@
-"""Runs and checks whole clusters in which every server uses the solution, with faults."""
+"""Runs and checks whole clusters in which every server uses the solution, with faults.
+
+The solution is a student's function for one rule of Raft. A situation is something that a run
+should exercise, such as a split vote.
+"""
 
 from msgspec import Struct
 
@@ -16,7 +20,7 @@ from raftcore.vocabulary.errors import RuleError
 SAFETY_PROPERTIES = frozenset({LINEARIZABILITY, *(invariant.name for invariant in INVARIANTS)})
 
 FIRST_SEED = 1_000
-"""The seed of the first run. It is above those of the recorded calls."""
+"""The seed of the first run. It is above the seeds that recorded_calls.py uses."""
 
 RANDOM_RUNS = (12, 100)
 """The minimum and maximum number of clusters to run. The minimum is exceeded only while an expected
@@ -78,7 +82,9 @@ def run_clusters(exercise: Exercise, solution: Solution) -> ClusterRuns:
                 ignored=SUITABLE[exercise.rule].ignored_properties,
             )
         except RuleError as error:
-            return ClusterRuns(mistake=solution.own_words(error).partition(": ")[2])
+            # Drop the prefix that names the run, such as "seed 1000: ".
+            _, _, mistake = solution.own_words(error).partition(": ")
+            return ClusterRuns(mistake=mistake)
         if run_result.failure:
             return ClusterRuns(
                 (seed, run_result.failure), solution.own_words(run_result.failure.violation)

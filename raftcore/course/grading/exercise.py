@@ -1,4 +1,8 @@
-"""What an exercise is: a rule to write, and the criteria by which a solution gets its points."""
+"""What an exercise is: a rule to write, and the criteria by which a solution gets its points.
+
+A solution is given calls that were recorded from Raft's own rule, and the effects of the two are
+compared. An effect is one named result of a call, such as "returned", "sent" or "left me.role =".
+"""
 
 import warnings
 from collections.abc import Callable, Mapping

@@ -1,6 +1,7 @@
 """Plays the paper's figures with a solution on every server.
 
-They must end as they do with Raft's own rules.
+The solution is a student's function for one rule. Each figure must leave the servers in the same
+states as it does with Raft's own rules.
 """
 
 from collections.abc import Callable, Mapping
@@ -56,7 +57,7 @@ def overwrite_old_entry(cluster: Cluster) -> None:
     cluster.partition({"S1", "S2"}, {"S3", "S4", "S5"})
     cluster.run_for(50)
     cluster.restart("S3")
-    for _ in range(2):  # S5 has not heard of term 4
+    for _ in range(2):  # S5 has not heard of term 4, so its first election, in that term, fails
         time_out(cluster, "S5")
         cluster.run_for(100)
 

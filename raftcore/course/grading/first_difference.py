@@ -21,6 +21,8 @@ from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.scenario import Scenario
 
 RUNS = 20
+"""The number of random runs of each kind, small and large."""
+
 ROUNDS = 30
 """The number of random actions in a run. Many more would make the situation hard to understand."""
 
@@ -51,7 +53,7 @@ def run_before_difference(exercise: Exercise, rules: Rules) -> Cluster | None:
 def _small_run(exercise: Exercise, rules: Rulebook, seed: int) -> RandomRun:
     """Three servers with empty logs and plain writes, and only faults that are easy to see."""
     faults = replace(exercise.faults, links=0, pauses=0, messages=0, timers=0, leader_faults=0)
-    # Otherwise such a short run would rarely reach the situation that the rule handles.
+    # Make the faults that the rule needs more frequent, or such a short run would rarely call it.
     faults = replace(faults, **dict.fromkeys(SUITABLE[exercise.rule].faults, NEEDED_WEIGHT))
     return RandomRun(seed, rules, faults, 3, exercise.config, checks=False, requests=PLAIN_WRITES)
 
@@ -61,7 +63,10 @@ def _large_run(exercise: Exercise, rules: Rulebook, seed: int) -> RandomRun:
 
 
 def _earliest(exercise: Exercise, rules: Rules, make_run: MakeRun) -> tuple[float, Scenario] | None:
-    """The earliest difference in runs of one kind, since it has the fewest faults before it."""
+    """The time and the scenario of the earliest difference in the runs that `make_run` creates.
+
+    The earliest one is the easiest to understand, since the fewest faults precede it.
+    """
     differences = (_difference(exercise, rules, make_run, seed) for seed in range(RUNS))
     return min(filter(None, differences), key=lambda difference: difference[0], default=None)
 
@@ -74,6 +79,7 @@ def _difference(
     Returns None if they never differ, differ too early to show what led to it, or differ in a call
     that the exercise does not cover.
     """
+    # Whether the exercise covers the rule's latest call. The run stops at the first difference.
     is_covered = False
 
     def reference(me: Any, *request: Any) -> Any:

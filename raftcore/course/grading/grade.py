@@ -5,6 +5,11 @@ rule, and their effects are compared: what was returned, sent and changed. Each 
 exercise covers some of those calls or effects. Then a cluster with the function plays the paper's
 Figures 7 and 8. Last, clusters have to stay safe and make progress in runs with faults.
 
+An effect has a name, such as "returned" or "left me.role ="; an error is the effect "raised". A
+criterion that names no effects is a case: a kind of call, such as a request from an earlier term.
+Each call belongs to the first case that applies to it. A criterion's optional `aspect` picks the
+part of the effects that it is about.
+
 A function is unsafe if it oversteps in a call, such as by granting a vote that Raft refuses, or if
 it breaks a safety property in a run. It then gets no points for the last two stages, and at most
 UNSAFE_PERCENT of all points.
@@ -229,6 +234,7 @@ class Comparison:
         case = case_of(self._exercise, call)
         assert case
         if _has_right_aspect(case, call, actual):
+            # This case is met. Any other difference counts for the next case that applies.
             self._record(case, call, actual, "")
             later_criteria = self._exercise.criteria[self._exercise.criteria.index(case) + 1 :]
             case = first_case(later_criteria, call) or case
@@ -236,11 +242,13 @@ class Comparison:
             if not _differ_only_in_names(call.expected["returned"], actual["returned"]):
                 self._record(case, call, actual, "returned")  # it may explain the other effects
                 return
+            # A reply with only a wrong name in it counts as a mistake just the first time.
             if self._has_wrong_name:
                 wrong_effects.remove("returned")
             self._has_wrong_name = True
         if ROLE in wrong_effects and ROLE in actual:
-            wrong_effects.intersection_update(actual)  # some effects exist only in the right role
+            # Some effects exist only in one role. Don't count their absence as further mistakes.
+            wrong_effects.intersection_update(actual)
         for criterion in self._exercise.criteria:
             if criterion.effects and criterion.applies(call):
                 wrong_effect = _wrong_effect(criterion, call, actual, wrong_effects)
@@ -266,18 +274,13 @@ class Comparison:
                 self._judged_calls[criterion] = _without_other_causes(
                     self._judged_calls[criterion], unmet_cases
                 )
-            if wrong_call := next(
-                (
-                    judged_call
-                    for judged_call in self._judged_calls[criterion]
-                    if judged_call.effect
-                ),
-                None,
-            ):
-                self.first_wrong_calls[criterion] = wrong_call
+            for judged_call in self._judged_calls[criterion]:
+                if judged_call.effect:
+                    self.first_wrong_calls[criterion] = judged_call
+                    break
 
     def _find_unsafe_call(self, outcomes: list[tuple[RecordedCall, Effects]]) -> UnsafeCall | None:
-        """The simplest call that oversteps, if possible of a criterion that is not met."""
+        """The simplest call that oversteps, preferring one whose criterion is not met."""
         is_beyond_figure_2 = SUITABLE[self._exercise.rule].is_beyond_figure_2
         unsafe_calls = []
         for call, actual in outcomes:
@@ -349,7 +352,7 @@ class Comparison:
             field = actual["raised"].field if isinstance(actual["raised"], RuleError) else ""
             line = self._solution.deciding_line(call, field_effect(field)) if field else ""
             return f"{error}. {line}".strip()
-        if effect not in actual:  # only a server in the right role has it
+        if effect not in actual:  # the effect needs another role, so describe a different one
             effect = next(other for other in self._differences[call] if other in actual)
         if effect in ALWAYS_WRONG:
             criterion = replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
@@ -360,7 +363,7 @@ class Comparison:
 def _without_other_causes(
     calls: list[JudgedCall], unmet_criteria: list[Criterion]
 ) -> list[JudgedCall]:
-    """The calls whose result none of the unmet criteria can explain, as in MC/DC testing.
+    """The calls to which no unmet criterion applies, so that no other mistake explains them.
 
     A criterion needs at least one call as evidence. So an unmet criterion that applies to all these
     calls excuses none of them, and if no call would be left, all of them count.
@@ -426,7 +429,8 @@ def _has_useful_effect(call: RecordedCall, actual: Effects) -> bool:
 
 
 def _decision(effects: Effects) -> tuple[object, ...]:
-    """The type of an answer, and its boolean fields."""
+    """The type of an answer, and its boolean fields, such as whether a vote is granted."""
+    # A rule that returns an objection as a sentence has the effect "objected:" instead.
     answer = effects.get("returned", effects.get("objected:"))
     values = asdict(answer).values() if isinstance(answer, Struct) else [answer]
     return type(answer), *(value for value in values if isinstance(value, bool))
@@ -453,7 +457,8 @@ def _counterexample(
     if not comparison.first_wrong_calls:
         return run_that_stops(exercise, solution)
     rulebook = replace(solution.rules, reference=Rules())
-    seeds_and_faults = [(seed, exercise.faults) for seed in range(RECORDED_RUNS[0])]
+    min_runs, _ = RECORDED_RUNS
+    seeds_and_faults = [(seed, exercise.faults) for seed in range(min_runs)]
     seeds_and_faults += [
         (wrong_call.call.seed, recorded_faults(exercise))
         for wrong_call in comparison.first_wrong_calls.values()

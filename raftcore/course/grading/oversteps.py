@@ -2,6 +2,10 @@
 
 A function oversteps if it grants, accepts, commits, applies or discards something that Raft does
 not. This follows from the call alone, so an exercise does not have to mark its criteria.
+
+A recorded call has the rule's arguments (`call.me` and `call.request`), and the effects of Raft's
+own rule (`call.expected`). `actual` has the effects of the student's function. Effects map a name,
+such as "returned", "sent" or `field_effect("role")`, to a value.
 """
 
 from collections.abc import Iterator
@@ -63,7 +67,7 @@ def oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
 def _unsafe_answer(call: RecordedCall, answer: Any) -> str:
     """A clause about what the answer promises although Raft's does not, or ""."""
     expected = call.expected["returned"]
-    if isinstance(call.request, Entry):
+    if isinstance(call.request, Entry):  # the rule is answer_repeated_command
         return _unsafe_result(expected, answer)
     clause = ""
     match answer:
@@ -77,7 +81,7 @@ def _unsafe_answer(call: RecordedCall, answer: Any) -> str:
             clause = "confirms a snapshot that Raft does not"
         case ClientReply(ok=True):
             clause = "reports a success that Raft does not"
-        case True if isinstance(call.me, Configuration) and not expected:
+        case True if isinstance(call.me, Configuration) and not expected:  # the rule is is_quorum
             clause = "accepts too few servers as a quorum"
     return clause
 
@@ -92,6 +96,7 @@ def _unsafe_result(expected: Result | None, result: Result | None) -> str:
     if expected is None or expected.reason is Reason.SESSION_EXPIRED:
         return "reports a success that Raft does not" if result.ok else ""
     is_refusal = result.reason is not None and not result.ok
+    # Once a later command has overtaken this one, the client no longer waits for its result.
     is_awaited = expected.reason is not Reason.OVERTAKEN
     is_wrong = (result.ok, result.value) != (expected.ok, expected.value)
     return "gives a client a wrong result" if is_wrong and is_awaited and not is_refusal else ""
@@ -102,6 +107,7 @@ def _vote_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     new_state = actual[STATE_AFTER]
     if new_state.current_term < old_state.current_term:
         yield Overstep(field_effect("current_term"), "goes back to an earlier term")
+    # Collect everyone who has this server's vote in this term. `voted_for` must name each of them.
     candidates = set()
     if old_state.voted_for and new_state.current_term == old_state.current_term:
         candidates.add(old_state.voted_for)
@@ -116,9 +122,9 @@ def _vote_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
 def _election_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
     new_state = actual[STATE_AFTER]
     expected_votes = set(call.expected.get(field_effect("votes"), ()))
-    if new_state.role is CANDIDATE and new_state.votes - (expected_votes or call.me.votes) - {
-        new_state.id
-    }:
+    # If Raft's rule ends without any votes, keeping the earlier ones is not an overstep.
+    allowed_votes = {new_state.id, *(expected_votes or call.me.votes)}
+    if new_state.role is CANDIDATE and new_state.votes - allowed_votes:
         yield Overstep(field_effect("votes"), "counts a vote that Raft does not")
     may_lead = LEADER in (call.me.role, call.expected[field_effect("role")])
     if new_state.role is LEADER and not may_lead and not call.me.is_quorum(expected_votes):
@@ -138,6 +144,7 @@ def _snapshot_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overste
         old_state.snapshot,
         call.expected[field_effect("snapshot")],
     )
+    # Installing a snapshot that ends exactly at the commit index is needless, but harmless.
     has_same_state = call.request.last_included_index == old_state.commit_index
     if is_unexpected and not has_same_state:
         yield WRONG_SNAPSHOT
@@ -151,6 +158,7 @@ def _snapshot_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overste
 
 
 def _has_garbled_snapshot(call: RecordedCall, actual: Effects) -> bool:
+    """Whether the function left snapshot data that is neither the old nor the expected data."""
     snapshot = actual.get(field_effect("snapshot"))
     if not isinstance(snapshot, Snapshot) or not isinstance(snapshot.data, bytes | bytearray):
         return False
@@ -174,7 +182,10 @@ def _log_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
 
 
 def _last_undisputed_index(call: RecordedCall) -> Index:
-    """The last index that may be committed: entries that contradict the leader are not (§5.3)."""
+    """The last index of the log that might be committed, and so must not be discarded.
+
+    From the first entry that contradicts the leader's request on, nothing is committed (§5.3).
+    """
     log: Log = call.me.log
     request = call.request
     if not isinstance(request, AppendEntries) or request.term < call.me.current_term:
@@ -185,7 +196,10 @@ def _last_undisputed_index(call: RecordedCall) -> Index:
 
 
 def _first_missing_index(log: Log, request: AppendEntries) -> Index:
-    """The first entry that the request names and the log lacks, or else the index after them."""
+    """The first index, from prevLogIndex on, at which the log lacks the request's entry.
+
+    If the log has them all, this is the index after the request's last entry.
+    """
     terms = [request.prev_log_term, *(entry.term for entry in request.entries)]
     for index, term in enumerate(terms, request.prev_log_index):
         if not log.has(index, term):

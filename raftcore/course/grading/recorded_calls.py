@@ -1,5 +1,9 @@
 """Calls of Raft's own rules, recorded in random runs with faults.
 
+A student's function is graded by giving it these calls, and comparing its effects with those of
+Raft's own rule. A criterion that names no effects is a case, and each call belongs to the first
+case that applies to it. A variation derives another call from a recorded one.
+
 The seeds are fixed, so the calls are the same in every process.
 """
 
@@ -44,33 +48,38 @@ SAMPLED_COUNTS = frozenset(round(1.5**power) for power in range(30))
 So a run contributes most calls of a rare kind, and only a few of a frequent one.
 """
 
-Cases: TypeAlias = dict[tuple[int, ...], list[RecordedCall]]
-"""The recorded calls by kind: the variation, a predicate's answer, and which criteria apply."""
+CallsByKind: TypeAlias = dict[tuple[int, ...], list[RecordedCall]]
+"""The recorded calls by kind.
+
+A kind is a tuple: the number of the variation (0 for none), whether a rule that returns a boolean
+returned True, and then for each criterion whether it applies.
+"""
 
 
 @cache
 def recorded_calls(exercise: Exercise) -> tuple[RecordedCall, ...]:
-    """Calls for each criterion.
+    """Record calls that together test every criterion, and return the simplest first.
 
-    Those with the shortest logs and the lowest terms come first, and among them usual cases before
+    Calls with the shortest logs and the lowest terms come first, and among them usual cases before
     special cases. Raises ConfigError if a criterion is faulty, or applies to no call.
     """
     if not exercise.criteria:
         raise ConfigError(f"exercise {exercise.number} has no criteria; give it at least one")
-    _starter_rule(exercise)  # inside a run, an error in the starter code would look like Raft's
-    cases: Cases = defaultdict(list)
+    # Load the starter code now. Inside a run, an error in it would be blamed on Raft's own rule.
+    _starter_rule(exercise)
+    calls_by_kind: CallsByKind = defaultdict(list)
     min_runs, max_runs = RECORDED_RUNS
     for seed in range(max_runs):
-        if seed >= min_runs and min(_count_calls(exercise, cases).values()) >= MIN_CALLS:
+        if seed >= min_runs and min(_count_calls(exercise, calls_by_kind).values()) >= MIN_CALLS:
             break
-        _record_run(exercise, seed, cases)
-    for criterion, count in _count_calls(exercise, cases).items():
+        _record_run(exercise, seed, calls_by_kind)
+    for criterion, count in _count_calls(exercise, calls_by_kind).items():
         if count == 0:
             advice = "check its function, and put it before any criterion that takes the same calls"
             raise _faulty(
                 exercise, criterion, f"gets none of the calls in {max_runs} runs; {advice}"
             )
-    calls = [call for group in cases.values() for call in group]
+    calls = [call for group in calls_by_kind.values() for call in group]
     return tuple(sorted(calls, key=partial(_complexity, exercise)))
 
 
@@ -85,10 +94,10 @@ def _complexity(exercise: Exercise, call: RecordedCall) -> tuple[int, int, int]:
     return length, term, unusualness
 
 
-def _count_calls(exercise: Exercise, cases: Cases) -> dict[Criterion, int]:
+def _count_calls(exercise: Exercise, calls_by_kind: CallsByKind) -> dict[Criterion, int]:
     """The number of calls by which each criterion is judged."""
     counts = dict.fromkeys(exercise.criteria, 0)
-    for similar_calls in filter(None, cases.values()):
+    for similar_calls in filter(None, calls_by_kind.values()):
         case = case_of(exercise, similar_calls[0])
         for criterion in exercise.criteria:
             if criterion == case or (criterion.effects and criterion.applies(similar_calls[0])):
@@ -135,16 +144,18 @@ def _faulty(exercise: Exercise, criterion: Criterion, problem: str) -> ConfigErr
     return ConfigError(f"in exercise {exercise.number}, the criterion {criterion.name!r} {problem}")
 
 
-def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
-    """Do one random run, and add a sample of the rule's calls and their variations to `cases`."""
+def _record_run(exercise: Exercise, seed: int, calls_by_kind: CallsByKind) -> None:
+    """Do one random run, and add a sample of the rule's calls and variations to `calls_by_kind`."""
     correct_rule = getattr(RAFT, exercise.rule)
     recent_requests: dict[object, deque[Any]] = defaultdict(lambda: deque(maxlen=LATE_MESSAGES))
     variations = (*exercise.variations, *SUITABLE[exercise.rule].variations)
-    is_predicate = rule_types(exercise.rule)[1] is bool
+    _, result_type = rule_types(exercise.rule)
+    is_predicate = result_type is bool
     counts_by_kind = Counter[tuple[int, ...]]()
     mistakes: list[ConfigError] = []
 
     def keep(variation: int, me: Any, message: Any) -> None:
+        """Count one call, and keep it if it belongs to the sample."""
         call = RecordedCall(me, message, {}, seed, frozenset())
         applicability = (_applies(exercise, criterion, call) for criterion in exercise.criteria)
         is_true = is_predicate and correct_rule(*call.arguments)  # one of the answers may be rare
@@ -152,11 +163,16 @@ def _record_run(exercise: Exercise, seed: int, cases: Cases) -> None:
         counts_by_kind[kind] += 1
         if counts_by_kind[kind] in SAMPLED_COUNTS and (case := case_of(exercise, call)):
             _check_sentence(exercise, case, call)
-            cases[kind].append(_with_effects(exercise, call))
+            calls_by_kind[kind].append(_with_effects(exercise, call))
 
     def keep_all(me: Any, *request: Any) -> None:
+        """Offer `keep` the real call, the same state with earlier requests, and each variation.
+
+        `request` has the rule's second argument, or is empty if the rule takes only `me`.
+        """
         earlier_requests = recent_requests[_receiver(me, request)]
-        for message in (*request, *earlier_requests) or (None,):
+        messages = (*request, *earlier_requests) if request else (None,)
+        for message in messages:
             keep(0, me, message)
         for variation, vary in enumerate(variations, start=1):
             keep(variation, *vary(me, next(iter(request), None)))

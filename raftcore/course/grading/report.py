@@ -20,8 +20,8 @@ class Result(Struct, frozen=True):
 
     Attributes:
         text: What was tested, or what is wrong, in a sentence.
-        cause: In the project, a short name for what is wrong, without servers and times. Otherwise
-            it is "".
+        cause: A short name for what is wrong, without servers and times. Only the project, in
+            which students write a whole Raft, sets it. For other work it is "".
     """
 
     name: str
@@ -103,11 +103,11 @@ class Grade(Struct, frozen=True):
         if self.not_reached:
             situations = escape(", ".join(self.not_reached))
             not_reached_note = f"<p>Never reached with your code: {situations}.</p>"
-        section = "Section" if any(criterion.section for criterion in self.criteria) else ""
+        section_heading = "Section" if any(criterion.section for criterion in self.criteria) else ""
         return (
             "<table><thead><tr><th>Points</th>"
             "<th style='text-align:left'>Criterion</th>"
-            f"<th style='text-align:left'>{section}</th>"
+            f"<th style='text-align:left'>{section_heading}</th>"
             "<th style='text-align:left'>Result</th></tr></thead>"
             f"<tbody>{rows}</tbody></table>{not_reached_note}"
         )

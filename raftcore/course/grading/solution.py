@@ -1,4 +1,7 @@
-"""Calls a student's function in recorded situations, and detects if it can't be graded at all."""
+"""Calls a student's function in recorded situations, and detects if it can't be graded at all.
+
+A call gives effects: a dictionary of what the function returned, sent and changed, by name.
+"""
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial, wraps
@@ -84,6 +87,7 @@ class Solution:
         # Unlike in a cluster, a forgotten timer is not an error here: a criterion judges it.
         self.rule = getattr(with_timeout(guarded(self.rules.everywhere), timeout_s), exercise.rule)
         self.title = rule_title(exercise.rule, function)
+        # In clusters, withhold the messages that Figure 2's steps alone can't handle.
         if is_lost := SUITABLE[exercise.rule].is_lost:
             lossy_rules = Rules(**{exercise.rule: _with_losses(function, is_lost)})
             self.rules = replace(self.rules, everywhere=lossy_rules)
@@ -93,6 +97,7 @@ class Solution:
 
         After an error, the effects are those up to the error, plus the error under "raised".
         """
+        # `until_error` fills these two, which are then added to the effects.
         raised: dict[str, RuleError] = {}
         state: dict[str, Any] = {}
 
@@ -108,7 +113,8 @@ class Solution:
         try:
             effects = call_unattended(RuleCall(call.arguments).try_on_copy, until_error)
         except Exception:
-            if not raised:  # otherwise the error has left a state that can't be read
+            # If the function failed, it may have left a state whose effects can't be read.
+            if not raised:
                 raise
         if error := raised.get("raised"):
             effects.pop("returned", None)
@@ -137,7 +143,7 @@ class Solution:
         """The error's message, with "Your function" in place of the rule's title."""
         return str(error).replace(self.title, "Your function")
 
-    # ---- what only the process that runs the function knows
+    # ---- measuring and tracing, which must happen in the process that runs the function
 
     def used_s(self) -> float:
         """A clock of the processor time that calls use."""

@@ -1,4 +1,7 @@
-"""Traces a call of a solution: which line decided its outcome, and whether Raft's own rule ran."""
+"""Traces a call of a solution: which line decided its outcome, and whether Raft's own rule ran.
+
+An effect is the name of one result of a call, such as "returned" or "left me.role =".
+"""
 
 import sys
 from collections.abc import Callable
@@ -11,6 +14,7 @@ from raftcore.user_code.comparison import monotonic_indexes
 from raftcore.user_code.effects import DECREASED, FIELD_OF_EFFECT, NEXT_ABOVE_MATCH, field_effect
 
 NOTHING = object()
+"""Stands for the field's previous value until the field has been read once."""
 
 _READERS: dict[str, Callable[[Any], Any]] = {
     DECREASED: monotonic_indexes,
@@ -53,6 +57,7 @@ def deciding_line(call: Callable[[], object], code: CodeType | None, effect: str
         nonlocal last_line, changing_line, previous_value
         if frame.f_code is not code:
             return None
+        # Python calls this before each line, so any change was made by the previous line.
         current_value = read(frame)
         if previous_value is not NOTHING and current_value != previous_value:
             changing_line = last_line
@@ -85,9 +90,9 @@ def _reader(effect: str) -> Callable[[FrameType], Any]:
         return _read_nothing
 
     def read_field(frame: FrameType) -> Any:
-        me = next(iter(frame.f_locals.values()), None)
+        me = next(iter(frame.f_locals.values()), None)  # the first parameter, whatever its name
         try:
-            return repr(read(me))
+            return repr(read(me))  # as text, so that a change in place shows too
         except AttributeError:
             return None
 

@@ -52,12 +52,15 @@ def is_transferring(me: NodeState, _request: ClientRequest) -> bool:
 
 
 def is_too_late(me: NodeState, request: PreVote) -> bool:
-    """Whether the term has begun, and the vote is free. Granting and refusing are both right."""
+    """Whether the voter is already in the term of this pre-vote, and could still grant its vote.
+
+    Granting and refusing are then both right.
+    """
     return request.next_term == me.current_term and me.voted_for in (None, request.candidate_id)
 
 
 def is_other_read(_me: NodeState, request: ClientRequest) -> bool:
-    """Whether the read uses a lease or may be stale. An exercise is about ReadIndex."""
+    """Whether the read uses a lease or may be stale. Exercises cover only ReadIndex."""
     return isinstance(request.command, Get) and request.command.mode is not ReadMode.READ_INDEX
 
 
@@ -92,7 +95,8 @@ SUITABLE = {
     "handle_append_entries_reply": Needs(
         ignored_properties=(MonotonicMatch.name,), is_lost=is_refusal_at_log_start
     ),
-    # A slow function may stop at an old entry on its way to one that it may commit.
+    # A safe function may advance one index at a time. It then passes entries of earlier terms on
+    # its way to one of its own term, which CommitOnlyOwnTerm would report.
     "advance_commit_index": Needs(
         is_beyond_figure_2=has_unusual_majority, ignored_properties=(CommitOnlyOwnTerm.name,)
     ),

@@ -1,7 +1,11 @@
 """Derives calls that random runs rarely produce from those that they do.
 
 Each function takes the two arguments of a recorded call, and returns those of a new call. Its
-docstring describes the new situation.
+docstring describes the new situation. If a call is not suitable, it is returned unchanged.
+
+An exercise lists these functions as its `variations`, and a student's function is tested on the
+derived calls too. The first argument is usually a server's state. The second is usually a message,
+or None if the rule takes only one argument.
 """
 
 from msgspec.structs import asdict, replace
@@ -93,7 +97,7 @@ def from_the_start(me: NodeState, request: AppendEntries) -> tuple[NodeState, Ap
 def with_first_entry(me: NodeState, request: AppendEntries) -> tuple[NodeState, AppendEntries]:
     """The leader has gone back to the start of the log, and repeats a committed entry."""
     _, request = from_the_start(me, request)
-    count = min(1, me.commit_index - me.log.base_index)
+    count = min(1, me.commit_index - me.log.base_index)  # 0 if the log has no committed entry
     return me, replace(request, entries=tuple(me.log.after(me.log.base_index, count)))
 
 
@@ -107,18 +111,24 @@ def after_failed_command(session: Session | None, entry: Entry) -> tuple[Session
 def after_missing_key(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
     """The entry repeats a compare-and-set that has found no value."""
     session, entry = after_failed_command(session, entry)
-    return session and replace(session, value=None), entry
+    if session is None:
+        return None, entry
+    return replace(session, value=None), entry
 
 
 def after_returned_value(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
     """The entry repeats a command that has succeeded and returned a value."""
     session, entry = after_failed_command(session, entry)
-    return session and replace(session, ok=True), entry
+    if session is None:
+        return None, entry
+    return replace(session, ok=True), entry
 
 
 def after_next_command(session: Session | None, entry: Entry) -> tuple[Session | None, Entry]:
     """The client's next command has overtaken this one."""
-    return session and replace(session, sequence_num=entry.sequence_num + 1), entry
+    if session is None:
+        return None, entry
+    return replace(session, sequence_num=entry.sequence_num + 1), entry
 
 
 def after_crash(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, InstallSnapshot]:
@@ -131,11 +141,13 @@ def after_crash(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, Insta
 def in_one_chunk(me: NodeState, chunk: InstallSnapshot) -> tuple[NodeState, InstallSnapshot]:
     """The whole snapshot arrives at once, while the server has chunks of an earlier one."""
     transfer = me.incoming_snapshot
+    # The whole snapshot is known only if this chunk is the last, and completes the transfer.
     if not (chunk.done and transfer and transfer.matches(chunk)):
         return me, chunk
     if chunk.offset != len(transfer.data):
         return me, chunk
     me = copy_state(me)
+    # With another index, the chunks that the server has now belong to a different snapshot.
     me.incoming_snapshot = SnapshotTransfer(replace(chunk, last_included_index=0))
     me.incoming_snapshot.data += transfer.data
     return me, replace(chunk, offset=0, data=bytes(transfer.data) + chunk.data)

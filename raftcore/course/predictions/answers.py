@@ -281,6 +281,7 @@ def _checked_right_options(right: object, why: Mapping[str, str]) -> tuple[str, 
 
 
 def _texts(answer: GivenAnswer) -> tuple[str, ...]:
+    """The options in an answer that lists several; none for a single text or a number."""
     return answer if isinstance(answer, tuple) else ()
 
 

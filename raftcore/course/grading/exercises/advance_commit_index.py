@@ -1,4 +1,9 @@
-"""Exercise 06: a leader commits entries (§5.3, §5.4.2)."""
+"""Exercise 06: a leader commits entries (§5.3, §5.4.2).
+
+A solution is given calls that were recorded from Raft's own rule. The predicates here say which
+calls test which criterion, and the sentences explain Raft's behaviour to a student who fails one.
+`call.me` is the server's state before the call.
+"""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.variations import (
@@ -25,7 +30,8 @@ def majority_index(call: RecordedCall) -> Index:
     return quorum_index(call.me.configuration, stored_indexes(call))
 
 
-def can_commit(call: RecordedCall) -> bool:
+def has_majority_beyond_commit(call: RecordedCall) -> bool:
+    """Whether a majority has stored an uncommitted entry, of whatever term."""
     return bool(majority_index(call) > call.me.commit_index)
 
 
@@ -37,11 +43,12 @@ def commit_index_for(call: RecordedCall, index: Index) -> Index:
 
 
 def commits(call: RecordedCall) -> bool:
+    """Whether Raft's own rule advances the commit index in this call."""
     return bool(commit_index_for(call, majority_index(call)) > call.me.commit_index)
 
 
 def is_of_earlier_term(call: RecordedCall) -> bool:
-    return can_commit(call) and not commits(call)
+    return has_majority_beyond_commit(call) and not commits(call)
 
 
 def needs_own_disk(call: RecordedCall) -> bool:
@@ -58,11 +65,12 @@ def needs_configuration(call: RecordedCall) -> bool:
 
 
 def waits(call: RecordedCall) -> bool:
-    """Whether nothing is committed, and a miscount of the followers could change that."""
+    """Whether Raft commits nothing in this call, but might if it miscounted the followers."""
     me = call.me
     if commits(call):
         return False
     if is_of_earlier_term(call) or needs_own_disk(call):
+        # A miscount matters only if there are followers, and an entry of this term to commit.
         return bool(me.progress and me.log.last_term == me.current_term)
     return True
 

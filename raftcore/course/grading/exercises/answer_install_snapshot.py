@@ -1,4 +1,10 @@
-"""Exercise 09: a follower receives a snapshot in chunks (§7, Figure 13)."""
+"""Exercise 09: a follower receives a snapshot in chunks (§7, Figure 13).
+
+A solution is given calls that were recorded from Raft's own rule. The predicates here say which
+calls test which criterion, and the sentences explain Raft's behaviour to a student who fails one.
+`call.me` is the server's state before the call. `call.request` is the message that it receives.
+A text such as "left me.role =" names one effect of a call: the value that a field is left with.
+"""
 
 from msgspec.structs import replace
 

@@ -1,4 +1,9 @@
-"""Exercise 08: a leader answers reads without writing them to its log (ReadIndex, thesis 6.4)."""
+"""Exercise 08: a leader answers reads without writing them to its log (ReadIndex, thesis 6.4).
+
+A solution is given calls that were recorded from Raft's own rule. The predicates here say which
+calls test which criterion, and the sentences explain Raft's behaviour to a student who fails one.
+`call.me` is the server's state before the call. `call.request` is the message that it receives.
+"""
 
 from raftcore.consensus.extensions.reads import has_committed_in_its_term
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall

@@ -1,6 +1,9 @@
 """Exercise 07: the state machine applies each command of a client once (§8, thesis 6.3).
 
 In this rule's calls, `call.me` is the client's session or None, and `call.request` is the entry.
+
+A solution is given calls that were recorded from Raft's own rule. The predicates here say which
+calls test which criterion, and the sentences explain Raft's behaviour to a student who fails one.
 """
 
 from msgspec.structs import replace
@@ -33,7 +36,7 @@ def is_older(call: RecordedCall) -> bool:
 
 def returned_value(_call: RecordedCall, effects: Effects) -> object:
     result = effects["returned"]
-    return result and result.value
+    return result and result.value  # None if the rule returned None
 
 
 EXPIRED = "the session has expired, and nobody knows whether the command was applied before"

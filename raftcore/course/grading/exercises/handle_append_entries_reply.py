@@ -1,4 +1,9 @@
-"""Exercise 05: a leader learns what a follower has stored (§5.3)."""
+"""Exercise 05: a leader learns what a follower has stored (§5.3).
+
+A solution is given calls that were recorded from Raft's own rule. The predicates here say which
+calls test which criterion, and the sentences explain Raft's behaviour to a student who fails one.
+`call.me` is the server's state before the call. `call.request` is the message that it receives.
+"""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.user_code.effects import DECREASED, LOWERED, Effects, field_effect

@@ -1,4 +1,9 @@
-"""Exercise 03: a candidate counts its votes (§5.2)."""
+"""Exercise 03: a candidate counts its votes (§5.2).
+
+A solution is given calls that were recorded from Raft's own rule. The predicates here say which
+calls test which criterion, and the sentences explain Raft's behaviour to a student who fails one.
+`call.me` is the server's state before the call. `call.request` is the message that it receives.
+"""
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.vocabulary.basic_types import CANDIDATE

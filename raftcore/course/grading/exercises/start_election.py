@@ -1,4 +1,10 @@
-"""Exercise 02: a follower becomes a candidate (§5.2)."""
+"""Exercise 02: a follower becomes a candidate (§5.2).
+
+A solution is given calls that were recorded from Raft's own rule. The predicates here say which
+calls test which criterion, and the sentences explain Raft's behaviour to a student who fails one.
+`call.me` is the server's state before the call.
+A text such as "left me.role =" names one effect of a call: the value that a field is left with.
+"""
 
 from msgspec.structs import replace
 
@@ -22,7 +28,10 @@ def has_only_voters(call: RecordedCall) -> bool:
 
 
 def requests(_call: RecordedCall, effects: Effects) -> list[tuple[ServerId, object]]:
-    """The sent messages. Terms are relative to the sender's, which another criterion judges."""
+    """The sent messages, with the term of each RequestVote made relative to the sender's term.
+
+    So a wrong term costs only the points of the criterion "Start the next term".
+    """
     own_term = effects["left me.current_term ="]
     messages: list[tuple[ServerId, object]] = []
     for target, message in effects["sent"]:

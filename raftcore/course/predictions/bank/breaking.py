@@ -1,5 +1,9 @@
 """Questions for lab 10: what goes wrong with a mistake in a server.
 
+A question's `start` function builds a cluster from a seed. The question then runs that cluster to
+find the `right` answer. `why` explains the other answers, and `facts` are shown with the question.
+`not_yes` is shown to a student who wrongly says yes, and `not_no` to one who wrongly says no.
+
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
 """
 
@@ -63,14 +67,15 @@ def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:
             'raftcore.bugs.PLANTED_BUGS["1"].cluster()'
         )
     bug.trigger(run)
-    # a trigger may damage a disk, which is not the fault of the bug
+    # A trigger may break a property by itself, such as by damaging a disk. So ignore the properties
+    # that also break when the bug is fixed.
     unrelated_properties = {violation.property for violation in bug.fixed().reproduce().violations}
     for violation in run.violations:
         if violation.property in HARM and violation.property not in unrelated_properties:
             harm = HARM[violation.property]
             sentence = violation.sentence
             break
-    else:
+    else:  # no check has detected the harm, so use the bug's own test for its symptom
         harm = HARM[bug.property]
         sentence = bug.symptom(run)
     if not sentence:

@@ -1,5 +1,9 @@
 """Questions for lab 09: what clients can rely on.
 
+A question's `start` function builds a cluster from a seed. The question then runs that cluster to
+find the `right` answer. `why` explains the other answers, and `facts` are shown with the question.
+`not_yes` is shown to a student who wrongly says yes, and `not_no` to one who wrongly says no.
+
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
 """
 
@@ -94,6 +98,7 @@ def stale_read(run: Cluster) -> Answer:
 
 
 def _two_values(old_leader: ServerView, new_leader: ServerView) -> str:
+    """A sentence with each leader's value of x. `encoded_store` has a store's values as text."""
     return (
         f"x was {old_leader.encoded_store['x']} when {old_leader.id} was cut off with C1, and "
         f"{new_leader.id} has changed it to {new_leader.encoded_store['x']}."
@@ -186,7 +191,7 @@ def entries_of_reads(run: Cluster) -> Answer:
 
 
 def skewed_lease(seed: int) -> Cluster:
-    """The clock of an old leader is right, or much too slow. It relies on its lease."""
+    """An old leader is cut off, and relies on its lease. Its clock is about right, or very slow."""
     random = Random(seed)
     cluster = Cluster(3, seed, replace(PRODUCTION, reads=ReadMode.LEASE, snapshot_every=0))
     old_value, new_value = random.sample(range(10, 100), 2)
@@ -206,6 +211,8 @@ def slow_clock(run: Cluster) -> Answer:
     """A lease is safe whatever the clocks do, or a wrong clock always breaks it."""
     new_leader = require_latest_leader(run)
     view = run.view
+    # The old leader is the server that is cut off from the new one. `cut_ms` maps each cut link to
+    # the time at which it was cut.
     old_leader = next(
         (server for server in view.servers.values() if (new_leader.id, server.id) in view.cut_ms),
         None,
@@ -249,6 +256,7 @@ def slow_clock(run: Cluster) -> Answer:
 def random_history(random: Random) -> list[Operation]:
     """Two writes and three reads of x that overlap in time."""
     instants = random.sample(range(0, 100, 5), 10)
+    # Pair up the ten instants. Each pair is the start and end of an operation, in either order.
     times = sorted(zip(instants[::2], instants[1::2], strict=True))
     write_positions = random.sample(range(5), 2)
     operations = []
@@ -257,26 +265,11 @@ def random_history(random: Random) -> list[Operation]:
         start_ms = float(min(first_time, second_time))
         end_ms = float(max(first_time, second_time))
         if number in write_positions:
-            operations.append(
-                Operation(
-                    client,
-                    Set("x", str(write_positions.index(number) + 1)),
-                    start_ms,
-                    end_ms,
-                    ok=True,
-                )
-            )
+            write = Set("x", str(write_positions.index(number) + 1))  # one writes 1, the other 2
+            operations.append(Operation(client, write, start_ms, end_ms, ok=True))
         else:
-            operations.append(
-                Operation(
-                    client,
-                    Get("x"),
-                    start_ms,
-                    end_ms,
-                    ok=True,
-                    value=random.choice([None, "1", "2"]),
-                )
-            )
+            value = random.choice([None, "1", "2"])
+            operations.append(Operation(client, Get("x"), start_ms, end_ms, ok=True, value=value))
     return sorted(operations, key=lambda operation: operation.began)
 
 

@@ -1,5 +1,8 @@
 """Questions for lab 01: elections.
 
+A question's `start` function builds a cluster from a seed. The question then runs that cluster to
+find the `right` answer. `why` explains the other answers, and `facts` are shown with the question.
+
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
 """
 
@@ -37,6 +40,7 @@ def leader_crashed(seed: int) -> Cluster:
     followers = running(cluster.view)
     close_timer_count = random.randint(1, 3)
     random.shuffle(followers)
+    # The close timers expire 4 ms apart. The others are 30 ms apart, more than a message's delay.
     cluster.set_timers(
         {
             name: 50.0 + position * (4 if position < close_timer_count else 30)
@@ -59,7 +63,8 @@ def several_crashed(seed: int) -> Cluster:
     """The leader has crashed, and before it one or more followers; a majority still runs."""
     cluster = led_cluster(seed, sizes=(5, 6, 7, 8))
     random = Random(seed)
-    crash_some(cluster, (len(cluster.server_ids) - 1) // 2 - 1, random)
+    tolerated_crashes = (len(cluster.server_ids) - 1) // 2
+    crash_some(cluster, tolerated_crashes - 1, random)  # the leader's crash is the last one
     assert cluster.leader is not None
     cluster.crash(cluster.leader)
     cluster.run_for(30)
@@ -112,6 +117,7 @@ def next_election(run: Cluster) -> Answer:
     """The timers start when the leader crashes."""
     require_no_leader(run)
     timers = {name: run.view.servers[name].timer_ms for name in running(run.view)}
+    # Each timer is a pair of the time at which it started and the time at which it ends.
     starts_and_lengths = {
         name: (timer[0], timer[1] - timer[0]) for name, timer in timers.items() if timer
     }
@@ -198,7 +204,13 @@ def votes_cast(seed: int) -> Cluster:
 
 def votes_left(seed: int) -> Cluster:
     """Two candidates, and some servers have not voted yet."""
-    return _two_candidates(seed, lambda votes: 1 <= [*votes.values()].count(None) < len(votes) - 2)
+
+    def is_suitable(votes: Mapping[ServerId, ServerId | None]) -> bool:
+        undecided_count = list(votes.values()).count(None)
+        vote_count = len(votes) - undecided_count
+        return undecided_count >= 1 and vote_count > 2  # more than the candidates' own votes
+
+    return _two_candidates(seed, is_suitable)
 
 
 def _two_candidates(

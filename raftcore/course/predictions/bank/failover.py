@@ -1,5 +1,9 @@
 """Questions for lab 03: failover, and what clients see of it.
 
+A question's `start` function builds a cluster from a seed. The question then runs that cluster to
+find the `right` answer. `why` explains the other answers, and `facts` are shown with the question.
+`not_yes` is shown to a student who wrongly says yes, and `not_no` to one who wrongly says no.
+
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
 """
 
@@ -77,13 +81,16 @@ def next_term(run: Cluster) -> Answer:
     leader = elect_next(run)
     run.run_for(100)
     right = leader.current_term
-    lost_elections = right - latest_term - (0 if current_candidates else 1)
+    first_election_term = latest_term if current_candidates else latest_term + 1
+    lost_elections = right - first_election_term
+    following_term = latest_term + 1
     mistakes = {
         latest_term: f"Term {latest_term} is the latest so far. Every election begins a new term.",
-        latest_term
-        + 1: "The first candidate does not win that term: others have more up-to-date logs.",
+        following_term: (
+            "The first candidate does not win that term: others have more up-to-date logs."
+        ),
     }
-    if right == latest_term + 1:
+    if right == following_term:
         mistakes[latest_term + 2] = "The first candidate wins, so there is only one election."
     return Number(
         right=right,
@@ -116,6 +123,7 @@ def outage(run: Cluster) -> Answer:
     ]
     starts_ms = [event.at_ms for event in candidacies if event.server == winner.id]
     if starts_ms and candidacies[0].term < winner.current_term:
+        # The first election failed, so count from the start of the one that succeeded.
         # The timeouts after a failed election are random, so a student can't work them out.
         retry_ms = starts_ms[-1] - start_ms - candidate_ms
         facts += (
@@ -167,7 +175,7 @@ def newest_entry(run: Cluster) -> Answer:
     """A crash loses whatever the leader had not committed, or never loses anything."""
     require_no_leader(run)
     logs = {name: server.log for name, server in run.view.servers.items()}
-    newest_log = max(logs.values(), key=lambda log: log.end)
+    newest_log = max(logs.values(), key=lambda log: log.end)  # `end` is (last term, last index)
     holders = [name for name in running(run.view) if logs[name].end == newest_log.end]
     facts = timers_text(run.view)
     leader = elect_next(run)

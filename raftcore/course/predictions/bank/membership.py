@@ -1,5 +1,9 @@
 """Questions for lab 08: membership changes.
 
+A question's `start` function builds a cluster from a seed. The question then runs that cluster to
+find the `right` answer. `why` explains the other answers, and `facts` are shown with the question.
+`not_yes` is shown to a student who wrongly says yes, and `not_no` to one who wrongly says no.
+
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
 """
 
@@ -50,7 +54,7 @@ def resized_cluster(seed: int) -> Cluster:
 @question("How many servers must have the next command to commit it?", lab=8, start=resized_cluster)
 def new_majority(run: Cluster) -> Answer:
     """The majority stays what it was when the cluster was created."""
-    leader_of(run)
+    leader_of(run)  # raises UnsuitableRun if there is no leader
     configuration = run.view.configuration
     initial_size = run.scenario.size
     if configuration.is_joint or len(configuration.voters) == initial_size:
@@ -96,7 +100,7 @@ def new_majority(run: Cluster) -> Answer:
 
 
 def crashes_tolerated(cluster: Cluster) -> int:
-    """How many servers can crash, one after the other, until no command can be committed."""
+    """How many voters can crash, one after the other, with commands still being committed."""
     trial = cluster.fork()
     crash_count = 0
     while commit_command(trial) is not None:
@@ -104,7 +108,7 @@ def crashes_tolerated(cluster: Cluster) -> int:
             next(name for name in running(trial.view) if name in trial.view.configuration.voters)
         )
         crash_count += 1
-    return crash_count - 1
+    return crash_count - 1  # the last crash was one too many
 
 
 @question(
@@ -114,7 +118,7 @@ def crashes_tolerated(cluster: Cluster) -> int:
 )
 def one_more_server(run: Cluster) -> Answer:
     """Each additional server makes the cluster survive one more crash."""
-    leader_of(run)
+    leader_of(run)  # raises UnsuitableRun if there is no leader
     tolerated_before = crashes_tolerated(run)
     size = len(run.view.configuration.voters)
     run.add_server()
@@ -191,6 +195,7 @@ def change_begun(seed: int) -> Cluster:
     leader = leader_of(cluster).id
     cluster.remove_server(random.choice([name for name in cluster.server_ids if name != leader]))
     holder_count = random.randint(1, 3)
+    # A server has the new configuration once that comes from its log, rather than from index 0.
     run_until_view(
         cluster,
         lambda view: (
@@ -326,9 +331,8 @@ def removes_itself(run: Cluster) -> Answer:
         ),
     }
     return Order(
-        right=tuple(
-            sorted(REMOVAL_STEPS, key=lambda step: (times[step], REMOVAL_STEPS.index(step)))
-        ),
+        # Sorting is stable, so steps at the same time keep their order in REMOVAL_STEPS.
+        right=tuple(sorted(REMOVAL_STEPS, key=lambda step: times[step])),
         why={
             REMOVAL_STEPS[0]: f"{leader} begins the change, as with any other server.",
             REMOVAL_STEPS[1]: (

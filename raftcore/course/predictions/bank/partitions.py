@@ -1,5 +1,9 @@
 """Questions for lab 04: partitions.
 
+A question's `start` function builds a cluster from a seed. The question then runs that cluster to
+find the `right` answer. `why` explains the other answers, and `facts` are shown with the question.
+`not_yes` is shown to a student who wrongly says yes, and `not_no` to one who wrongly says no.
+
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
 """
 
@@ -38,19 +42,23 @@ def partitioned(seed: int) -> Cluster:
     random = Random(seed)
     names = random.sample(cluster.server_ids, 5)
     sizes = random.choice([(2, 3), (1, 4), (2, 2, 1), (1, 3, 1)])
-    ends = [sum(sizes[: position + 1]) for position in range(len(sizes))]
-    cluster.partition(*(names[end - size : end] for size, end in zip(sizes, ends, strict=True)))
+    groups = []
+    for size in sizes:
+        groups.append(names[:size])
+        names = names[size:]
+    cluster.partition(*groups)
     return cluster
 
 
 def running_groups(view: ClusterView) -> list[list[ServerId]]:
     """The running servers, in groups that can communicate in both directions."""
+    # The keys of `cut_ms` are the links that are cut. Treat each one as cut in both directions.
     cuts = {*view.cut_ms, *((target, source) for source, target in view.cut_ms)}
     return connected_groups(sorted(running(view)), cuts)
 
 
 def _check_quorum_text(view: ClusterView) -> str:
-    """Whether check quorum is on, which the picture does not show."""
+    """A sentence that says whether check quorum is on, since the lab's picture does not show it."""
     reaction = "step down" if view.config.check_quorum else "do not step down"
     return f"Leaders that don't hear from a majority {reaction}."
 
@@ -66,7 +74,7 @@ def working_group(run: Cluster) -> Answer:
     size = len(run.view.configuration.all_voters)
     leader = run.leader
     run.run_for(700)
-    commit = commit_command(run)
+    commit = commit_command(run)  # the leader that committed it and its index, or None
     groups_by_text = {join_with_and(group): group for group in groups}
     right = next(
         (text for text, group in groups_by_text.items() if commit and commit[0] in group), NONE
@@ -285,6 +293,8 @@ def deposed_leader_with_entry(seed: int) -> Cluster:
     run_until_view(
         cluster, lambda view: view.servers[leader].progress[receiver].match_index > length
     )
+    # `receiver`, which has the entry, is elected next. The answer depends on whether `extra_server`
+    # hears of that election before the old leader reaches it.
     hears_candidate = random.random() < 0.5
     if hears_candidate:
         cluster.partition([receiver, *others, extra_server], [leader])
@@ -354,9 +364,9 @@ def late_commitment(run: Cluster) -> Answer:
 def isolated_follower(seed: int) -> Cluster:
     """One follower was cut off for a while, and its link is about to work again."""
     random = Random(seed)
-    asks_first = random.random() < 0.5
+    has_pre_vote = random.random() < 0.5
     cluster = led_cluster(
-        seed, config=replace(FIGURE_2, pre_vote=asks_first, leader_guard=asks_first)
+        seed, config=replace(FIGURE_2, pre_vote=has_pre_vote, leader_guard=has_pre_vote)
     )
     leader = leader_of(cluster).id
     cluster.isolate(random.choice([name for name in cluster.server_ids if name != leader]))
@@ -415,7 +425,9 @@ def one_way_partition(run: Cluster) -> Answer:
     can_send = any((leader.id, name) not in run.view.cut_ms for name in others)
     run.run_for(SETTLED_MS)
     final_leader = require_latest_leader(run)
-    fate = "arrive, but no answer reaches it" if can_send else "are lost, but it can still receive"
+    delivery_text = (
+        "arrive, but no answer reaches it" if can_send else "are lost, but it can still receive"
+    )
     return yes_or_no(
         final_leader.id != leader.id,
         not_yes=(
@@ -427,5 +439,5 @@ def one_way_partition(run: Cluster) -> Answer:
             "Followers start an election if they do not hear from a leader, whether or not the "
             "leader hears them. §5.2, thesis 6.2"
         ),
-        facts=f"{leader.id} leads. Its messages {fate}. {_check_quorum_text(run.view)}",
+        facts=f"{leader.id} leads. Its messages {delivery_text}. {_check_quorum_text(run.view)}",
     )

@@ -15,7 +15,7 @@ Values: TypeAlias = Mapping[Hashable, float]
 
 def thinned(
     items: Sequence[T],
-    most: int,
+    max_count: int,
     time: Callable[[T], float],
     values: Callable[[T], Values] | None = None,
 ) -> list[T]:
@@ -23,7 +23,7 @@ def thinned(
 
     Args:
         items: The points or events, in order of time.
-        most: The limit. It is exceeded only if a single interval has more extremes than that.
+        max_count: The limit. It is exceeded only if a single interval has more extremes than that.
         time: An item's time in milliseconds.
         values: An item's values by kind. The least and the greatest of each kind are kept.
             By default the first and the last item are kept, without reading all of the others.
@@ -31,17 +31,18 @@ def thinned(
     >>> thinned([0, 1, 2, 3, 4, 5, 900], 3, float)
     [0, 5, 900]
     """
-    if len(items) <= most:
+    if len(items) <= max_count:
         return list(items)
     end_ms = time(items[-1])
-    width_ms = 2.0 ** floor(log2(max(end_ms - time(items[0]), 1) / most))
+    width_ms = 2.0 ** floor(log2(max(end_ms - time(items[0]), 1) / max_count))
+    # Once the width exceeds `end_ms`, one interval holds all items, so doubling can't help.
     while True:
         items = [
             items[position]
             for interval in _intervals(items, time, width_ms)
             for position in sorted(set(_extremes(items, interval, values)))
         ]
-        if len(items) <= most or width_ms > end_ms:
+        if len(items) <= max_count or width_ms > end_ms:
             return items
         width_ms *= 2
 
@@ -59,6 +60,7 @@ def _intervals(items: Sequence[T], time: Callable[[T], float], width_ms: float) 
 def _extremes(
     items: Sequence[T], interval: range, values: Callable[[T], Values] | None
 ) -> Iterable[int]:
+    """The positions of the items to keep in this interval. A position may occur twice."""
     if values is None:
         return interval[0], interval[-1]
     candidates_by_kind: dict[Hashable, list[tuple[float, int]]] = {}

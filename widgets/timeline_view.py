@@ -1,4 +1,8 @@
-"""The timeline of a run: who led in which term, what was broken, and what clients asked for."""
+"""The timeline of a run: who led in which term, what was broken, and what clients asked for.
+
+The kernel sends two things. `state` has the moment shown, and is small. `drawing` has the shapes of
+a window, which is the part of the run around that moment.
+"""
 
 from importlib.util import find_spec
 
@@ -69,6 +73,7 @@ class Timeline(View):
             "at_ms": frame.view.at_ms,
             "end_ms": frame.end_ms,
             "span_ms": next((span for span in SPANS_MS if frame.end_ms <= span), SPANS_MS[-1]),
+            # This number changes with each new drawing, so the browser gets an update.
             "drawing": self._next_drawing_frame,
             "has_figure": self._figure is not None,
         }
@@ -114,6 +119,7 @@ class Timeline(View):
         self.reserve_figure()
 
     def _draw(self, frame: Frame) -> None:
+        """Send new shapes if they have changed; while the run plays, only every few frames."""
         at_ms = frame.view.at_ms
         if self._window is None or not self._window.covers(frame.trace, at_ms, frame.end_ms):
             self._window = Window(frame.trace, at_ms, frame.end_ms)

@@ -54,7 +54,7 @@ class Quorum(Struct, frozen=True):
 
 
 class CurrentQuorums(NamedTuple):
-    """A configuration's groups of voters, and what the counted ones do, such as "support S1"."""
+    """A configuration's groups of voters. `verb` says what is counted, such as "support S1"."""
 
     configuration: Configuration
     verb: str
@@ -86,8 +86,9 @@ def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
 def current_quorums(view: ClusterView) -> CurrentQuorums:
     """The groups of voters that matter now.
 
-    They count the supporters of the latest leader. Without a leader, they count the votes of the
-    best candidate, and without a candidate, the running servers.
+    Each group counts the supporters of the latest leader. Without a leader, it counts the votes
+    of the candidate with the highest term and the most votes. Without a candidate, it counts the
+    running servers.
     """
     leader = view.latest_leader
     if leader:

@@ -57,6 +57,7 @@ export const SHAPES = {
   transfer: "transfer of leadership",
 };
 
+/** The note for each kind of membership. A voter needs none. */
 export const PLACES = { voter: "", learner: "learner", outsider: "not a member" };
 const PROGRESS_NOTES = {
   probe: " (probing)",
@@ -65,7 +66,11 @@ const PROGRESS_NOTES = {
   snapshot: " (after its snapshot)",
 };
 
-/** Short notes on what is unusual about a server. @param {ServerState} server */
+/**
+ * Short notes on what is unusual about a server. `server.node` is the name of its Raft
+ * implementation, and is "" for the built-in one.
+ * @param {ServerState} server
+ */
 function serverNotes(server) {
   const clock = server.clock_rate === 1 ? "" : `clock ${server.clock_rate}×`;
   return [
@@ -77,7 +82,8 @@ function serverNotes(server) {
 }
 
 /**
- * The lines beside a server, in increasingly short wordings; none if nothing is special.
+ * Alternative wordings of the note beside a server, from longest to shortest. Each wording is a
+ * list of lines. There are no wordings if nothing about the server is unusual.
  * @param {ServerState} server @param {boolean} [canWin] @returns {string[][]}
  */
 export function noteWordings(server, canWin) {
@@ -115,10 +121,8 @@ export function noteWordings(server, canWin) {
  * @param {string[][]} labels
  */
 function joinLabels(labels) {
-  return labels
-    .map((lines) => lines.join("\n"))
-    .join(";\n")
-    .split("\n");
+  const texts = labels.map((lines) => lines.join("\n"));
+  return texts.join(";\n").split("\n");
 }
 
 /** Split a line at a space near its middle, if there is one. @param {string} line */
@@ -183,10 +187,11 @@ function voteKind(server) {
  */
 export function progressText({ progress, lease, transfer }, now_ms) {
   if (transfer) return `Is transferring its leadership to ${transfer}.`;
-  if (lease)
-    return now_ms < lease[1]
-      ? `Its lease lasts ${Math.round(lease[1] - now_ms)} ms more.`
-      : "Its lease has ended.";
+  if (lease) {
+    const [, end_ms] = lease;
+    if (now_ms < end_ms) return `Its lease lasts ${Math.round(end_ms - now_ms)} ms more.`;
+    return "Its lease has ended.";
+  }
   if (!progress) return "";
   const sending = PROGRESS_NOTES[/** @type {keyof typeof PROGRESS_NOTES} */ (progress.state)];
   return (

@@ -3,6 +3,7 @@
 from raftcore.vocabulary.basic_types import FollowerState
 from raftcore.vocabulary.commands import ReadMode
 
+# What each read mode does, for the command bar's examples.
 READ_MODES = {
     ReadMode.READ_INDEX: (
         "The leader confirms with a majority that it still leads, "
@@ -24,12 +25,14 @@ NO_LEASES = (
     "Here this works like READ_INDEX, since leases need leader stickiness. "
     "Use config=PRODUCTION (thesis 6.4.1)."
 )
+# Why a server could answer a read. Each text continues "… was answered by S1 as of index 4:".
 SERVED_READS = {
     ReadMode.READ_INDEX: "a majority confirmed that it still leads (thesis 6.4)",
     ReadMode.LEASE: "its lease had not ended (thesis 6.4.1)",
     ReadMode.LOG: "the read went through the log, like a write (thesis 6.4)",
     ReadMode.STALE: "it asked no other server: this may be old (thesis 6.4)",
 }
+# How a leader replicates to a follower. Each text continues "S1 sends".
 REPLICATION = {
     FollowerState.PROBE: "one message at a time, until it knows where the two logs agree (§5.3).",
     FollowerState.REPLICATE: "entries without waiting for earlier replies (thesis 10.2.2).",
@@ -38,6 +41,7 @@ REPLICATION = {
     ),
     FollowerState.UNKNOWN: "in a way that it does not report (§5.3).",
 }
+# A node is a server that runs another Raft implementation than the built-in one.
 READS_OF_NODES = "A server that runs another Raft puts this read into its log, like a write."
 CONFIGURATION = "A configuration is in force as soon as it is in a log, committed or not (§6)."
 SESSION = "A client's session begins here; this index is its number (thesis 6.3)."

@@ -1,5 +1,9 @@
 // The texts of the views: titles, explanations, and why a button is disabled. The texts of the
 // ring's controls are in controls.js.
+//
+// A list of texts, such as `legends`, holds alternative wordings from longest to shortest, and the
+// view shows the first one that fits. A key with "about" in its name holds a tooltip or an
+// explanation.
 
 export const COMMIT_PLOT = {
   title: "Commit index",
@@ -9,6 +13,7 @@ export const COMMIT_PLOT = {
   click: "Click to go to this moment.",
 };
 
+/** A story is a guided tour of a run, in steps with captions. */
 export const STORY = {
   back: "Back",
   next: "Next",
@@ -90,7 +95,10 @@ export const ENTRY = {
   uncommitted: "not known to be committed",
   unsynced: "not known to be committed, not synced",
   mayBeLost: "not synced: it may be lost in a power failure",
-  /** @type {Record<string, string>} */
+  /**
+   * The end of an entry's description, for each prediction of what becomes of the entry.
+   * @type {Record<string, string>}
+   */
   fates: {
     safe: "and safe",
     open: "and still open",
@@ -117,7 +125,11 @@ export const STORES = {
     `(${count.toLocaleString("en")} of ${total.toLocaleString("en")})`,
   /** @param {string[]} servers */
   holders: (servers) => `On ${servers.join(", ")}`,
-  /** @param {KeyRow} row @param {StoreHeading[]} servers */
+  /**
+   * A key's values in full, each with the servers that have it. `cells` has, for each server, the
+   * position of its value in `values`.
+   * @param {KeyRow} row @param {StoreHeading[]} servers
+   */
   detail({ label: key, values, cells }, servers) {
     const parts = values.map(({ label, detail }, number) => {
       const names = servers.filter((_, place) => cells[place] === number).map(({ id }) => id);

@@ -4,6 +4,9 @@ A view sends its state to the browser for each frame, and passes on the commands
 It is either part of a lab, or standalone: created with a run, and shown in a cell by itself.
 The connection to browsers is in browser_widget.py, and the lifetime of a standalone view in
 standalone.py.
+
+A run's player advances the run, and gives its views frames. A frame holds the run's state at the
+moment shown. A command is a dict that the browser sends after a click or a key press.
 """
 
 from abc import abstractmethod
@@ -174,6 +177,7 @@ class View(BrowserWidget, FrameObserver):
         self.release_trace()
 
     def _show_again(self) -> None:
+        """Compute the state of the latest frame again, after a command has changed this view."""
         with self._lock:
             self._inputs = None
             if self._latest_frame is not None:
@@ -249,8 +253,9 @@ class View(BrowserWidget, FrameObserver):
     def _follow_while_open(self, is_open: bool) -> None:
         """Let a standalone view follow its run only while open, so a closed one needs no thread.
 
-        If its page has left, the view keeps its player, which may hold the only reference to the
-        run.
+        `is_open` also becomes false if the browser tab stops answering without closing the view.
+        The view is then still `watched`, and keeps its player, because the player may hold the only
+        reference to the run.
         """
         run = self._run()
         if run is None:
@@ -266,11 +271,13 @@ class View(BrowserWidget, FrameObserver):
         """The data of a cell's output that shows this view."""
         bundle = self._repr_mimebundle_()
         assert bundle  # an anywidget always has one
-        return {**bundle[0], "text/plain": NO_KERNEL_TEXT}
+        mime_data, _metadata = bundle
+        return {**mime_data, "text/plain": NO_KERNEL_TEXT}
 
     def _ipython_display_(self) -> None:
         """Display the view, and then a static picture that is hidden while a kernel runs."""
-        self.cells.add(cell_outputs.current_execution()[0])
+        cell, _ = cell_outputs.current_execution()
+        self.cells.add(cell)
         display(self.output_data(), raw=True)
         if self._latest_frame is not None and self.static_svg(self._latest_frame.view):
             self._static_output.display(self._latest_frame.view)

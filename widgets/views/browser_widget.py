@@ -1,6 +1,9 @@
 """A view's connection to browsers: it loads the script, receives messages and counts open copies.
 
 Runs and frames are handled by the subclass View, in base.py.
+
+A page is a notebook in one browser tab. It can show several copies of a view, and reports each with
+OpenView and CloseView. A page "has left" once it stops answering the kernel (presence.py).
 """
 
 from abc import abstractmethod
@@ -101,6 +104,7 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
             self.handled += 1
 
     def _count_open(self, page: PageId, change: int) -> None:
+        """Add `change` to the number of copies that this page has open."""
         copies = self._open_copies or Counter()
         self._open_copies = copies + Counter({page: change})  # The sum keeps only positive counts.
         if self._open_copies:
@@ -110,13 +114,17 @@ class BrowserWidget(Unsendable, OptionalLayout, anywidget.AnyWidget):
         self._update_showing_pages()
 
     def _follow_presence(self) -> None:
-        """Handle a page that has left or returned. One that returns may have missed states."""
+        """Handle a page that has left or returned.
+
+        A page that returns may have missed updates, so the whole state is sent again.
+        """
         earlier_pages = self._showing_pages
         self._update_showing_pages()
         if self._showing_pages - earlier_pages:
             self.send_state()
 
     def _update_showing_pages(self) -> None:
+        """Tell the watchers when the first page shows the view, or the last one stops."""
         was_shown = bool(self._showing_pages)
         self._showing_pages = set(filter(presence.has_page, self._open_copies or ()))
         is_shown = bool(self._showing_pages)

@@ -42,7 +42,7 @@ class Presence:
 
     @property
     def is_deserted(self) -> bool:
-        """Whether the last page has left, or none has come in time."""
+        """Whether no page at all has been heard for more than MAX_SILENCE_S."""
         return self._silence_s > MAX_SILENCE_S
 
     def has_page(self, page: PageId) -> bool:
@@ -58,7 +58,11 @@ class Presence:
             self._announce()
 
     def count_second(self, second: int) -> None:
-        """Count each second once. Seconds that a stalled kernel has skipped don't count."""
+        """Add a second to each page's silence, and drop the pages that have been silent too long.
+
+        `second` is the current time. Repeated calls within one second count once, and seconds that
+        a stalled kernel has skipped don't count.
+        """
         with self._lock:
             if second <= self._second:
                 return
@@ -69,14 +73,16 @@ class Presence:
                 return
             page_count = len(self._page_silence_s)
             self._silence_s += 1
-            self._page_silence_s = {
-                page: silence_s + 1
-                for page, silence_s in self._page_silence_s.items()
-                if silence_s < MAX_SILENCE_S
-            }
+            page_silence_s = {}
+            for page, silence_s in self._page_silence_s.items():
+                is_still_present = silence_s < MAX_SILENCE_S
+                if is_still_present:
+                    page_silence_s[page] = silence_s + 1
+            self._page_silence_s = page_silence_s
             has_page_left = len(self._page_silence_s) < page_count
         if has_page_left or (self.is_deserted and playing_players()):
-            # The caller may hold a player's lock, so it must not wait for LIFECYCLE_LOCK.
+            # The caller may hold a player's lock, so it must not wait for LIFECYCLE_LOCK. A pacer
+            # makes the call in the background instead.
             start_pacer(lambda _woken: self._announce())
 
     def _announce(self) -> None:

@@ -21,7 +21,7 @@ from widgets.views.presence import can_hear_pages, presence
 LOADER = read_assets("js/dist/view_loader.js")
 """The small script that each view has itself. It loads the script of the view's class.
 
-With it, a view's model survives a slow start.
+With this loader, a view's model survives a slow start.
 """
 
 ROLL_CALL_INTERVAL_S = 3
@@ -59,6 +59,8 @@ class Heartbeat(AnyWidget):
 
     def _on_answer(self, _widget: object, content: dict[str, Any], _buffers: object) -> None:
         presence.hear(cell_outputs.current_page())
+        # The answer names the updatable outputs that the page shows, and which version it has of
+        # each.
         for output in content["outputs"]:
             refresh_output(output["id"], output["version"])
 
@@ -78,6 +80,8 @@ def view_code(widget_class: type[AnyWidget], script: Callable[[], str]) -> AnyWi
     if not _is_open(widget_class):
         assets = {name: getattr(widget_class, name) for name in ("_css", "__module__")}
         assets["_esm"] = script()
+        # anywidget reads the script and the styles from the class, so each model needs a new
+        # subclass.
         _models[widget_class] = type(widget_class.__name__, (AnyWidget,), assets)()
     return _models[widget_class]
 

@@ -26,6 +26,8 @@ def replace_earlier_views(view: Replaceable, player: Player) -> None:
     standalone views of any other run.
     """
     cell, execution = cell_outputs.current_execution()
+    # `register_output(output, place, owner)` closes the outputs that another owner has at that
+    # place.
     if not cell_outputs.has_kernel():
         cell_outputs.register_output(_StandaloneView(view), "alone", player)
     elif cell is not None:
@@ -33,7 +35,7 @@ def replace_earlier_views(view: Replaceable, player: Player) -> None:
 
 
 class _StandaloneView:
-    """Releases a view when the next one is created (cell_outputs.py). It keeps its last frame."""
+    """Releases a view when a view of another run is created. The view keeps its last frame."""
 
     def __init__(self, view: Replaceable) -> None:
         self._view = view
@@ -45,7 +47,8 @@ class _StandaloneView:
 class _ViewInCell:
     """Removes a view when its cell runs again.
 
-    If another cell or page may show it too, it keeps its last frame.
+    If another cell or browser tab may show the view too, it is only released: it stops following
+    its run, and keeps its last frame.
     """
 
     def __init__(self, view: Replaceable, cell: str) -> None:
@@ -54,8 +57,9 @@ class _ViewInCell:
         self._page = cell_outputs.current_page()
 
     def close(self) -> None:
-        is_replaced = self._view.cells <= {self._cell} and cell_outputs.current_page() == self._page
-        if is_replaced:
+        is_only_in_this_cell = self._view.cells <= {self._cell}
+        is_same_page = cell_outputs.current_page() == self._page
+        if is_only_in_this_cell and is_same_page:
             self._view.close()
         else:
             self._view.release()

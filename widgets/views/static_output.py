@@ -19,7 +19,7 @@ from widgets.views.svg import output_data
 UPDATE_INTERVAL_S = 10
 """Seconds between two pictures while the run plays.
 
-Each is written into the notebook, and has about 100 kB for a lab.
+Each picture is written into the notebook, and that of a whole lab takes about 100 kB.
 """
 
 NO_KERNEL_TEXT = (
@@ -62,7 +62,10 @@ class StaticOutput(FrameObserver):
         self._latest_frame = frame
 
     def beat(self, count: int) -> None:
-        """Draw the latest frame: at once if paused, otherwise every UPDATE_INTERVAL_S."""
+        """Draw the latest frame: at once if paused, otherwise every UPDATE_INTERVAL_S.
+
+        This is called once a second, and `count` counts the calls.
+        """
         frame = self._latest_frame
         is_due = count - self._drawn_at_beat >= UPDATE_INTERVAL_S
         if frame and (is_due or not frame.lab.playing):
@@ -82,7 +85,8 @@ class StaticOutput(FrameObserver):
             return
         self._drawn_frame = frame
         svg = self._draw(frame.view)
-        if svg != self._svg:  # A story's picture shows all its steps, so it rarely changes.
+        # A new frame may give the same picture. That of a story, for example, shows all its steps.
+        if svg != self._svg:
             self._svg = svg
             self._output.update(self._bundle(frame.view))
 

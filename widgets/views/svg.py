@@ -24,6 +24,7 @@ DARK = {
     "#f1f3f5": "#23282e",
 }
 """The dark theme's replacement for each colour."""
+# For each colour, this has CSS such as [fill="#ffffff"]{fill:#111111}, and the same for strokes.
 DARK_RULES = "".join(
     f'[fill="{light}"]{{fill:{dark}}}[stroke="{light}"]{{stroke:{dark}}}'
     for light, dark in DARK.items()
@@ -169,11 +170,11 @@ def attributes(paint: dict[str, object]) -> str:
 
 def text_svg(lines: Iterable[str]) -> str:
     """Lines of text, wrapped; the first one is bold."""
-    rows = [
-        (number == 0, part)
-        for number, line in enumerate(lines)
-        for part in wrap(line, LINE_LENGTH) or [""]
-    ]
+    rows = []
+    for number, line in enumerate(lines):
+        is_bold = number == 0
+        parts = wrap(line, LINE_LENGTH) or [""]  # An empty line still takes a row.
+        rows += [(is_bold, part) for part in parts]
     texts = [
         text(8, 18 + 18 * row, part, size=13, bold=bold, anchor="start")
         for row, (bold, part) in enumerate(rows)

@@ -1,4 +1,9 @@
-"""Sentences for crashes, restarts, and the actions of a user, a scenario or a random run."""
+"""Sentences for crashes, restarts, and the actions of a user, a scenario or a random run.
+
+Each function narrates one type of event or action. Its `context` gives the cluster before and after
+the event, and the other events of the same simulated time (the "moment"). Most sentences end with
+the section or figure of the Raft paper that applies.
+"""
 
 from collections.abc import Callable
 from typing import Any
@@ -82,7 +87,9 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
     named_endpoints = {name for group in action.groups for name in group}
     servers = context.before.servers
     cut_directions = {ends for ends, link in context.before.links.items() if not link.up}
-    affects_clients = not named_endpoints.union(*cut_directions) <= servers.keys()
+    affected_endpoints = named_endpoints.union(*cut_directions)
+    affects_clients = any(name not in servers for name in affected_endpoints)
+    # A group splits the servers if it has some of them, but not all.
     splits_servers = any(
         0 < len(servers.keys() & set(group)) < len(servers) for group in action.groups
     )
@@ -144,7 +151,8 @@ def _links_changed(
     links = [context.after.links[pair] for pair in directions if pair in context.after.links]
     cut_count = sum(not link.up for link in links)
     is_one_link = directions == {ends, (action.target, action.source)}
-    if is_one_link and cut_count != 1:
+    are_directions_alike = cut_count != 1  # Of two directions, both are cut or neither is.
+    if is_one_link and are_directions_alike:
         healthy = context.after.config.healthy_link
         if cut_count:
             state = "is cut"
@@ -155,6 +163,7 @@ def _links_changed(
         return Narration(
             f"The link between {min(ends)} and {max(ends)} {state} in both directions. §5.5", ends
         )
+    # Delivery by hand works by giving links a very long delay.
     holding_count = sum(link.delay_ms == HOLDING_DELAY_MS for link in links)
     if holding_count == len(directions):
         senders = join_with_and(sorted({source for source, _ in directions}))
@@ -186,7 +195,10 @@ def _timers_set(action: actions.SetTimers, context: EventContext) -> Narration:
 
 
 def _timed_out(action: actions.TimeOut, context: EventContext) -> Narration:
-    """Narrate a timeout that started no election: the server awaits its disk, or is not a voter."""
+    """Narrate a timeout that started no election.
+
+    That happens if the server is waiting for its disk, or is not a voter.
+    """
     return Narration(f"{action.describe()}. §5.2", (action.server,))
 
 
@@ -236,9 +248,10 @@ def _membership_requested(action: actions.ChangeMembership, context: EventContex
 
 
 def _message_changed(action: actions.MessageAction, context: EventContext) -> Narration | None:
-    """Narrate an action on a message.
+    """Narrate an action on a message, such as dropping or delaying it.
 
-    Returns None if the message was delivered in this moment, since its effects matter more.
+    Returns None if the message was delivered in this moment, because the sentence about the
+    delivery matters more.
     """
     if any(
         isinstance(event, events.MessageDelivered) and event.id == action.message
@@ -277,7 +290,7 @@ ACTIONS: dict[type, Callable[[Any, EventContext], Narration]] = {
     actions.FlipBit: _bit_flipped,
     actions.ChangeMembership: _membership_requested,
 }
-"""Sentences about actions without other notable consequences.
+"""For each type of action, the function that narrates it.
 
 `acted` has a fallback for the actions that are not listed.
 """

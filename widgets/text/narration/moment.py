@@ -21,12 +21,12 @@ MAX_EVENTS = 1_000
 
 
 class Narration(Struct, frozen=True):
-    """A sentence or two, with the section of the rule, and what they are about.
+    """A sentence or two that cite the Raft paper, and the things to highlight beside them.
 
     Attributes:
         servers: The servers and clients that the text is about.
-        message: The id of the message that it is about, or 0.
-        entry: The index of the entry in the log of `servers[0]` that it is about, or 0.
+        message: The id of the message that the text is about, or 0.
+        entry: The index of the entry that the text is about, in the log of `servers[0]`; or 0.
     """
 
     text: str
@@ -38,8 +38,9 @@ class Narration(Struct, frozen=True):
 class Moment:
     """The events of one simulated time: what happens at once, mostly from one cause.
 
-    If actions were taken at that time, the moment is about one of them, and has only its events.
-    That is the latest action other than a Submit, or else the latest Submit.
+    If actions were taken at that time, the moment is about just one: the latest action other than
+    a Submit, or else the latest Submit. Its events then begin with that action, and stop before
+    the next one.
 
     Attributes:
         first: The position of `events[0]` in the trace.
@@ -57,10 +58,13 @@ class Moment:
             for position, event in enumerate(trace[begin:end], begin)
             if isinstance(event, Acted)
         }
-        other_than_submits = [
+        non_submit_positions = [
             position for position, action in actions.items() if not isinstance(action, Submit)
         ]
-        self.first = max(other_than_submits or actions, default=begin)
+        if non_submit_positions:
+            self.first = max(non_submit_positions)
+        else:
+            self.first = max(actions, default=begin)
         stop = next((position for position in actions if position > self.first), end)
         self.events = cast("tuple[AnyEvent, ...]", tuple(trace[self.first : stop]))
         self.other_actions = [
@@ -126,7 +130,7 @@ class EventContext:
         ]
 
     def delivery(self, receiver: Address) -> MessageDelivered | None:
-        """The message that `receiver` is processing: its latest in the moment, up to the event."""
+        """The latest delivery to `receiver` in this moment, up to and including the event."""
         deliveries = (
             event
             for event in reversed(self.moment.events[: self.place + 1])

@@ -1,4 +1,11 @@
-"""The log in sentences: entries, commits, refusals, truncations and snapshots."""
+"""The log in sentences: entries, commits, refusals, truncations and snapshots.
+
+Each public function narrates one type of event, or returns None if there is nothing to say. Its
+`context` gives the cluster before and after the event, and the other events of the same simulated
+time. A sentence gives Raft's reason for a step only if that reason is known to apply. It may not
+apply if the server runs another Raft implementation (`server.node` names it), or if the user has
+replaced one of the built-in rules (`uses` checks that).
+"""
 
 from raftcore.explain.node_reasons import known_reason, why_node_refused
 from raftcore.trace.view import ServerView
@@ -71,15 +78,17 @@ def _leader_commit_text(event: events.Committed, leader: ServerView, context: Ev
         return f"{leader.id}, the only voter, commits {entries}{answers_clause}. §5.3"
     pronoun = "it" if first_index == last_index else "them"
     applies_sentence = f" It applies {pronoun}{answers_clause}." if _applies(event, context) else ""
-    if not _counts_as_raft(leader, context):
+    if not _uses_raft_commit_rule(leader, context):
         return f"{leader.id} commits {entries}.{applies_sentence} §5.3"
     opening = f"{leader.id} commits {entries}: it knows that {count} have"
-    if leader.log.term_at(first_index) < leader.current_term == leader.log.term_at(last_index):
+    term = leader.current_term
+    # Entries of earlier terms are committed only along with one of the leader's own term.
+    if leader.log.term_at(first_index) < term and leader.log.term_at(last_index) == term:
         return f"{opening} entry {last_index}, of its own term. §5.4.2"
     return f"{opening} {pronoun}.{applies_sentence} §5.3"
 
 
-def _counts_as_raft(leader: ServerView, context: EventContext) -> bool:
+def _uses_raft_commit_rule(leader: ServerView, context: EventContext) -> bool:
     """Whether the leader is known to commit by Raft's own rule."""
     return not leader.node and context.after.uses("advance_commit_index", "is_quorum")
 
@@ -103,16 +112,16 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
     That is not enough to commit it (Figure 8).
     """
     leader = context.after.servers[event.server]
-    if not _counts_as_raft(leader, context):
+    if not _uses_raft_commit_rule(leader, context):
         return None
     index = event.match_index
-    is_earlier = (
+    is_uncommitted_old_entry = (
         leader.commit_index < index <= leader.log.last_index
         and leader.log.term_at(index) < leader.current_term
     )
     # An earlier leader may have committed it already.
     is_committed = any(server.known_committed >= index for server in context.after.servers.values())
-    if not is_earlier or is_committed or context.delivery(leader.id) is None:
+    if not is_uncommitted_old_entry or is_committed or context.delivery(leader.id) is None:
         return None
     groups = quorums(leader.configuration, _known_holders(leader, index))
     if not all(group.is_met for group in groups):
@@ -125,7 +134,7 @@ def not_committed(event: events.ProgressChanged, context: EventContext) -> Narra
 
 
 def _answered_clients(leader: ServerId, context: EventContext) -> tuple[str, ...]:
-    """The clients that get their result at once."""
+    """The clients to which the leader sends a result later in this moment."""
     replies = [
         event
         for event in context.later(events.MessageSent, leader)
@@ -142,7 +151,8 @@ def truncated(event: events.LogTruncated, context: EventContext) -> Narration | 
     if old_last_index <= event.last_index:
         return None
     entries = entries_text(event.last_index + 1, old_last_index)
-    # a node or a custom rule may delete them without a conflict
+    # Blame a conflict only under the built-in rule. Another Raft or a user's rule may delete
+    # entries without one.
     if (
         cause is None
         or context.server(name).node
@@ -251,9 +261,9 @@ def _sent_after_sync(event: events.Synced, send_event: events.MessageSent) -> Na
             last_index = event.last_index
             text = f"{name} has stored entry {last_index}, and sends it to its followers. §5.3"
             return Narration(text, (name,), entry=last_index)
-        case AppendEntriesReply(success=True, match_index=match) if match:
-            text = f"{name} has stored entry {match}, and tells {send_event.target}. §5.3"
-            return Narration(text, (name, send_event.target), send_event.id, match)
+        case AppendEntriesReply(success=True, match_index=match_index) if match_index:
+            text = f"{name} has stored entry {match_index}, and tells {send_event.target}. §5.3"
+            return Narration(text, (name, send_event.target), send_event.id, match_index)
     return None
 
 
@@ -283,7 +293,7 @@ def configuration_used(
     event: events.ConfigurationChanged, context: EventContext
 ) -> Narration | None:
     """A server uses a new configuration, which takes effect as soon as it is in its log."""
-    if not event.index:
+    if not event.index:  # The configuration does not come from a log entry.
         return None
     configuration = event.configuration
     if configuration.is_joint:
@@ -303,7 +313,7 @@ def membership_change_ended(
     event: events.MembershipChangeEnded, context: EventContext
 ) -> Narration:
     """The change that a leader was asked for is complete, or has failed."""
-    if event.why:
+    if event.why:  # Only a change that has failed has a reason.
         return Narration(
             f"{event.server} does not complete the membership change: {event.why}. §6",
             (event.server,),

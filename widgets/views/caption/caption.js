@@ -1,5 +1,10 @@
 // A story's caption, with buttons to go back, go on and leave the story. This view also sets
 // attributes on the lab, which stage.css uses to arrange it.
+//
+// A story is a guided tour of a run, in steps. Its mode is "story" (only the views that the step
+// names are shown), "lab" (the reader has left the story for the whole lab), "introduction" (the
+// whole lab is shown, and the steps advance by themselves), or "" if there is no story.
+// `state.arrived` says whether playback has reached the step's moment.
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { keepOnePane } from "../../js/one_pane.js";
@@ -59,10 +64,10 @@ class Caption {
     // All captions are stacked in one cell, so the longest one sets the height.
     this.texts = html("div", { class: "rl-texts", "aria-hidden": "true" });
     this.spoken = html("p", { class: "rl-spoken", role: "status" });
-    const turn = html("div", { class: "rl-turn" }, this.back, this.count, this.next);
-    const out = html("div", { class: "rl-out" }, this.link, this.leave, this.resume);
+    const pager = html("div", { class: "rl-turn" }, this.back, this.count, this.next);
+    const exits = html("div", { class: "rl-out" }, this.link, this.leave, this.resume);
     root.append(
-      html("div", { class: "rl-sheet" }, this.title, this.progress, this.texts, turn, out),
+      html("div", { class: "rl-sheet" }, this.title, this.progress, this.texts, pager, exits),
       this.spoken,
     );
     this.listenerController = new AbortController();
@@ -96,6 +101,7 @@ class Caption {
       this.root.focus({ preventScroll: true });
       const dx = touch ? touch.x - event.x : 0;
       const dy = touch ? touch.y - event.y : 0;
+      // A swipe must be long and mostly sideways. One to the left goes to the next step.
       if (Math.abs(dx) > Math.max(SWIPE_PX, Math.abs(dy))) this.move(Math.sign(dx));
       touch = null;
     };
@@ -118,14 +124,17 @@ class Caption {
     this.move(steps);
   }
 
-  /** @param {number} steps */
+  /** Moves by this many steps. Only a single step forward is animated. @param {number} steps */
   move(steps) {
     const index = Math.max(0, Math.min(this.index + steps, this.state.steps.length - 1));
     const mayAnimate = !matchMedia("(prefers-reduced-motion: reduce)").matches;
     if (index !== this.index) this.go(index, steps === 1 && mayAnimate);
   }
 
-  /** @param {number} index @param {boolean} play */
+  /**
+   * Goes to a step. With `play`, the run plays up to the step instead of jumping there.
+   * @param {number} index @param {boolean} play
+   */
   go(index, play) {
     this.index = index;
     this.send({ type: "GoToStep", index, play });
@@ -176,6 +185,7 @@ class Caption {
     );
     const makeBar = (/** @type {number} */ number) => {
       const { at_ms, from_ms, speed } = steps[number];
+      // --way is the real time that playing up to this step takes.
       return html("i", { style: `--way: ${Math.round((at_ms - from_ms) / speed)}ms` });
     };
     reconcile(this.progress, numbers, String, makeBar, (bar, number) =>

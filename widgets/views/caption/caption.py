@@ -1,4 +1,7 @@
-"""The caption of a story's step, with buttons for the other steps."""
+"""The caption of a story's step, with buttons for the other steps.
+
+A story is a guided tour of a run. Each of its steps shows one moment of the run.
+"""
 
 from raftcore.vocabulary.times import is_same_time
 from widgets.assets import read_assets

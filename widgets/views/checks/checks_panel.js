@@ -9,6 +9,7 @@ import { makeDifference } from "./difference.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
+/** The sign for each verdict. VerdictName in state.py says what the verdicts mean. */
 const SIGNS = {
   holds: "✓",
   broken: "◆",
@@ -31,12 +32,12 @@ class ChecksPanel {
   /** @param {HTMLElement} root @param {Send} send */
   constructor(root, send) {
     this.send = send;
-    this.broken = html("div", { role: "group", "aria-label": "violations" });
+    this.violations = html("div", { role: "group", "aria-label": "violations" });
     this.overdue = html("div", { role: "status" });
     this.unchecked = html("div", { role: "group", "aria-label": "unchecked reads" });
     this.properties = html("ul", { "aria-label": "properties" });
     const hint = html("p", { class: "rl-list-note" }, CHECKS.hint);
-    const findings = [this.broken, this.overdue, this.unchecked];
+    const findings = [this.violations, this.overdue, this.unchecked];
     this.body = html("div", { class: "rl-list-body" }, ...findings, hint, this.properties);
     root.classList.add("rl-list-panel");
     root.append(this.body);
@@ -55,7 +56,7 @@ class ChecksPanel {
     );
     this.refreshTabStop();
     reconcile(
-      this.broken,
+      this.violations,
       broken,
       // The key is the whole violation, because another attempt may differ at the same moment.
       (violation) => JSON.stringify(violation),
@@ -76,7 +77,10 @@ class ChecksPanel {
     return html("div", attributes, ...parts, this.makeEvidence(events));
   }
 
-  /** @param {Element} parent @param {string} className @param {FindingState | null} finding */
+  /**
+   * Shows a finding, or nothing for null. A finding is a remark such as overdue progress.
+   * @param {Element} parent @param {string} className @param {FindingState | null} finding
+   */
   updateFinding(parent, className, finding) {
     reconcile(
       parent,

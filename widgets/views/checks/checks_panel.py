@@ -1,4 +1,10 @@
-"""The checks panel: each invariant's verdict, violations with evidence, and overdue progress."""
+"""The checks panel: each invariant's verdict, violations with evidence, and overdue progress.
+
+Each property has a row, whose "state" is its verdict (VerdictName in state.py). An invariant's
+premise is the situation that must occur before the invariant can be violated at all. A node is a
+server that runs another Raft implementation, about which the lab knows less. A hunt is a random
+search for failures, and the lab can replay a run that a hunt has found.
+"""
 
 from raftcore.checks.coverage import Situation
 from raftcore.checks.invariants import INVARIANTS
@@ -34,13 +40,13 @@ from widgets.views.checks.state import (
 
 MAX_VIOLATIONS = 3
 
-MAY_STOP = "If the lab has to stop checking a server, the Events tab says so."
+MAY_STOP_NOTE = "If the lab has to stop checking a server, the Events tab says so."
 STALE_READS = "STALE reads are never checked. Without the unchecked reads, the run is linearizable."
-STEPS_ROW = "Figures 2 and 13"
+STEPS_ROW_NAME = "Figures 2 and 13"
 
 ABOUT_APPLICATION = {DeterministicCommands.name: DETERMINISM, CLIENT_PROGRAMS: OWN_PROGRAMS}
 
-PRIVATE_STATE: InvariantState = {
+PRIVATE_STATE_ROW: InvariantState = {
     "name": "Private state",
     "about": "The state invariants read variables of the built-in Raft, which no node reports.",
     "state": "skipped",
@@ -68,7 +74,7 @@ class ChecksPanel(View):
             row = invariant_row(invariant, violated_properties, report)
             rows.append(with_later_violation(row, later_violations.get(invariant.name)))
         if report.has_nodes:
-            rows += [steps_row(violated_properties, report), PRIVATE_STATE]
+            rows += [steps_row(violated_properties, report), PRIVATE_STATE_ROW]
         lease_reads = report.unchecked_lease_reads
         history_row = with_later_violation(
             linearizability_row(report), later_violations.get(LINEARIZABLE)
@@ -92,7 +98,8 @@ def hunted_violation(frame: Frame) -> Violation | None:
         return None
     violation = report.failure.violation
     lab_properties = {first.violation.property for first in report.first_violations}
-    is_shown_by_lab = violation.evidence or violation.property in lab_properties
+    has_evidence = bool(violation.evidence)
+    is_shown_by_lab = has_evidence or violation.property in lab_properties
     if is_shown_by_lab or frame.view.at_ms < violation.at_ms:
         return None
     return violation
@@ -106,6 +113,7 @@ def checked_properties(report: CheckReport) -> tuple[type[Invariant | StateInvar
 
 
 def application_row(check: ApplicationCheck, violated_properties: set[str]) -> InvariantState:
+    """The row for a check of the user's own commands, client programs or invariants."""
     description = ABOUT_APPLICATION.get(check.name, OWN_INVARIANT)
     if check.name in violated_properties:
         return {"name": check.name, "about": description, "state": "broken"}
@@ -119,6 +127,7 @@ def application_row(check: ApplicationCheck, violated_properties: set[str]) -> I
 def invariant_row(
     invariant: type[Invariant | StateInvariant], violated_properties: set[str], report: CheckReport
 ) -> InvariantState:
+    """The row for one of Raft's invariants. Its explanation is the invariant's docstring."""
     docstring = " ".join((invariant.__doc__ or "").split())
     description = f"{docstring} {invariant.section}".rstrip()
     if invariant.name in violated_properties:
@@ -128,7 +137,7 @@ def invariant_row(
     if invariant.name in report.not_checked:
         reason = report.not_checked[invariant.name]
         if invariant.name in report.observed_rules:
-            reason = f"Only what the messages show is checked, under “{STEPS_ROW}”."
+            reason = f"Only what the messages show is checked, under “{STEPS_ROW_NAME}”."
         return {"name": invariant.name, "about": f"{description} {reason}", "state": "skipped"}
     return with_premise(
         {"name": invariant.name, "about": description, "state": "holds"}, invariant.premise, report
@@ -143,9 +152,10 @@ def steps_row(violated_properties: set[str], report: CheckReport) -> InvariantSt
     description = f"Each step of a node obeys these rules: {', '.join(SafetyRule)}."
     broken_rules = violated_properties & {*SafetyRule, *report.observed_rules}
     state: VerdictName = "broken" if broken_rules else "holds"
-    row: InvariantState = {"name": STEPS_ROW, "about": description, "state": state}
+    row: InvariantState = {"name": STEPS_ROW_NAME, "about": description, "state": state}
+    # For a node whose state is hidden, only the rules that its messages reveal are checked.
     if report.observed_rules:
-        row["about"] = f"{observed_rules_text(report.observed_rules)} {MAY_STOP}"
+        row["about"] = f"{observed_rules_text(report.observed_rules)} {MAY_STOP_NOTE}"
     elif not checks_all_step_rules(report.known) and state != "broken":
         return {**row, "about": f"{description} {NOT_REPORTED}", "state": "skipped"}
     later_violations = report.later_violations
@@ -175,6 +185,11 @@ def with_later_violation(row: InvariantState, at_ms: float | None) -> InvariantS
 
 
 def linearizability_row(report: CheckReport) -> InvariantState:
+    """The row for the clients' history.
+
+    There is no result while the run plays, or if the history is too long. `operation_count` tells
+    these cases apart, because it is 0 while the run plays.
+    """
     verdicts: dict[Verdict, VerdictName] = {
         Verdict.LINEARIZABLE: "holds",
         Verdict.NOT_LINEARIZABLE: "broken",

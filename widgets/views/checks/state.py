@@ -3,7 +3,7 @@
 from typing import Literal, NotRequired, TypeAlias, TypedDict
 
 VerdictName: TypeAlias = Literal["holds", "broken", "idle", "skipped", "ahead", "unknown", "waits"]
-"""Besides "holds" and "broken":
+"""The verdict on a property. Besides "holds" and "broken", it can be:
 
 - "idle": nothing has happened yet that could violate the property.
 - "skipped": it is not checked for this Raft, or in this run.

@@ -1,4 +1,5 @@
-// The successors of a state of the model, each as a button. All text comes from the kernel.
+// Lets the user walk through the model checker's states. Each step that is possible next is a
+// button, and the steps so far are listed beside them. Their texts come from the kernel.
 
 import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";

@@ -1,4 +1,8 @@
-"""The steps that are enabled in a model, each as a button, and the steps so far."""
+"""A walk through the model checker's states: a button for each possible step, and the steps so far.
+
+A step is identified by its description, such as "S1 crashes". An action from the ring's menus is
+put into the same words, and looked up among the possible steps.
+"""
 
 from raftcore.modelcheck import ModelPath
 from raftcore.modelcheck.state import DELIVER, DROP, DUPLICATE, describe_packet

@@ -43,6 +43,7 @@ export class AnswerLine {
     this.node.append(this.mistake, this.hint, this.requests, this.detail);
     this.observer = new ResizeObserver(([{ contentRect }]) => {
       const { fontSize, fontFamily } = getComputedStyle(this.node);
+      // The fitter measures text at TEXT_PX, so scale the width to that font size.
       this.width = (contentRect.width * TEXT_PX) / Number.parseFloat(fontSize);
       this.fitter = new TextFitter(fontFamily);
       if (this.state) this.update(this.state);
@@ -70,6 +71,7 @@ export class AnswerLine {
     if (!this.width) return;
     const { request, waiting_client } = state;
     const question = COMMANDS.whyWaits(waiting_client ?? "");
+    // The button must name the waiting client if the line shows another client's request.
     const label = request?.client === waiting_client ? "Why?" : question;
     setAttributes(this.whyButton, { text: waiting_client ? label : "", "aria-label": question });
     setHidden(this.whyButton, !waiting_client);
@@ -91,8 +93,9 @@ export class AnswerLine {
   }
 
   /**
-   * Shortens a request to fit the width. Notes are dropped first. Then the command's value is cut,
-   * then the outcome, and finally the key.
+   * Shortens a request to fit the width, and returns its command, outcome and notes: for example
+   * "C1 SET x 1 → ", "ok from S5" and ", index 4". Notes are dropped first. Then the command's
+   * value is cut, then the outcome, and finally the key.
    * @param {RequestState} request @param {number} width
    */
   fitRequest(request, width) {

@@ -51,6 +51,8 @@ class CommandBar {
       title: `${COMMANDS.examples} (↓ in the field)`,
       tabindex: "-1",
     });
+    // This selects the server that gets the command first: "leader", a server's id, or "" to let
+    // the client guess.
     this.through = html("select", { "aria-label": "through", title: COMMANDS.through });
     this.submitButton = button("Submit", {
       class: "rl-main",
@@ -96,7 +98,10 @@ class CommandBar {
     this.send({ type: "SubmitText", client: this.client.value, text: this.field.value, through });
   }
 
-  /** @param {string} mistake */
+  /**
+   * Shows a syntax error or a hint below the field. Pass "" to show neither.
+   * @param {string} mistake
+   */
   explain(mistake, hint = "") {
     this.answer.explain(mistake, hint);
     setAttributes(this.field, { "aria-invalid": String(mistake !== "") });
@@ -119,6 +124,7 @@ class CommandBar {
 
   /** @param {CommandBarState} state */
   update(state) {
+    // Compare the counts and not the texts, so that a repeated mistake is shown again.
     if (this.state && state.mistake_count !== this.state.mistake_count) this.explain(state.mistake);
     this.state = state;
     this.faults.update(state);
@@ -136,8 +142,8 @@ class CommandBar {
   }
 
   /**
-   * Updates the list of targets. The selected one has no status, because there is no room for it in
-   * the closed list.
+   * Updates the list of servers to send a command to. The selected server is shown without its
+   * status, such as "(crashed)", because the closed list has no room for that.
    * @param {CommandBarState} state
    */
   updateTargets(state) {

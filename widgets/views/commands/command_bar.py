@@ -107,9 +107,10 @@ class CommandBar(View):
 
 
 def target_state(server: ServerView, leader: ServerView | None) -> TargetState:
+    """A server and its status, for the menus. `leader` is the leader of the latest term."""
     if not server.alive:
         return {"id": server.id, "status": "halted" if server.halted else "crashed"}
-    if leader is None or server.role is not leader.role:
+    if leader is None or server.role is not leader.role:  # This server does not lead.
         return {"id": server.id, "status": ""}
     is_old = server.current_term < leader.current_term
     return {"id": server.id, "status": "old leader" if is_old else "leader"}
@@ -118,6 +119,7 @@ def target_state(server: ServerView, leader: ServerView | None) -> TargetState:
 def splits(view: ClusterView) -> list[SplitState]:
     """The largest minorities with and without the leader (the first voter, if none leads)."""
     voters = [name for name in view.servers if name in view.configuration.voters]
+    # This is the size of the largest minority.
     size = (len(voters) - 1) // 2
     if size < 1:
         return []
@@ -147,6 +149,7 @@ def examples(view: ClusterView, custom: Mapping[str, str]) -> list[ExampleState]
     `custom` maps the usage of each custom command to its summary. These commands come first.
     """
     read_descriptions = dict(READ_MODES)
+    # Some read modes work differently without leader stickiness, or in another Raft implementation.
     if not view.config.leader_guard:
         read_descriptions[ReadMode.LEASE] = NO_LEASES
     if view.has_nodes:
@@ -183,6 +186,7 @@ def request_state(view: ClusterView, request: OperationView | Completed) -> Requ
         status = "ok" if request.ok else "not-ok"
         outcome, *notes = answer_phrases(request, view.routes.get(request.client))
         if request.value is not None:
+            # The value of a custom command that was refused is the reason, already in words.
             is_reason = isinstance(request.command, Call) and not request.ok
             full_text += f" → {request.value if is_reason else value_text(request.value)}"
     else:
@@ -213,8 +217,10 @@ def answer_phrases(completion: Completed, route: RouteView | None) -> Iterator[s
 
 
 def waiting_phrases(operation: OperationView, now_ms: float) -> Iterator[str]:
+    """How long a command has waited, and then which server its client has asked."""
     yield f"waiting for {(now_ms - operation.invoked_at_ms) / 1000:.1f} s"
     latest = operation.latest
     if latest and isinstance(latest.message, ClientRequest):
-        purpose = " to open a session first" if latest.message.sequence_num < 0 else ""
+        opens_session = latest.message.sequence_num < 0
+        purpose = " to open a session first" if opens_session else ""
         yield f"asked {latest.target}{purpose}"

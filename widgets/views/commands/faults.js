@@ -12,7 +12,7 @@ import { Dropdown, focusFirst } from "./dropdown.js";
 /** @import { Choice } from "./dropdown.js" */
 
 /**
- * Why none of these actions is offered, or "".
+ * The reason for disabling a control if none of these actions is offered, and otherwise "".
  * @param {CommandBarState} state
  * @param {string[]} types
  */
@@ -29,8 +29,8 @@ export class Faults {
     this.send = send;
     this.crash = new Dropdown(CONTROL_TEXTS.crash.label, { "data-do": "crash-menu" });
     this.partition = new Dropdown(CONTROL_TEXTS.partition.label, { "data-do": "partition-menu" });
-    this.sides = makePopover(this.partition.opener);
-    this.sides.addEventListener("toggle", () => focusFirst(this.sides));
+    this.sidesPanel = makePopover(this.partition.opener);
+    this.sidesPanel.addEventListener("toggle", () => focusFirst(this.sidesPanel));
     // Both panels are positioned beside this button, but a click on it opens only the list.
     this.partition.opener.popoverTargetElement = this.partition.panel;
     this.heal = button(CONTROL_TEXTS.heal.label, {
@@ -42,7 +42,7 @@ export class Faults {
       { class: "rl-row" },
       this.crash.node,
       this.partition.node,
-      this.sides,
+      this.sidesPanel,
       this.heal,
     );
     this.refreshTabStop = shareTabStop(this.node, "[data-do]");
@@ -107,8 +107,13 @@ export class Faults {
    */
   chooseSides() {
     const ids = this.state.servers.map(({ id }) => id);
+    // These servers are across the line. At first, they are all those outside the first side of the
+    // current partition.
     const movedIds = new Set(this.state.sides.slice(1).flat());
-    const groups = () => [true, false].map((side) => ids.filter((id) => movedIds.has(id) === side));
+    const groups = () => [
+      ids.filter((id) => movedIds.has(id)),
+      ids.filter((id) => !movedIds.has(id)),
+    ];
     const draw = () => {
       for (const [place, node] of serverButtons.entries())
         setAttributes(node, { "aria-pressed": String(movedIds.has(ids[place])) });
@@ -120,17 +125,17 @@ export class Faults {
       draw();
     };
     const apply = () => {
-      this.sides.hidePopover();
+      this.sidesPanel.hidePopover();
       this.send({ type: "Partition", groups: groups() });
     };
     const serverButtons = ids.map((id) => button(id, { onclick: () => move(id) }));
     const split = button(FAULTS.split, { class: "rl-main", onclick: apply });
-    this.sides.replaceChildren(
+    this.sidesPanel.replaceChildren(
       FAULTS.howToChoose,
       html("div", { class: "rl-sides" }, ...serverButtons),
       split,
     );
     draw();
-    this.sides.showPopover();
+    this.sidesPanel.showPopover();
   }
 }

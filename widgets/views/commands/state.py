@@ -50,10 +50,12 @@ class CommandBarState(TypedDict):
     """The faults and commands on offer, and the latest request.
 
     Attributes:
+        available_commands: The names of the actions to offer, such as "Crash"; None for all.
         leader: The running leader of the latest term, which gets a command "to leader".
+        sides: The groups of servers that can reach each other now.
         verbs: All verbs, those of custom commands first.
         usages: Each custom command with its parameters, such as "INCR key".
-        waiting_client: The client that "Why?" asks about. It need not be that of `request`.
+        waiting_client: The client that "Why?" asks about. `request` may be another client's.
         mistake: Why the latest invalid text is not a command.
         mistake_count: How many invalid texts have been submitted.
     """

@@ -1,6 +1,9 @@
 """The data of the commit plot.
 
 commit_plot.js paints it in the lab and in an exported page, and commit_svg.py as a static picture.
+
+The plot has a line for each server's commit index. Above the lines are rows ("lanes") of bars,
+which show who led and which faults were active.
 """
 
 from raftcore.trace.view import ClusterView
@@ -36,7 +39,7 @@ def sampled_lines(
 ) -> CommitLinesState:
     """The lines and the bars up to `view`, from samples of `commit_indexes`.
 
-    The plot begins where `span` does, or else where the run does.
+    The plot begins at the start of `span`. Without a span, it begins at the start of the run.
     """
     begin_ms = span[0] if span else 0.0
     return {

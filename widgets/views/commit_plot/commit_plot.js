@@ -1,6 +1,9 @@
 // The commit plot: a step line for each server's commit index, below bars for leaders and faults.
 // The leader's line is dark. Hovering highlights a line, and a click goes to that moment.
 // Lengths are multiples of --rl-px.
+//
+// The bars are arranged in rows, called lanes. A bar is a fault if its term is null, and otherwise
+// a leadership. `drawing` has the lines and bars, and `state` has the moment shown.
 
 import {
   clockText,
@@ -30,7 +33,7 @@ import {
 /** @import { Model, Send } from "../../js/runtime.js" */
 /** @import { Label, Step } from "./plot_geometry.js" */
 
-const NAMES_PX = 60; // The width of a row of names, with the gaps on both sides of the number.
+const NAMES_PX = 60; // The width of the servers' names beside a line's end, with the gaps.
 const BOLD_DIGIT_PX = 8;
 const AXIS_PX = 17; // The height of the time axis, below the lines.
 const LANES_SHARE = 0.55; // The lanes of bars take at most this share of the height.
@@ -54,7 +57,7 @@ class CommitPlot {
     this.scale = 1;
     this.left = 0; // The x at which the time axis begins, right of the index labels.
     this.axesKey = ""; // The inputs from which the axes were last drawn.
-    this.y = (/** @type {number} */ index) => index;
+    this.y = (/** @type {number} */ index) => index; // The y of a commit index; `draw` sets it.
     /** @type {string | undefined} The server whose line or name is under the pointer. */
     this.hoveredServer = undefined;
     this.tint = svg("path", { class: "rl-fault-tint" });
@@ -152,10 +155,10 @@ class CommitPlot {
     time.width = Math.max(1, size.width - this.left - numberPx - NAMES_PX);
     setAttributes(this.plot, { transform: `scale(${this.scale}) translate(${this.left} 0)` });
     const top = this.drawBars(end, bottom);
-    const unit = Math.max(1, bottom - top - 2 * MARGIN_PX) / (high - low);
-    const y = (/** @type {number} */ index) => bottom - MARGIN_PX - (index - low) * unit;
+    const pxPerIndex = Math.max(1, bottom - top - 2 * MARGIN_PX) / (high - low);
+    const y = (/** @type {number} */ index) => bottom - MARGIN_PX - (index - low) * pxPerIndex;
     this.y = y;
-    this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / unit)), y, bottom);
+    this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / pxPerIndex)), y, bottom);
     this.drawLines(lines, end, y);
     this.drawRestarts(lines, y);
     this.drawMoment(placeLabels(state.commits, y, ROW_PX / 2, bottom - ROW_PX / 2), bottom);
@@ -206,6 +209,7 @@ class CommitPlot {
         });
       },
     );
+    // Behind the lines, tint the time during which each fault is active.
     const tints = bars
       .filter(({ term }) => term === null)
       .map(({ left, width }) => `M${left} ${edges[count]}h${width}V${bottom - MARGIN_PX}H${left}z`);
@@ -244,7 +248,9 @@ class CommitPlot {
    * @param {(index: number) => number} y
    */
   drawLines(lines, end, y) {
-    const onTop = [this.leader, this.hoveredServer];
+    const { leader } = this;
+    const onTop = [leader, this.hoveredServer];
+    // Other servers get the rank -1, so their lines are drawn first.
     const rank = (/** @type {CommitLineState} */ line) => onTop.lastIndexOf(line.server);
     reconcile(
       this.lines,
@@ -254,7 +260,7 @@ class CommitPlot {
       (node, { server, commits }) =>
         setAttributes(node, {
           d: stepPath(commits, end, this.x.bind(this), y),
-          "data-leads": server === onTop[0],
+          "data-leads": server === leader,
           "data-pointed": server === this.hoveredServer,
         }),
     );
@@ -276,8 +282,9 @@ class CommitPlot {
   }
 
   /**
-   * Draws the cursor and the servers' labels at the moment shown. Only a label's first row has its
-   * number. The other rows are indented, so that they don't look like further values.
+   * Draws the cursor and the labels at the moment shown. A label is a commit index and the servers
+   * that have it, such as "7 S1 S2 S3", and may take several rows. Only its first row has the
+   * index. The other rows are indented, so that they don't look like further values.
    * @param {Label[]} labels @param {number} bottom
    */
   drawMoment(labels, bottom) {

@@ -62,6 +62,7 @@ class CommitPlot(View):
         if self._window is None or not self._window.covers(frame.trace, at_ms, frame.end_ms):
             self._window = Window(frame.trace, at_ms, frame.end_ms, RECENT_MS)
         self._window.follow(frame.end_ms)
+        # Round the moment down, so that the range of the lines moves only once every AHEAD_MS.
         middle_ms = at_ms // AHEAD_MS * AHEAD_MS
         inputs = (self._window, self._window.series.changes, middle_ms)
         if inputs != self._line_inputs:

@@ -1,4 +1,9 @@
-"""The static picture of the commit plot."""
+"""The static picture of the commit plot.
+
+It has a line for each server's commit index, below rows ("lanes") of bars for leaders and faults. A
+line is a list of steps: pairs of a time and the index from then on, which is None while the server
+is down.
+"""
 
 from collections.abc import Iterator, Sequence
 from math import ceil, floor, inf, log10
@@ -65,11 +70,11 @@ class StaticPlot:
         steps = [step for line in lines["lines"] for step in self._steps_in_view(line["commits"])]
         indexes = [index for _, index in steps if index is not None]
         self._low = min(indexes, default=0)
-        self._high = max([self._low + 3, *indexes])
+        self._high = max([self._low + 3, *indexes])  # The axis spans at least three indexes.
         self._right = WIDTH - NAMES_PX - number_px(self._high)
         self._lanes: list[list[CommitBar]] = []
         for lane in lines["lanes"]:
-            visible_bars = [bar for bar in map(_bar, lane) if self._is_shown(bar)]
+            visible_bars = [bar for bar in map(_bar, lane) if self._is_bar_in_view(bar)]
             if visible_bars:
                 self._lanes.append(visible_bars)
         self._top = TOP + LANE_PX * len(self._lanes)
@@ -113,7 +118,7 @@ class StaticPlot:
         later_steps = [step for step in steps if self._begin_ms <= step[0] <= self._view.at_ms]
         return earlier_steps[-1:] + later_steps
 
-    def _is_shown(self, bar: CommitBar) -> bool:
+    def _is_bar_in_view(self, bar: CommitBar) -> bool:
         return bar.begin_ms <= self._view.at_ms and bar.end_ms > self._begin_ms
 
     def _bars(self) -> Iterator[str]:
@@ -124,7 +129,7 @@ class StaticPlot:
             for bar, (start, label) in zip(lane, labels, strict=True):
                 left = self._x(bar.begin_ms)
                 width = max(self._x(bar.end_ms) - left - 1, 2)
-                if bar.term is None:
+                if bar.term is None:  # Only the bar of a fault has no term.
                     yield box(left, y, width, LANE_PX - 1, fill=BAD, fill_opacity=0.12)
                     yield box(left, self._top, width, LINES_PX - 8, fill=BAD, fill_opacity=0.06)
                 else:
@@ -159,6 +164,7 @@ class StaticPlot:
         """The SVG path of a step line, with a gap wherever the index is None."""
         path = ""
         is_drawing = False
+        # The extra step at the end extends the line to the right edge.
         for at_ms, index in [*self._steps_in_view(steps), (self._end_ms, None)]:
             if is_drawing:
                 path += f"H{self._x(at_ms):.1f}"

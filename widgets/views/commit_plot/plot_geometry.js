@@ -1,5 +1,7 @@
 // The arithmetic of the commit plot: which indexes it shows, the paths of its lines, and where
 // their labels stand.
+//
+// Above the lines are rows ("lanes") of bars for leaders and faults.
 
 import { roundNumbers } from "../timeline/time_window.js";
 
@@ -7,7 +9,10 @@ import { roundNumbers } from "../timeline/time_window.js";
  * @typedef {[at_ms: number, index: number | null]} Step The index from this moment on, or null
  *   where the line has a gap.
  */
-/** @typedef {{ index: number, servers: string[], row: number, y: number }} Label One row. */
+/**
+ * @typedef {{ index: number, servers: string[], row: number, y: number }} Label One row of the
+ *   names of the servers that have this commit index.
+ */
 
 export const ROW_PX = 13;
 export const DIGIT_PX = 7;
@@ -83,11 +88,11 @@ export function placeLabels(commits, y, top, bottom) {
   const indexes = [...new Set(Object.values(commits))].sort((a, b) => b - a);
   const labels = indexes.flatMap((index) => {
     const names = Object.keys(commits).filter((server) => commits[server] === index);
-    const count = Math.ceil(names.length / NAMES_PER_ROW);
-    const length = Math.ceil(names.length / count);
-    return Array.from({ length: count }, (_, row) => ({
+    const rowCount = Math.ceil(names.length / NAMES_PER_ROW);
+    const rowLength = Math.ceil(names.length / rowCount);
+    return Array.from({ length: rowCount }, (_, row) => ({
       index,
-      servers: names.slice(row * length, (row + 1) * length),
+      servers: names.slice(row * rowLength, (row + 1) * rowLength),
       row,
       y: y(index),
     }));
@@ -107,6 +112,7 @@ export function placeLabels(commits, y, top, bottom) {
  * @param {number} count @param {number} room
  */
 export function laneEdges(count, room) {
+  // Every lane gets at least the thin height. The remaining room widens as many lanes as it can.
   const fullLanes = Math.max(
     0,
     Math.floor((room - count * THIN_LANE_PX) / (LANE_PX - THIN_LANE_PX)),
@@ -135,12 +141,13 @@ export function placeBars(lane, x, now, end) {
     const left = x(begin_ms);
     const right = x(Math.min(end_ms ?? end, end));
     const isFault = term === null;
-    const first = isFault ? nextFreeX : left;
+    // The label may use the space from `minX` to `maxX`.
+    const minX = isFault ? nextFreeX : left;
     const nextBegin = lane[place + 1]?.begin_ms ?? now;
-    const last = Math.min(x(now), isFault ? x(nextBegin) : right);
-    const room = begin_ms <= now ? last - first : 0;
+    const maxX = Math.min(x(now), isFault ? x(nextBegin) : right);
+    const room = begin_ms <= now ? maxX - minX : 0;
     const text = labels.find((label) => widthOf(label) <= room) ?? "";
-    const start = Math.min(left, last - widthOf(text));
+    const start = Math.min(left, maxX - widthOf(text));
     nextFreeX = Math.max(right, start + widthOf(text));
     return { left, width: Math.max(2, right - left - 1), text, textLeft: start + INSET_PX, term };
   });

@@ -13,7 +13,7 @@ class Drawer {
     /** @type {TabState[]} */
     this.tabs = [];
     this.openIndex = -1; // The index of the open tab, or -1 if none is open.
-    /** @type {number | null} */
+    /** @type {number | null} The run for which Checks has feedback on an exercise, if any. */
     this.feedbackRun = null;
     this.retryTimer = 0;
     this.list = html("div", {
@@ -47,7 +47,7 @@ class Drawer {
     this.showFeedback();
   }
 
-  /** Opens Checks for an exercise's feedback, and closes it for the next try. */
+  /** Opens the Checks panel if it has feedback on an exercise, and closes it once that is gone. */
   showFeedback() {
     clearTimeout(this.retryTimer);
     const checksIndex = this.tabs.findIndex((tab) => tab.title === "Checks");
@@ -75,7 +75,7 @@ class Drawer {
     );
   }
 
-  /** @param {number} index */
+  /** Opens the tab at this index, or closes the open tab for -1. @param {number} index */
   choose(index) {
     this.openIndex = index;
     this.markOpenTab();
@@ -110,6 +110,7 @@ class Drawer {
       const isOpen = index === this.openIndex;
       setAttributes(tab, {
         "aria-selected": String(isOpen),
+        // The Tab key stops at the open tab, or at the first if none is open.
         tabindex: isOpen || (this.openIndex < 0 && index === 0) ? "0" : "-1",
       });
     });

@@ -28,7 +28,11 @@ class TabNote(NamedTuple):
 
 
 def checks_note(frame: Frame) -> TabNote:
-    """The number of violated properties, else of unchecked reads, else of properties that hold."""
+    """The note on the Checks tab.
+
+    It counts the violated properties. If there are none, it counts the lease reads that were not
+    checked. If there are none of those either, it counts the properties that the run has exercised.
+    """
     violated_properties = {
         report.violation.property for report in frame.check_report.visible_violations
     }
@@ -51,6 +55,7 @@ def checks_note(frame: Frame) -> TabNote:
 def links_note(frame: Frame) -> TabNote:
     """How many of the ring's lines are cut, in one direction or both."""
     servers = set(frame.view.servers)
+    # Count only the links whose ends are both servers.
     count = sum(ends <= servers for ends in cut_links(frame.view))
     return TabNote(f"{count} cut" if count else "")
 
@@ -91,6 +96,7 @@ class Drawer(View):
     def view_state(self, frame: Frame) -> ViewState:
         return DrawerState(
             tabs=[self._tab(title, frame) for title in self._titles],
+            # An exercise has feedback if the user's rule has behaved differently from Raft's.
             feedback_run=frame.run if frame.check_report.rule_difference else None,
         )
 

@@ -62,6 +62,7 @@ class EventFeed(View):
         }
         self._kinds = LineKinds()
         self._discontinuity = 0
+        """The latest frame's count of jumps in time. After a jump, the lines start afresh."""
         super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:
@@ -105,13 +106,20 @@ class EventFeed(View):
 
 
 def shown_kinds(view: ClusterView, *, has_printed: bool) -> list[str]:
-    """The kinds that the user can filter by. Most runs have neither STEPS nor PRINTED."""
+    """The kinds of lines that the user can filter by.
+
+    STEPS is offered only if a server runs another Raft implementation, and PRINTED only once
+    something has been printed.
+    """
     occurs = {STEPS: view.has_nodes, PRINTED: has_printed}
     return [kind for kind in KINDS if occurs.get(kind, True)]
 
 
 def hidden_events(view: ClusterView) -> tuple[type, ...]:
-    """The event types that get no line. If commits are unknown, Committed only repeats Applied."""
+    """The event types that get no line.
+
+    If the servers do not report their logs, a Committed event only repeats an Applied event.
+    """
     return HIDDEN_EVENTS if view.reports_logs else (*HIDDEN_EVENTS, Committed)
 
 

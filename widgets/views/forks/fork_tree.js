@@ -104,6 +104,8 @@ function updateRow(row, branch, { branches, selected, compared_run, first_differ
   const classes = ["rl-fork-row"];
   if (isShown) classes.push("rl-fork-shown");
   if (branch.number === selected) classes.push("rl-fork-selected");
+  // fork_tree.css draws the row from these: where the run begins and ends, the moment shown, how
+  // many rows up its parent is, and where the compared runs first differ.
   const variables = [
     `--begin: ${share(branch.at_ms)}`,
     `--end: ${share(branch.end_ms)}`,
@@ -112,13 +114,15 @@ function updateRow(row, branch, { branches, selected, compared_run, first_differ
     `--parted: ${share(differs_ms ?? 0)}`,
   ];
   setAttributes(row, { class: classes.join(" "), style: variables.join("; ") });
-  setAttributes(remove, { hidden: branch.number === 1, "aria-label": `Delete ${branch.name}` });
+  const isOriginalRun = branch.number === 1;
+  setAttributes(remove, { hidden: isOriginalRun, "aria-label": `Delete ${branch.name}` });
   setAttributes(select, {
     text: branch.name,
     "aria-pressed": String(branch.number === selected),
     title: branchText(branch, isShown),
   });
-  setAttributes(track.children[3], { hidden: differs_ms === null });
+  const [, , , differenceMark] = track.children;
+  setAttributes(differenceMark, { hidden: differs_ms === null });
 }
 
 /** @param {BranchState} branch @param {boolean} isShown */

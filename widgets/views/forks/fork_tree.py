@@ -1,4 +1,9 @@
-"""The tree of a lab's forks, and the first difference between two runs that are compared."""
+"""The tree of a lab's forks, and the first difference between two runs that are compared.
+
+A fork is a run that continues from a moment of another run. A branch is any of the lab's runs,
+including the original one. The selected run is shown on the left, and the compared run on the
+right.
+"""
 
 from collections.abc import Iterator
 from typing import cast
@@ -24,7 +29,7 @@ class ForkTree(View):
 
     def view_state(self, frame: Frame) -> ForkTreeState:
         lab = frame.lab
-        if len(lab.branches) == 1:  # A constant state is sent only once.
+        if len(lab.branches) == 1:  # Without forks, keep the state constant, so it is sent once.
             return {
                 "now_ms": 0.0,
                 "selected": lab.selected_run,
@@ -65,6 +70,7 @@ def branch_state(branch: BranchInfo) -> BranchState:
 
 
 def _no_difference_state(lagging_end_ms: int | None) -> DifferenceState:
+    """The sentence for equal runs. If the right run is behind, it ends at `lagging_end_ms`."""
     if lagging_end_ms is None:
         return {"at_ms": None, "text": "The two runs do not differ so far."}
     text = f"The runs do not differ before {lagging_end_ms:,} ms, where the right one ends."

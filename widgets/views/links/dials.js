@@ -14,7 +14,8 @@ import { DIALS } from "../../text/links.js";
  * }} Dial
  */
 
-const TIMEOUTS = ["timeout", "spread", "heartbeat"];
+/** The dials that are disabled if the cluster's timeouts can't be changed. */
+const TIMEOUT_DIALS = ["timeout", "spread", "heartbeat"];
 
 /** @param {number[]} range */
 const width = ([shortest, longest]) => longest - shortest;
@@ -41,6 +42,7 @@ export const DIAL_FIELDS = {
     step: 10,
     read: ({ election_timeout_ms }) => election_timeout_ms[0],
     change: (value, { election_timeout_ms, heartbeat_ms }) => {
+      // The election timeout must stay longer than the heartbeat interval.
       const shortest = Math.max(value, heartbeat_ms + 1);
       return { election_timeout_ms: [shortest, shortest + width(election_timeout_ms)] };
     },
@@ -67,6 +69,7 @@ export const DIAL_FIELDS = {
     unit: "%",
     max: 50,
     step: 1,
+    // The loss is a share from 0 to 1. Show it as a percentage with one decimal place.
     read: ({ loss }) => Math.round(loss * 1000) / 10,
     change: (value) => ({ loss: value / 100 }),
   },
@@ -98,7 +101,7 @@ export function makeDials(send) {
       const value = dial.read(timing);
       setAttributes(input, { max: Math.max(dial.max, value) });
       input.value = String(value);
-      input.disabled = timing.has_fixed_timeouts && TIMEOUTS.includes(name);
+      input.disabled = timing.has_fixed_timeouts && TIMEOUT_DIALS.includes(name);
       show(value);
     };
     return { node: html("label", { title: about }, label, input, output), input, reset };

@@ -12,6 +12,7 @@ import { html, setAttributes } from "../../js/nodes.js";
  */
 
 /**
+ * The id and the field for a share from 0 to 1, which is shown as a percentage.
  * @param {"loss" | "duplication" | "reordering"} name
  * @param {string} label
  * @returns {[string, Field]}
@@ -21,7 +22,11 @@ function percentage(name, label) {
   return [name, { label, max: 100, read, change: (_link, value) => ({ [name]: value / 100 }) }];
 }
 
-/** A shortest delay above the longest one moves both. @type {Map<string, Field>} */
+/**
+ * The fields by id. If a new shortest delay is above the longest, or a new longest delay is below
+ * the shortest, both get the new value.
+ * @type {Map<string, Field>}
+ */
 const FIELDS = new Map([
   percentage("loss", "% lost"),
   [

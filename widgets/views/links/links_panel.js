@@ -1,5 +1,8 @@
 // The links panel: a matrix of all links, the settings of the direction selected in it, buttons
 // that reshape the whole network, and the timing dials.
+//
+// A link has two directions, each with its own settings. A shape is a preset for all links, such as
+// a star around one server.
 
 import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -27,6 +30,7 @@ class LinksPanel {
     });
     this.numbers = makeNumbersCard(send, () => this.toggle(null));
     this.dials = makeDials(send);
+    // This selects the server that a shape is built around. Its value "" stands for the leader.
     this.server = html("select", { "aria-label": LINKS.server, title: LINKS.server });
     this.shapes = this.makeShapes();
     const matrix = html("section", {}, this.matrix.node, makeLegend(), this.numbers.node);
@@ -87,7 +91,10 @@ class LinksPanel {
     this.send({ type: "TakeActions", actions, what });
   }
 
-  /** @param {string | null} name */
+  /**
+   * Opens the settings of a direction. Closes them if they are open already, or for null.
+   * @param {string | null} name
+   */
   toggle(name) {
     const previousDirection = this.openDirection;
     this.openDirection = this.openDirection === name ? null : name;

@@ -1,12 +1,15 @@
 // The matrix of all directed links. Clicking a row or column heading cuts or restores everything
 // that the server sends or receives.
+//
+// Each row is a sender, and each column a receiver. In the lists of ids below, "" stands for the
+// first cell of a row, which holds its heading.
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { hearingText, LINKS, sendingText } from "../../text/links.js";
 
 /**
- * What the person can do: open the numbers of a direction, or cut or restore several at once.
+ * What the user can do: open the settings of one direction, or cut or restore several at once.
  * @typedef {{
  *   open(name: string): void,
  *   setUp(links: LinkState[], up: boolean, description: string): void,
@@ -15,7 +18,11 @@ import { hearingText, LINKS, sendingText } from "../../text/links.js";
 
 const HEALTHY = { up: true, duplication: 0, reordering: 0, faults: [] };
 
-/** The state of each direction, by its name, such as "S1-S2". @param {LinksState} state */
+/**
+ * The state of each direction, by its name, such as "S1-S2". The kernel sends only the faulty
+ * directions, so the healthy ones are filled in here.
+ * @param {LinksState} state
+ */
 export function allLinks({ servers, links, timing: { delay_ms, loss } }) {
   /** @type {Map<string, LinkState>} */
   const linksByName = new Map();
@@ -86,6 +93,7 @@ function makeHead(scope) {
 }
 
 /**
+ * Updates a heading. A click restores its links if they are all cut, and otherwise cuts them.
  * @param {Element} cell
  * @param {string} text
  * @param {LinkState[]} links

@@ -1,5 +1,7 @@
 // Network shapes, such as a ring or a star. Each is a list of ordinary actions that begins by
 // healing all links.
+//
+// `chosen` is the server that a shape is built around, such as the centre of the star.
 
 /** @typedef {{ servers: string[], chosen: string, healthy_delay_ms: number[] }} Network */
 /**
@@ -43,6 +45,7 @@ export const SHAPE_ACTIONS = {
   isolated: ({ chosen }) => [HEAL, { type: "Isolate", server: chosen }],
   minority: (network) => {
     const others = othersOf(network);
+    // The chosen server and its companions form the largest possible minority.
     const companionCount = Math.max(0, Math.floor((network.servers.length - 1) / 2) - 1);
     return [
       HEAL,
@@ -55,6 +58,7 @@ export const SHAPE_ACTIONS = {
       },
     ];
   },
+  // The chosen server can send, but receives nothing.
   one_way: ({ servers, chosen }) => keepOnly(servers, (_source, target) => target !== chosen),
   ring: ({ servers }) =>
     keepOnly(servers, (source, target) => {
@@ -63,6 +67,7 @@ export const SHAPE_ACTIONS = {
     }),
   star: ({ servers, chosen }) =>
     keepOnly(servers, (source, target) => source === chosen || target === chosen),
+  // Two halves reach each other only through the chosen server.
   bridge: (network) => {
     const others = othersOf(network);
     const half = new Set(others.slice(0, Math.floor(others.length / 2)));
@@ -80,6 +85,7 @@ export const SHAPE_ACTIONS = {
     );
     return [HEAL, ...chosenLinks.map((ends) => ({ type: "SetLink", ...ends, delay_ms }))];
   },
+  // The link from the chosen server to its neighbour is cut and restored, FLAPS times.
   flapping: (network) => {
     const [next] = othersOf(network);
     const bothDirections = directions([network.chosen, next]);

@@ -1,5 +1,10 @@
 // The logs: one row for each server, and one column for each index. The columns and the list below
 // them scroll together.
+//
+// If all commands fit, the cells show them. Otherwise the cells show only terms, and a list below
+// shows the commands. The browser has only a window of the entries, from `state.first` to
+// `state.last`, and asks the kernel for others as it scrolls. The cursor is the index that the view
+// is scrolled to. An entry's fate is what will become of it, such as "will be overwritten".
 
 import { button, html, reconcile, setAttributes, setHidden, termClass } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
@@ -22,6 +27,9 @@ const TWO_LINES_PX = 28;
 /** The most width that a line break can waste. */
 const LONGEST_WORD_PX = 75;
 
+/**
+ * The texts for each source of the entries: a server's reports, its saved log, or what it applied.
+ */
 const WORDING = { reported: LOG, saved: SAVED_LOG, applied: APPLIED };
 
 class LogGrid {
@@ -37,9 +45,9 @@ class LogGrid {
   highlight;
   /** @type {string[]} */
   selectedServers = [];
-  /** @type {Box} */
+  /** @type {Box} The size of the view, and a way to measure text in it. */
   box;
-  isShown = false;
+  isGridVisible = false;
   /** @type {LogGrid | undefined} The logs of the other run, while two are compared. */
   partner;
 
@@ -82,8 +90,8 @@ class LogGrid {
 
   /** @param {ResizeObserverEntry} entry */
   resize({ target, contentRect: { width, height } }) {
-    this.isShown = width > 0;
-    if (!this.isShown) {
+    this.isGridVisible = width > 0;
+    if (!this.isGridVisible) {
       this.partner?.draw();
       return;
     }
@@ -98,10 +106,10 @@ class LogGrid {
   listen() {
     const { body, foot, legend, list, detail } = this;
     const onClick = (/** @type {any} */ event) => {
-      const box = event.target.closest("[role=button]");
-      if (!box) return;
+      const cell = event.target.closest("[role=button]");
+      if (!cell) return;
       event.preventDefault();
-      this.activate(box);
+      this.activate(cell);
     };
     body.addEventListener("click", onClick);
     body.addEventListener("keydown", (event) => {
@@ -120,11 +128,11 @@ class LogGrid {
     }
   }
 
-  /** Pointing at a column marks its lines, and the other way round. */
+  /** Pointing at a column marks its lines in the list, and pointing at a line marks its column. */
   listenToPointer() {
     const point = (/** @type {any} */ target) => {
       const { index, line } = target?.closest("[data-index], [data-line]")?.dataset ?? {};
-      const pointed = Number(index ?? line) || null;
+      const pointed = Number(index ?? line) || null; // Null if the target has no index.
       if (pointed === this.hoveredIndex) return;
       this.hoveredIndex = pointed;
       if (this.layout?.hasList) this.draw();
@@ -144,7 +152,7 @@ class LogGrid {
 
   listenToLab() {
     this.root.addEventListener("rl-collect-logs", (/** @type {any} */ { detail }) => {
-      if (this.state && this.isShown) detail.push(this);
+      if (this.state && this.isGridVisible) detail.push(this);
     });
     this.root.addEventListener("rl-highlight", (/** @type {any} */ { detail }) => {
       const isNew = this.highlight?.index !== detail?.entry?.index;
@@ -172,16 +180,20 @@ class LogGrid {
   /**
    * Handles a click on a cell: scrolls to a log's end, asks why an entry is not committed, or shows
    * the entry's details.
-   * @param {HTMLElement} box
+   * @param {HTMLElement} cell
    */
-  activate(box) {
-    if (box.dataset.end && this.layout?.hasList) {
-      this.scroll.scrollTo(Number(box.dataset.end));
+  activate(cell) {
+    if (cell.dataset.end && this.layout?.hasList) {
+      this.scroll.scrollTo(Number(cell.dataset.end));
       this.scroll.slider.focus({ preventScroll: true }); // Scrolling removes the clicked cell.
-    } else if (this.state.can_ask && box.matches(".rl-open")) {
-      const server = box.closest("tr")?.dataset.log ?? "";
-      this.send({ type: "AskAboutEntry", server, index: Number(box.parentElement?.dataset.index) });
-    } else showDetail(this.detail, box, box.title);
+    } else if (this.state.can_ask && cell.matches(".rl-open")) {
+      const server = cell.closest("tr")?.dataset.log ?? "";
+      this.send({
+        type: "AskAboutEntry",
+        server,
+        index: Number(cell.parentElement?.dataset.index),
+      });
+    } else showDetail(this.detail, cell, cell.title);
   }
 
   /** @param {LogState} state */
@@ -190,6 +202,8 @@ class LogGrid {
     const previous = this.state;
     this.state = state;
     if (previous?.discontinuity !== state.discontinuity) this.keepsList = false;
+    // `returns` counts how often the kernel has scrolled back to the newest entry, as it does when
+    // the user submits a command.
     if (previous && previous.returns !== state.returns) {
       scroll.targetIndex = null;
       scroll.lastRequest = "";
@@ -202,7 +216,7 @@ class LogGrid {
     this.draw();
   }
 
-  /** The lab, if it is telling a story. */
+  /** The lab's element while it shows a story (a guided tour of a run), and otherwise null. */
   get story() {
     return this.root.closest("[data-story=story]");
   }
@@ -217,9 +231,10 @@ class LogGrid {
 
   /** The grids that share their columns: this one, or those of two compared runs in order. */
   alignedGrids() {
-    if (!this.isShown || !this.root.closest(".rl-lab-comparing")) return [this];
+    if (!this.isGridVisible || !this.root.closest(".rl-lab-comparing")) return [this];
     /** @type {LogGrid[]} */
     const grids = [];
+    // Each visible grid answers this event by adding itself to `grids`.
     shareInLab(this.root, "rl-collect-logs", grids);
     return grids;
   }
@@ -240,8 +255,8 @@ class LogGrid {
     };
     for (const grid of grids) Object.assign(grid.scroll, position);
     arrange(layouts, this.scroll.cursor, this.keepsList);
-    // Keep the list only if the window is full. Otherwise the commands may fit once the kernel has
-    // sent the rest of the entries.
+    // Keep the list only if the kernel has sent every entry that could be shown. Otherwise the
+    // cells may turn out to have room for the commands once the other entries arrive.
     const keepsList = layouts.every((layout) => layout.hasList && layout.isWindowFull);
     for (const [place, grid] of grids.entries()) {
       grid.partner = grids.find((candidate) => candidate !== grid);
@@ -297,7 +312,11 @@ class LogGrid {
     );
   }
 
-  /** @param {Column | string} column */
+  /**
+   * Makes a column's heading. A column is an index, or one of "name" (the servers' names), "notes"
+   * (matchIndex and nextIndex) and "continuation" (where a log ends, if that is out of view).
+   * @param {Column | string} column
+   */
   makeHead(column) {
     if (typeof column !== "string") {
       const label = { "aria-label": `index ${column.index}`, "data-column": column.index };
@@ -325,7 +344,7 @@ class LogGrid {
 
   stop() {
     this.observer.disconnect();
-    this.isShown = false;
+    this.isGridVisible = false;
     if (this.partner?.root.isConnected) this.partner.draw();
   }
 }
@@ -348,6 +367,7 @@ function updateHead(head, column, layout, pointed) {
   const { index, width } = column;
   const copies = state.copies.find((candidate) => candidate.index === index);
   const [label, count] = head.children[0].children;
+  // Narrow columns have a label only every `labelStep` indexes. The hovered index always has one.
   const hasLabel = (index - (pointed ?? 0)) % labelStep === 0;
   const room = layout.hasList ? 0 : width - text.measure(`${index}`) - MARGIN_PX;
   const share = copies ? layout.choose([`${copies.count}/${copies.voters}`], room) : "";
@@ -370,6 +390,7 @@ function footOf({ state, fixed }) {
   const { empty, legends, explanation } = WORDING[state.source];
   if (fate) return { wordings, title: wordings[0], class: `rl-fate ${fateClass(fate)}` };
   if (state.end === 0) return { wordings: [empty], title: null, class: null };
+  // The "notes" column exists only while matchIndex and nextIndex are shown.
   if (fixed.notes) return { wordings: [LOG.progress(state.leader)], title: null, class: null };
   return { wordings: legends, title: explanation, class: "rl-key" };
 }

@@ -1,6 +1,10 @@
 """The log grid: a row for each server's log, and a column for each index.
 
 The browser scrolls, and asks for the window of indexes that it shows. Only that window is sent.
+
+An entry's fate is what will become of it, such as "will be overwritten". A node is a server that
+runs another Raft implementation. If a node does not report its log, the grid shows the log that it
+has saved, or else the entries that it has applied.
 """
 
 from collections import Counter
@@ -79,6 +83,7 @@ class LogGrid(View):
         """The last index that the browser has asked for; None while it follows the newest."""
         self._window_size = FIRST_WINDOW
         self._return_count = 0
+        """How often the view has scrolled back to the newest entry. The browser follows suit."""
         super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
@@ -97,7 +102,8 @@ class LogGrid(View):
 
     def show(self, frame: Frame) -> None:
         """Show every second frame while the run plays, but a new window at once."""
-        if self.is_due(frame, FRAMES_PER_UPDATE) or self._inputs is None:
+        is_outdated = self._inputs is None  # The base class resets this after each ScrollLog.
+        if self.is_due(frame, FRAMES_PER_UPDATE) or is_outdated:
             super().show(frame)
 
     def inputs(self, frame: Frame) -> object:
@@ -107,17 +113,18 @@ class LogGrid(View):
 
     def view_state(self, frame: Frame) -> LogState:
         violations = [report.violation for report in frame.check_report.visible_violations]
-        indexes = [violation.index for violation in violations if violation.index]
+        violated_indexes = [violation.index for violation in violations if violation.index]
         state = log_state(frame.view, self._window_end, self._window_size)
         visible_indexes = range(state["first"], state["last"] + 1)
         return {
             **state,
             "discontinuity": frame.discontinuity,
             "returns": self._return_count,
-            # Explanations know only the applied entries of a node that saves its own log.
+            # "Why is it not committed?" can't be answered for saved logs, because explanations know
+            # only the entries that were applied.
             "can_ask": not frame.view.has_saved_logs,
             "violated": sorted(frame.check_report.servers),
-            "violated_index": indexes[-1] if indexes else 0,
+            "violated_index": violated_indexes[-1] if violated_indexes else 0,
             "evidence": evidence(frame.view, frame.check_report, visible_indexes),
         }
 
@@ -126,7 +133,7 @@ class LogGrid(View):
 
 
 def log_state(view: ClusterView, last: Index | None = None, count: int = FIRST_WINDOW) -> LogState:
-    """The state of all logs, with the entries of a `window`.
+    """The state of all logs, with the entries at the indexes that `window` chooses.
 
     Most servers have the same entries, so each entry is sent once and cells refer to it by number.
     """
@@ -155,12 +162,16 @@ def window(view: ClusterView, last: Index | None, count: int) -> range:
         return range(
             max(indexes.start, after_newest - count), min(indexes.stop, after_newest + count)
         )
-    indexes = indexes[: max(count, last - indexes.start + 1)]
-    return indexes[-count:]
+    # Near the beginning of the logs, go beyond `last` so that there are still `count` indexes.
+    leading_indexes = indexes[: max(count, last - indexes.start + 1)]
+    return leading_indexes[-count:]
 
 
 def _cells(log: LogView, indexes: range, numbers: dict[Entry, int]) -> list[int | None]:
-    """The number of the log's entry at each index. This adds the new entries to `numbers`."""
+    """For each index, the number that stands for the log's entry, or None if the log has none.
+
+    An entry that is not in `numbers` yet is added to it, with the next free number.
+    """
     entries = log.window(indexes.start, indexes.stop - 1)
     compacted_count = min(len(indexes), max(0, log.base_index + 1 - indexes.start))
     missing_count = len(indexes) - compacted_count - len(entries)
@@ -169,7 +180,10 @@ def _cells(log: LogView, indexes: range, numbers: dict[Entry, int]) -> list[int 
 
 
 def log_summary(view: ClusterView, indexes: range, notes: list[NoteState]) -> LogSummary:
-    """The state without its entries. The counts and the sentence are about these indexes."""
+    """The state of the logs without their entries.
+
+    The counts of copies, and the sentence about the most important fate, cover `indexes`.
+    """
     all_indexes = extent(view)
     fate_indexes: set[Index] = set()
     for first, last, _, fate, _ in notes:
@@ -200,7 +214,7 @@ def log_summary(view: ClusterView, indexes: range, notes: list[NoteState]) -> Lo
 def copies(view: ClusterView, indexes: range) -> list[CopiesState]:
     """For each index, how many voters have its entry.
 
-    Where entries conflict, this counts the latest leader's, or else the most frequent one.
+    Where entries conflict, this counts the latest leader's entry, or else the commonest entry.
     """
     voters = [view.servers[name] for name in view.configuration.all_voters if name in view.servers]
     leader = view.latest_leader
@@ -231,7 +245,10 @@ def copies(view: ClusterView, indexes: range) -> list[CopiesState]:
 def evidence(
     view: ClusterView, check_report: CheckReport, indexes: Sequence[Index]
 ) -> dict[ServerId, dict[str, list[str]]]:
-    """The properties that the entries at `indexes` violate, by server and then by index."""
+    """For the entries at `indexes` that are part of a violation, the violated properties.
+
+    For example, `{"S1": {"4": ["Log Matching"]}}`. The indexes are strings, as JSON requires.
+    """
     violations_by_server: dict[ServerId, dict[str, list[str]]] = {}
     for report in check_report.visible_violations:
         for entry in report.violation.entries:

@@ -1,6 +1,10 @@
 // Fits the logs into a box. While the whole log fits, its cells show commands. Otherwise they show
 // only terms, and a list below shows the commands. Sizes are in pixels at the lab's smallest size;
 // --rl-px scales them. Two compared runs get the same columns.
+//
+// The logs reach from `state.begin` to `state.end`, but the kernel sends only a window of them,
+// from `state.first` to `state.last`. The cursor is the index that the view is scrolled to. An
+// entry's fate is what will become of it, such as "will be overwritten".
 
 import { PLACES } from "../../text/ring.js";
 import { LOG } from "../../text/views.js";
@@ -17,6 +21,7 @@ import { LOG } from "../../text/views.js";
 export const TEXT_PX = 11;
 export const BOLD = 600;
 export const LINE_PX = 16;
+const TITLE_PX = 12;
 const HEAD_PX = 16;
 const FOOT_PX = 16;
 const SLIDER_PX = 12;
@@ -50,7 +55,8 @@ function sum(numbers) {
 }
 
 /**
- * The indexes that fit into the room: `anchor`, then those before it, then those after it.
+ * The consecutive indexes whose sizes fit into `room`. The range starts as `anchor` alone, grows
+ * towards `lowest`, and then uses any remaining room to grow towards `highest`.
  * @param {number} anchor @param {number} lowest @param {number} highest
  * @param {(index: number) => number} sizeOf @param {number} room
  */
@@ -100,6 +106,7 @@ export function extentOf(layouts) {
   const states = layouts.map(({ state }) => state);
   const begin = Math.min(...states.map((state) => state.begin));
   const end = Math.max(...states.map((state) => state.end));
+  // A window limits what can be drawn only on a side where it stops short of its logs.
   const firsts = states.filter((state) => state.first > state.begin).map(({ first }) => first);
   const lasts = states.filter((state) => state.last < state.end).map(({ last }) => last);
   return {
@@ -124,7 +131,8 @@ function commandColumns(layouts) {
   const [{ capacity, snapshotWidth }] = layouts;
   if (lowest > begin || highest < end || end - begin > capacity) return null;
   const canStack = layouts.every(({ isTall }) => isTall);
-  for (const isStacked of canStack ? [false, true] : [false]) {
+  const stackingOptions = canStack ? [false, true] : [false];
+  for (const isStacked of stackingOptions) {
     for (const layout of layouts) layout.isStacked = isStacked;
     const columns = range(lowest, end).map((index) => {
       if (index < begin) return { index, width: snapshotWidth, isSnapshot: true };
@@ -147,11 +155,13 @@ function setTermColumns(layouts, cursor) {
   const width = Math.max(...layouts.map(({ termWidth }) => termWidth));
   const widthOf = (/** @type {number} */ index) => (index < begin ? snapshotWidth : width);
   const labelWidth = text.measure(`${end}`) + 2 * GAP_PX;
+  // An index label may be wider than its column, and then sticks out by this much on each side.
   const overhang = Math.max(0, labelWidth - 2 * GAP_PX - width) / 2;
   // The first index label must not reach the title.
   for (const layout of layouts) layout.fixed.name += overhang;
   const indexesIn = (/** @type {number} */ room) => {
     const count = Math.max(1, Math.floor(room / width));
+    // Begin at the earliest conflict that fits into the same view as the cursor.
     const first = Math.min(
       cursor,
       ...state.first_conflicts.filter((index) => index + count > cursor),
@@ -214,6 +224,7 @@ export class LogLayout {
     this.fixed = this.fixedWidths();
   }
 
+  /** Whether a row has room for two lines of text. */
   get isTall() {
     return this.rowHeight >= TWO_LINES_PX;
   }
@@ -264,11 +275,14 @@ export class LogLayout {
 
   // ---- columns
 
-  /** The widths of the columns before the indexes, by name. */
+  /**
+   * The widths of the columns before the indexes: `name` for the servers' names, and `notes` for
+   * matchIndex and nextIndex if those are shown.
+   */
   fixedWidths() {
     const { state, text, title, showsProgress } = this;
     const names = state.servers.map((server) => this.nameWidth(server));
-    const titleWidth = (text.measure(title, BOLD) * 12) / TEXT_PX + LEGEND_BUTTON_PX;
+    const titleWidth = (text.measure(title, BOLD) * TITLE_PX) / TEXT_PX + LEGEND_BUTTON_PX;
     /** @type {Record<string, number>} */
     const widths = { name: Math.max(NAME_PX, titleWidth, ...names) };
     if (showsProgress) {
@@ -324,8 +338,8 @@ export class LogLayout {
   }
 
   /**
-   * The two parts of a cell's command. In a stacked cell, a command with only one part goes below
-   * the term.
+   * The two parts of a cell's command, such as "x=" and "1". In a stacked cell, a command with only
+   * one part goes below the term.
    * @param {EntryState} entry
    */
   cellParts(entry) {
@@ -339,6 +353,7 @@ export class LogLayout {
   get termWidth() {
     const { state, text } = this;
     const numbers = new Set(Object.values(state.cells).flat());
+    // A cell is a position in `entries`, or null. Nothing is at position -1, so null gives term 0.
     const terms = [...numbers].map((number) => state.entries[number ?? -1]?.term ?? 0);
     return Math.max(NARROWEST_PX, text.measure(`${Math.max(0, ...terms)}`) + 2 * GAP_PX);
   }
@@ -379,10 +394,14 @@ export class LogLayout {
   /** @param {number} index @param {LogRowState} server @returns {EntryState | undefined} */
   entryAt(index, server) {
     const { entries, cells, first } = this.state;
-    return entries[cells[server.id][index - first] ?? -1];
+    const position = cells[server.id][index - first] ?? null;
+    return position === null ? undefined : entries[position];
   }
 
-  /** @param {number} index @param {LogRowState} server */
+  /**
+   * The fate of a server's entry and the remark on it in the list. Each is "" if there is none.
+   * @param {number} index @param {LogRowState} server
+   */
   noteAt(index, server) {
     const coveringNote = this.state.notes.find(
       ([first, last, holders]) => first <= index && index <= last && holders.includes(server.id),

@@ -1,5 +1,9 @@
 // Chooses the lines of the list below the logs, and wraps them into rows. The browser does no
 // wrapping of its own, so a line takes exactly the rows that are counted here.
+//
+// A line describes one entry, and takes one or more rows of text. An index has several lines if the
+// servers' entries conflict there. The browser has only the entries from `state.first` to
+// `state.last`.
 
 import { clip } from "../../js/text_fitter.js";
 import { LOG } from "../../text/views.js";
@@ -19,7 +23,10 @@ const MAX_COMMAND_ROWS = 3;
 const SHORTEST_VALUE_PX = 60;
 const NOTE_GAP_PX = 2;
 const SCROLL_BAR_PX = 11;
-/** The fates whose values log_grid.css does not make bold. */
+/**
+ * Matches the fate of an entry that will be overwritten or was skipped. log_grid.css does not make
+ * the value of such an entry bold, which affects its width.
+ */
 const STRUCK_THROUGH = /overwritten|skipped/;
 
 export class LogLines {
@@ -40,6 +47,7 @@ export class LogLines {
     const index = Math.max(state.first, Math.min(anchor, state.last));
     const lines = this.wholeAt(index, this.width);
     const freeRows = () => listRows - rowsOf(lines);
+    // If this index alone overflows the list, the list gets a scroll bar.
     if (freeRows() < 0) return this.wholeAt(index, this.width - SCROLL_BAR_PX);
     const addIfFits = (/** @type {number} */ otherIndex) => {
       if (lines.some((line) => line.index === otherIndex)) return true;
@@ -48,6 +56,7 @@ export class LogLines {
       if (fits) lines.push(...newLines);
       return fits;
     };
+    // At the newest entry, conflicts matter more than the neighbouring indexes.
     if (anchor === state.newest) {
       for (const conflict of this.conflicts()) {
         if (!addIfFits(conflict)) break;
@@ -57,6 +66,7 @@ export class LogLines {
     while (previousIndex >= state.first && addIfFits(previousIndex)) previousIndex -= 1;
     let nextIndex = index + 1;
     while (nextIndex <= state.last && addIfFits(nextIndex)) nextIndex += 1;
+    // Fill the remaining rows with the beginning of the lines that did not fit.
     for (const neighbour of [previousIndex, nextIndex]) {
       const isInWindow = state.first <= neighbour && neighbour <= state.last;
       if (isInWindow) lines.push(...this.partialAt(neighbour, freeRows()));
@@ -82,6 +92,7 @@ export class LogLines {
     let position = cursor + step;
     while (position !== target) {
       const next = position + step;
+      // Going on to `next` is allowed only if every index up to it is shown, now or then.
       const visibleIndexes = [...currentIndexes, ...this.wholeIndexes(next)];
       for (let index = firstHiddenIndex; (next - index) * step >= 0; index += step)
         if (!visibleIndexes.includes(index)) return position;
@@ -144,6 +155,7 @@ export class LogLines {
       text.measure(valueRows.at(-1) ?? "", weight) + (valueRows.length > 1 ? 0 : usedWidth);
     const noteRows = this.wrap(line.note, 0, width, Infinity);
     const sharesRow = !line.note || lastRowWidth + NOTE_GAP_PX + text.measure(line.note) <= width;
+    // The value begins in the last row of the command's start, so that row counts only once.
     const rows = startRows.length + valueRows.length - 1 + (sharesRow ? 0 : noteRows.length);
     return { ...line, parts: [startRows, valueRows, noteRows], rows };
   }
@@ -172,22 +184,25 @@ export class LogLines {
     let rest = words;
     let freeWidth = width - usedWidth;
     while (rows.length + 1 < maxRows && rest.length > 1 && text.measure(rest, weight) > freeWidth) {
+      // `clip` finds the longest prefix that fits, but ends it with "…", which is removed again.
       const fits = (/** @type {string} */ candidate) =>
         text.measure(candidate.slice(0, -1), weight) <= freeWidth;
       const prefix = clip(`${rest}…`, fits).slice(0, -1);
       const wordStart = prefix.lastIndexOf(" ") + 1;
       const [word] = rest.slice(wordStart).match(/^[^ ]* ?/) ?? [""];
+      // `word` is the one that the prefix cuts, with its trailing space.
       const row = text.measure(word, weight) <= width ? rest.slice(0, wordStart) : prefix;
       if (!row && freeWidth === width) break; // Not even one letter fits.
       rows.push(row);
       rest = rest.slice(row.length);
       freeWidth = width;
     }
-    return [...rows, rest && text.fit(rest, freeWidth, weight)];
+    const lastRow = rest ? text.fit(rest, freeWidth, weight) : "";
+    return [...rows, lastRow];
   }
 }
 
-/** @param {Line} line */
+/** A line's command in two parts, such as "SET x " and "1". @param {Line} line */
 function commandOf({ entry }) {
   return entry?.line ?? [LOG.compacted, ""];
 }

@@ -9,15 +9,15 @@ import { classes, fateClass, scaled } from "./log_row.js";
 /** @import { FittedLine, LogLines } from "./log_lines.js" */
 
 /**
- * @param {Element} list @param {LogLines} source
+ * @param {Element} list @param {LogLines} logLines
  * @param {number} cursor The index to end with.
  * @param {number | null} pointed The hovered index, which is marked and always shown.
  */
-export function updateList(list, source, cursor, pointed) {
-  const { head, layout } = source;
-  let lines = layout.hasList ? source.around(cursor) : [];
+export function updateList(list, logLines, cursor, pointed) {
+  const { head, layout } = logLines;
+  let lines = layout.hasList ? logLines.around(cursor) : [];
   if (layout.hasList && pointed !== null && !lines.some(({ index }) => index === pointed))
-    lines = source.around(pointed);
+    lines = logLines.around(pointed);
   const sizes = { index: head.index, term: head.term, list: layout.listRows * LINE_PX };
   const style = Object.entries(sizes).map(([name, size]) => `--${name}-size: ${scaled(size)}`);
   setAttributes(list, { style: style.join(";") });
@@ -58,10 +58,14 @@ function updateLine(node, { index, entry, holders, fate, parts, rows, isPartial 
 /** @type {WeakMap<Element, string>} */
 const drawnRows = new WeakMap();
 
-/** @param {Element} node @param {string[]} rows */
+/**
+ * Writes these rows into the node with line breaks between them, unless it already has them.
+ * @param {Element} node @param {string[]} rows
+ */
 function setRows(node, rows) {
   const text = rows.join("\n");
   if (drawnRows.get(node) === text) return;
   drawnRows.set(node, text);
-  node.replaceChildren(...rows.flatMap((row) => [html("br"), row]).slice(1));
+  const children = rows.flatMap((row, place) => (place === 0 ? [row] : [html("br"), row]));
+  node.replaceChildren(...children);
 }

@@ -2,6 +2,9 @@
 
 The ranges are found by bisection. That is fast enough for an exported page to hold the notes of a
 whole log at every moment.
+
+A note is a remark on an entry, such as that it will be overwritten. An entry is unsettled while the
+server that has it does not know it to be committed, or no running server does.
 """
 
 from collections.abc import Iterator
@@ -47,6 +50,7 @@ def _unsettled_spans(view: ClusterView, indexes: range) -> Iterator[range]:
     bounds.update(server.log.base_index for server in servers)
     for previous_bound, last in pairwise(sorted(bounds)):
         span = range(max(previous_bound + 1, indexes.start), min(last + 1, indexes.stop))
+        # No tail begins or ends inside the span, so its last index can stand for all of it.
         if span and any(settled_index < last <= end for settled_index, end in tails):
             yield span
 
@@ -54,7 +58,8 @@ def _unsettled_spans(view: ClusterView, indexes: range) -> Iterator[range]:
 def _uniform_parts(view: ClusterView, span: range) -> Iterator[tuple[range, list[LogLine]]]:
     """Split the span into parts in which only the commands differ.
 
-    Each part comes with the lines of its first index.
+    Each part comes with the lines of its first index: one line for each distinct entry there.
+    A span counts as uniform if its first and last index are alike, and is halved otherwise.
     """
     lines = log_lines(view, span[:1])
     if len(span) == 1 or _outline(lines) == _outline(log_lines(view, span[-1:])):
@@ -71,4 +76,5 @@ def _outline(lines: list[LogLine]) -> list[object]:
 
 
 def _note_of(line: LogLine) -> str:
+    """The line's note, except for a skipped entry, whose note comes from `skipped_note`."""
     return "" if line.fate is Fate.SKIPPED else line.note

@@ -1,4 +1,8 @@
 // One server's row of the logs: its name and state, its snapshot and its entries.
+//
+// Each table cell holds a `box`, the element that is coloured and can be clicked. The cell "notes"
+// shows the leader's matchIndex and nextIndex. An entry's fate is what will become of it, such as
+// "will be overwritten".
 
 import { html, reconcile, setAttributes, setChildren, termClass } from "../../js/nodes.js";
 import { ENTRY, LOG } from "../../text/views.js";
@@ -13,7 +17,10 @@ import { ENTRY, LOG } from "../../text/views.js";
 
 const BLOCK_PADDING_PX = 7;
 
-/** @param {number} pixels */
+/**
+ * A CSS length for this many pixels at the lab's smallest size, which grows with the lab.
+ * @param {number} pixels
+ */
 export function scaled(pixels) {
   return `calc(${pixels} * var(--rl-px))`;
 }
@@ -51,8 +58,8 @@ export function updateLogRow(row, server, layout, marks) {
   });
   const snapshotColumns = columns.filter(({ index }) => index <= (server.snapshot?.index ?? 0));
   const cells = /** @type {Cell[]} */ (Object.keys(fixed));
-  const endsBefore = columns.length > 0 && columns[0].index > Math.max(1, server.last);
-  if (endsBefore) cells.push("end");
+  const endsBeforeColumns = columns.length > 0 && columns[0].index > Math.max(1, server.last);
+  if (endsBeforeColumns) cells.push("end");
   else {
     if (snapshotColumns.length) cells.push("snapshot");
     cells.push(...columns.slice(snapshotColumns.length).map(({ index }) => index));
@@ -60,7 +67,7 @@ export function updateLogRow(row, server, layout, marks) {
   if (server.last > (columns.at(-1)?.index ?? Infinity)) cells.push("continuation");
   reconcile(row, cells, String, makeCell, (node, cell) => {
     if (cell === "name") updateName(node, server, layout.serverNote(server));
-    else if (cell === "notes") updateNotes(node, server);
+    else if (cell === "notes") updateProgress(node, server);
     else if (cell === "snapshot") updateSnapshot(node, server, snapshotColumns, layout);
     else if (cell === "end") updateEnd(node, server, layout);
     else if (cell === "continuation") updateContinuation(node, server);
@@ -89,12 +96,12 @@ function updateName(cell, { id, alive, halted, role, lacks_majority, progress_to
 }
 
 /** The leader's matchIndex and nextIndex. @param {Element} cell @param {LogRowState} server */
-function updateNotes(cell, { progress_state, progress_tooltip, match, next }) {
+function updateProgress(cell, { progress_state, progress_tooltip, match, next }) {
   const lines =
     progress_state === "snapshot" ? ["snapshot", ""] : [`${match ?? "?"}`, `${next ?? "?"}`];
   setAttributes(cell, { title: progress_tooltip || null });
   for (const [place, line] of lines.entries())
-    setAttributes(cell.children[place], { text: progress_state && line });
+    setAttributes(cell.children[place], { text: progress_state ? line : "" });
 }
 
 /** @param {Column[]} columns */
@@ -134,6 +141,7 @@ function updateSnapshot(cell, { id, alive, commit, snapshot }, snapshotColumns, 
 function updateEnd(cell, { id, last, end_text }, layout) {
   const [box] = cell.children;
   const title = end_text || LOG.endsAt(last);
+  // From longest to shortest: the whole text, its first clause, and just the last index.
   const wordings = [title, title.split(/[,:]/)[0], `${last}`].map((text) => `◂ ${text}`);
   setAttributes(cell, { colspan: layout.columns.length });
   setAttributes(box, {
@@ -177,12 +185,18 @@ function updateEntry(cell, index, server, layout, { highlighted, pointed }) {
     violations: layout.state.evidence?.[server.id]?.[index]?.join(", ") ?? "",
     canAsk: Boolean(layout.state.can_ask),
   };
-  const marks = {
+  const cellAttributes = {
     class: isHighlighted ? "rl-highlighted" : null,
     "data-commit": server.alive && index === server.commit,
     "data-pointed": index === pointed,
   };
-  const inputs = [entry?.text, start, end, ...Object.values(facts), ...Object.values(marks)];
+  const inputs = [
+    entry?.text,
+    start,
+    end,
+    ...Object.values(facts),
+    ...Object.values(cellAttributes),
+  ];
   if (drawnFrom.get(cell)?.every((input, place) => input === inputs[place])) return;
   drawnFrom.set(cell, inputs);
 
@@ -190,7 +204,7 @@ function updateEntry(cell, index, server, layout, { highlighted, pointed }) {
   const { label, ...attributes } = entry
     ? entryAttributes(entry, index, server, facts)
     : { class: "rl-entry rl-none", title: null, label: "" };
-  setAttributes(cell, marks);
+  setAttributes(cell, cellAttributes);
   setAttributes(box, { ...attributes, ...buttonRole(box, label || false) });
   writeEntry(box, entry ? `${entry.term || "?"}` : "", start, end);
 }
@@ -223,12 +237,18 @@ function entryAttributes(
   { fate, status, violations, canAsk },
 ) {
   const evidence = violations && `, part of a violation: ${violations}`;
-  const isOpen = index > server.commit;
+  const isUncommitted = index > server.commit;
   const note = fate ? `${status}, ${ENTRY.fates[fate]}` : status;
-  const marks = [isOpen && "rl-open", fateClass(fate), `rl-is-${kind}`, evidence && "rl-shows"];
+  const hint = canAsk && isUncommitted ? " — click: why?" : "";
+  const classNames = [
+    isUncommitted && "rl-open",
+    fateClass(fate),
+    `rl-is-${kind}`,
+    evidence && "rl-shows",
+  ];
   return {
-    class: classes("rl-entry", termClass(term), ...marks),
-    title: `${index}: ${text} (${note})${evidence}${canAsk && isOpen ? " — click: why?" : ""}`,
+    class: classes("rl-entry", termClass(term), ...classNames),
+    title: `${index}: ${text} (${note})${evidence}${hint}`,
     label: `entry ${index} of ${server.id} is ${note}: ${text}${evidence}`,
   };
 }
@@ -243,7 +263,11 @@ function entryNote(index, server) {
   return server.alive ? ENTRY.unsynced : ENTRY.mayBeLost;
 }
 
-/** @param {string} fate */
+/**
+ * The CSS class for a fate, named after its last word, such as "rl-fate-overwritten". No fate gives
+ * "".
+ * @param {string} fate
+ */
 export function fateClass(fate) {
   return fate && `rl-fate-${fate.split(" ").at(-1)}`;
 }

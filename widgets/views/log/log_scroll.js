@@ -20,6 +20,7 @@ export class LogScroll {
   lastRequest = "";
   /** How far a wheel or a finger has moved since the last step. */
   movedPx = 0;
+  /** The first and the last index of the logs. log_grid.js sets these, and `newest`. */
   begin = 1;
   end = 0;
   /** The end of the most up-to-date log; of two compared runs, that of the selected one. */
@@ -48,6 +49,7 @@ export class LogScroll {
     });
   }
 
+  /** The index that the list ends with. */
   get cursor() {
     return this.clamp(this.targetIndex ?? this.newest);
   }
@@ -118,13 +120,18 @@ export class LogScroll {
     this.send({ type: "ScrollLog", last, count });
   }
 
-  /** The entries that the kernel must send. @param {number} capacity */
+  /**
+   * The entries that the kernel must send: `count` indexes up to `last`, or around the newest entry
+   * if `last` is null. `capacity` is the number of indexes that fill the view.
+   * @param {number} capacity
+   */
   windowFor(capacity) {
-    // While scrolling, ask for an extra boxful on each side, to show before the kernel answers.
+    // While scrolling, ask for `capacity` more on each side, to show before the kernel answers.
     if (this.targetIndex !== null)
       return { last: this.targetIndex + capacity, count: 3 * capacity };
     if (!this.isCompared) return { last: null, count: capacity };
-    // A compared run follows the selected one, and asks only once for each boxful.
+    // A compared run follows the selected run's newest entry. Rounding `last` to a multiple of
+    // `capacity` avoids a new request for every entry.
     return { last: (Math.ceil(this.newest / capacity) + 2) * capacity, count: 4 * capacity };
   }
 }

@@ -1,6 +1,8 @@
 """What the browser gets to draw the logs.
 
 An exported page omits the fields that are NotRequired.
+
+An entry's fate is what will become of it, such as "safe" or "will be overwritten".
 """
 
 from typing import Literal, NotRequired, TypeAlias, TypedDict
@@ -13,8 +15,10 @@ class EntryState(TypedDict):
     """A log entry. It is sent once, however many servers have it.
 
     Attributes:
-        cell, line: Its command in a cell and in the list, each in two parts.
+        cell, line: Its command in a cell and in the list. Each has two parts, of which the second
+            is bold: for example ("x=", "1") and ("SET x ", "1").
         text: Its full description, for tooltips.
+        kind: "filler" means a no-op or a made-up command, of which only the term matters.
     """
 
     term: Term
@@ -113,11 +117,12 @@ class LogState(LogSummary):
         first, last: The indexes of the window.
         cells: For each server and each index of the window, a position in `entries`, or None.
         discontinuity: Counts the jumps in time and between runs.
-        returns: Counts how often the logs have returned to the newest entry by themselves.
+        returns: Counts how often the kernel has scrolled the view back to the newest entry, as it
+            does when the user submits a command.
         can_ask: Whether a click on an uncommitted entry asks why it is not committed.
         violated: The servers that are involved in a violation.
         violated_index: The index of the latest violation that has one, or 0.
-        evidence: The violated properties that each entry shows, by server and then by index.
+        evidence: For each server and index, the properties whose violation involves that entry.
     """
 
     first: Index

@@ -55,7 +55,8 @@ def why_outdated(view: ClusterView, event: MessageSent) -> str:
     # These messages have no term, or one that does not by itself make them outdated.
     if isinstance(message, ClientRequest | ClientReply | PreVote | PreVoteReply):
         return ""
-    if 0 < message.term < receiver.current_term:
+    has_term = message.term > 0
+    if has_term and message.term < receiver.current_term:
         return OLDER_TERM
     if isinstance(message, RequestVote):
         candidate = view.servers.get(event.source)

@@ -1,5 +1,9 @@
 // The messages that have not arrived yet, held ones first. Folded ones (folding.py) are shown on
 // request. A selected message shows its rarer actions, and is marked in the other views.
+//
+// A message is folded (hidden) if it is outdated, blocked or a repeat. A held message waits until
+// the user releases it, and its `deliver_ms` is null. Delivery "by hand" holds new messages in
+// another way, by giving every link a very long delay.
 
 import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
@@ -10,8 +14,8 @@ import { directions } from "../links/network_shapes.js";
 /** @import { Send } from "../../js/runtime.js" */
 /** @typedef {keyof typeof MESSAGE_ACTIONS} ActionName */
 
-const ONLY_IN_FLIGHT = new Set(["HoldMessage", "DelayMessage"]);
-const RARE = new Set(["DuplicateMessage", "DelayMessage"]);
+const IN_FLIGHT_ACTIONS = new Set(["HoldMessage", "DelayMessage"]);
+const RARE_ACTIONS = new Set(["DuplicateMessage", "DelayMessage"]);
 
 class MessagesPanel {
   /** @type {MessagesState} */
@@ -152,7 +156,8 @@ class MessagesPanel {
       html("small", {}, details),
       html("small", { class: "rl-fold-reason" }),
     );
-    const commonActions = actions.slice(0, -RARE.size);
+    // The rare actions are the last ones in MESSAGE_ACTIONS. They go below the description.
+    const commonActions = actions.slice(0, -RARE_ACTIONS.size);
     return html(
       "li",
       {},
@@ -179,8 +184,8 @@ class MessagesPanel {
     for (const action of actions) {
       const name = /** @type {string} */ (action.getAttribute("data-do"));
       setAttributes(action, {
-        hidden: RARE.has(name) && !isSelected,
-        disabled: isHeld && ONLY_IN_FLIGHT.has(name),
+        hidden: RARE_ACTIONS.has(name) && !isSelected,
+        disabled: isHeld && IN_FLIGHT_ACTIONS.has(name),
       });
     }
   }
@@ -196,7 +201,8 @@ class MessagesPanel {
 function whenText(deliver_ms, now_ms) {
   if (deliver_ms === null) return MESSAGES.held;
   const remaining_ms = Math.max(0, Math.ceil(deliver_ms - now_ms));
-  return remaining_ms > BY_HAND_MS / 2 ? MESSAGES.waits : `in ${remaining_ms} ms`;
+  const awaitsDeliveryByHand = remaining_ms > BY_HAND_MS / 2;
+  return awaitsDeliveryByHand ? MESSAGES.waits : `in ${remaining_ms} ms`;
 }
 
 export default defineView("messages", (root, send) => new MessagesPanel(root, send));

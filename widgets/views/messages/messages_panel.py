@@ -36,6 +36,7 @@ class MessagesPanel(View):
             ],
             "more": max(0, len(view.messages) - MAX_ROWS),
             "servers": list(view.servers),
+            # From the slowest link's delay, the browser tells whether delivery is by hand.
             "delay_ms": max((link.delay_ms[0] for link in view.links.values()), default=0.0),
             "healthy_delay_ms": list(view.config.delay_ms),
         }

@@ -14,6 +14,7 @@ import { NARRATION } from "../../text/views.js";
  * any longer, and the sentence would lag behind the picture.
  */
 export const VISIBLE_MS = 300;
+/** How long a screen reader gets for a sentence before it is given the next one. */
 const SPEAKING_MS = 8000;
 
 /**
@@ -93,7 +94,7 @@ function startNarration(root, send) {
           entry: entry ? { servers: [servers[0]], index: entry } : null,
         };
     const key = JSON.stringify(detail);
-    // In a story, the caption decides what is highlighted.
+    // In a story (a guided tour of a run), the caption decides what is highlighted.
     if (root.closest("[data-story=story], [data-story=introduction]")) return;
     if (key !== lastHighlightKey) shareInLab(root, "rl-highlight", detail);
     lastHighlightKey = key;

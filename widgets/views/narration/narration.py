@@ -38,6 +38,7 @@ class NarrationLine(View):
 
     def view_state(self, frame: Frame) -> NarrationState:
         narration = narration_of(frame) if replaces_status(frame) else Narration("")
+        # The notice (the lab's latest error message) may already show the same sentence.
         is_in_notice = narration.text.rstrip(".…") in frame.lab.notice
         return {
             "text": "" if is_in_notice else narration.text,
@@ -60,7 +61,10 @@ def replaces_status(frame: Frame) -> bool:
 
 
 def narration_span_ms(view: ClusterView) -> float:
-    """How long narration may hide the status; 0 with rival leaders or without a quorum."""
+    """How long a sentence may hide the status.
+
+    With rival leaders or without a quorum, the status matters more, so this is 0.
+    """
     return 0.0 if len(view.leaders) > 1 or why_no_quorum(view) else RECENT_MS
 
 
@@ -72,6 +76,7 @@ def narrated_position(frame: Frame) -> int:
     if frame.is_paused_at_event:
         return frame.position
     event = frame.notable_events.before(frame.position)
+    # Take the later of the user's last step and the last notable event.
     return max(frame.paused_position, frame.trace.position_at(event.at_ms) if event else 0)
 
 

@@ -1,4 +1,5 @@
-// Starts and stops the run's workload and its nemesis.
+// Two dropdowns: Load starts and stops a workload, which submits commands by itself, and Faults
+// starts and stops a nemesis, which causes random faults.
 
 import { html, setAttributes, setAvailability } from "../../js/nodes.js";
 import { PLAYBACK } from "../../text/views.js";

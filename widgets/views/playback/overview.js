@@ -1,6 +1,9 @@
 // Draws a whole run as a strip, with marks for faults and violations. The strip has the colour of
 // the leader that can commit, or else the tint of the highest term. It is grey where periods were
 // left out.
+//
+// A period is a span of time in which one leader could commit. A long run has too many of them, so
+// the kernel leaves some out.
 
 import { clockText, svg, termClass } from "../../js/nodes.js";
 
@@ -72,7 +75,10 @@ export function nearestMark({ marks }, ms, near_ms) {
  */
 export function momentText(overview, ms, near_ms) {
   const mark = nearestMark(overview, ms, near_ms);
-  if (mark) return `${clockText(mark[0])}: ${mark[2]}`;
+  if (mark) {
+    const [at_ms, , text] = mark;
+    return `${clockText(at_ms)}: ${text}`;
+  }
   const period = overview.periods.find(([begin, end]) => begin <= ms && ms < (end ?? Infinity));
   if (period) {
     const [, , leader, term] = period;

@@ -108,7 +108,11 @@ class Overview:
             self._thin_out()
 
     def _thin_out(self) -> None:
-        """Drop about half of the periods, but keep those with an extreme length or gap."""
+        """Drop about half of the periods.
+
+        In each interval of time, this keeps the longest and the shortest period, and the periods
+        after the longest and the shortest time without one.
+        """
         spans = {period.span for period in self.periods}
         gaps = gaps_before([*spans, *self.omitted])
 
@@ -121,7 +125,11 @@ class Overview:
         self._omit(spans - {period.span for period in self.periods})
 
     def _omit(self, spans: set[Span]) -> None:
-        """Add to `omitted`, and merge the spans between two kept periods to bound their number."""
+        """Add these spans to `omitted`.
+
+        All omitted spans between the same two kept periods are merged, so that their number is
+        bounded.
+        """
         starts_ms = [period.from_ms for period in self.periods]
         all_spans = sorted([*self.omitted, *spans])
         self.omitted = []

@@ -47,8 +47,9 @@ class PlaybackBar {
     this.load = loadSelect(send);
     this.faults = faultsSelect(send);
     this.recipes = new Recipes(model.get("recipes") ?? [], send);
-    const isLive = model.get("ended") !== undefined; // An exported page has no "ended".
-    this.help = makeHelp(isLive);
+    // Only a model from a kernel has the trait "ended". That of an exported page does not.
+    const hasKernel = model.get("ended") !== undefined;
+    this.help = makeHelp(hasKernel);
     this.undo = button("Undo", {
       "data-do": "undo",
       title: PLAYBACK.undo,
@@ -93,7 +94,7 @@ class PlaybackBar {
     // Close the menu after these actions, since it would cover their messages.
     for (const node of [fork, save, this.recipes.panel])
       node.addEventListener("click", () => more.hidePopover());
-    this.opener = opener;
+    this.moreButton = opener;
     this.maximise = new MaximiseButton();
     const bar = html(
       "div",
@@ -107,7 +108,7 @@ class PlaybackBar {
     );
     root.append(bar, this.recipes.noteBox);
     shareTabStop(bar, ":is(.rl-bar, .rl-run-buttons, .rl-more-controls) > button")();
-    if (isLive) this.leavePane = keepOnePane(model, root);
+    if (hasKernel) this.leavePane = keepOnePane(model, root);
     this.confirmFrame = confirmFrames(model, root);
   }
 
@@ -119,6 +120,7 @@ class PlaybackBar {
     setAvailability(this.step, state.playing ? PLAYBACK.pauseFirst : stepRefusal, PLAYBACK.forward);
     const backRefusal = state.now_ms > 0 ? "" : PLAYBACK.atBeginning;
     setAvailability(this.back, state.playing ? PLAYBACK.pauseFirst : backRefusal, PLAYBACK.back);
+    // Live servers run in real time, whatever speed is chosen.
     this.speed.update(state.is_real_time ? 1 : state.speed);
     setAvailability(
       this.speed.node,
@@ -127,7 +129,10 @@ class PlaybackBar {
     );
     this.load.update(state.has_programs ? PROGRAMS : state.workload_rate, state.can_continue);
     this.faults.update(state.nemesis_every_ms, state.can_continue);
-    this.opener.classList.toggle("rl-on", Boolean(state.workload_rate || state.nemesis_every_ms));
+    this.moreButton.classList.toggle(
+      "rl-on",
+      Boolean(state.workload_rate || state.nemesis_every_ms),
+    );
     this.scrubber.update(state);
     this.shareMenu.update(state.clipboard);
     this.recipes.update(state.recipe);

@@ -104,6 +104,7 @@ class PlaybackBar(View, PlayerTraits):
         self._waiting_s = 0
         """How long the bar has been waiting for the next confirmation."""
         self._draw_s = 0.0
+        """How long the browser needs to draw a frame, as it last reported."""
         super().__init__(run, layout=layout)
 
     def follow(self, player: Player) -> Self:
@@ -118,6 +119,7 @@ class PlaybackBar(View, PlayerTraits):
             super().show(frame)
 
     def _send_overview(self, frame: Frame) -> None:
+        # Forget the overviews of traces that have been freed.
         self._overviews = {
             trace_ref: overview
             for trace_ref, overview in self._overviews.items()
@@ -151,7 +153,7 @@ class PlaybackBar(View, PlayerTraits):
         if player is None or player.closed:
             return
         if not any(isinstance(observer, PlaybackBar) for observer in player.playhead.observers):
-            player.set_visible(False)
+            player.set_visible(False)  # A player that nobody sees stops time.
 
     @property
     def is_behind(self) -> bool:
@@ -163,6 +165,7 @@ class PlaybackBar(View, PlayerTraits):
         if frame is None or self._confirmed_frame is None or cell_outputs.is_cell_running():
             return False
         unconfirmed_count = frame.number - self._confirmed_frame
+        # Waiting for a confirmation is safe only if the browser has enough frames to send one.
         will_confirm = unconfirmed_count >= FRAMES_PER_CONFIRMATION
         takes_long = unconfirmed_count * self._draw_s > MAX_BACKLOG_S
         return unconfirmed_count > MAX_UNCONFIRMED or (will_confirm and takes_long)

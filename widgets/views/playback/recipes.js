@@ -14,7 +14,7 @@ export class Recipes {
   constructor(recipes, send) {
     this.recipes = recipes;
     this.send = send;
-    this.name = "";
+    this.name = ""; // The name of the recipe that the current run began with.
     this.opener = button("Recipes", { "data-do": "recipes", title: RECIPES.title });
     const groups = [...new Set(recipes.map(({ group }) => group))];
     const menu = html(

@@ -1,5 +1,8 @@
 // The scrubber: the whole run in a strip, and the moment shown. It can be zoomed, since one pixel
 // of a long run is more than a second.
+//
+// The window (`this.time`) is the part of the run that the strip shows. A mark is a sign on the
+// strip for a fault or a violation.
 
 import { button, clockText, html, setAttributes, setChildren, svg } from "../../js/nodes.js";
 import { SCRUBBER } from "../../text/views.js";
@@ -22,7 +25,7 @@ export class Scrubber {
   constructor(send, model) {
     this.send = send;
     this.model = model;
-    this.timer = 0;
+    this.timer = 0; // This is non-zero while a request for the slider's moment is pending.
     this.time = new TimeWindow();
     this.showsWholeRun = true; // This becomes false when the user zooms in.
     /** @type {unknown[]} */
@@ -87,7 +90,9 @@ export class Scrubber {
     if (!this.timer) this.timer = setTimeout(() => this.flush(), SCRUB_MS);
   }
 
-  /** The slider's moment, or that of a mark beside it. */
+  /**
+   * The moment at the slider. If a mark is within NEAR_PX, the slider snaps to the mark's moment.
+   */
   get targetTime() {
     const at_ms = this.slider.valueAsNumber;
     return nearestMark(this.overview, at_ms, this.near_ms)?.[0] ?? at_ms;
@@ -132,7 +137,8 @@ export class Scrubber {
   // ---- zoom
 
   /**
-   * Zooms around the position `x`, or by default around the moment shown.
+   * Multiplies the window's span by `factor`, so a factor above 1 zooms out. The position `x` stays
+   * in place, or by default the moment shown.
    * @param {number} factor @param {number} [x]
    */
   zoom(factor, x) {
@@ -156,7 +162,7 @@ export class Scrubber {
     if (event.ctrlKey || event.metaKey)
       this.zoom(2 ** (event.deltaY / 200), event.clientX - this.track.getBoundingClientRect().left);
     else if (!this.showsWholeRun && Math.abs(event.deltaX) > Math.abs(event.deltaY))
-      this.pan(this.time.ms(event.deltaX));
+      this.pan(this.time.ms(event.deltaX)); // The moment at x = deltaX moves to the left edge.
     else return;
     event.preventDefault();
   }
@@ -225,6 +231,7 @@ export class Scrubber {
     setAttributes(this.future, { x: end, width: time.width - end });
   }
 
+  /** The simulated time that NEAR_PX pixels stand for. */
   get near_ms() {
     return (NEAR_PX / this.time.width) * this.time.span;
   }

@@ -81,6 +81,7 @@ export class ShareMenu {
     if (number === this.copyNumber) return;
     this.copyNumber = number;
     setAttributes(this.text, { hidden: text === "" });
+    // For a link, the kernel sends only the part that begins with "#".
     const isFragment = /^#\S+$/.test(text);
     const isLink = isFragment && PAGE;
     this.text.value = isLink ? new URL(PAGE + text, location.href).href : text;
@@ -96,7 +97,8 @@ export class ShareMenu {
     const { write } = this;
     this.write = undefined;
     try {
-      await (write?.(this.text.value) ?? navigator.clipboard.writeText(this.text.value));
+      if (write) await write(this.text.value);
+      else await navigator.clipboard.writeText(this.text.value);
       setAttributes(this.status, { text: confirmation });
     } catch {
       setAttributes(this.status, { text: SHARE.refused });

@@ -5,6 +5,7 @@ import { PLAYBACK } from "../../text/views.js";
 
 /** @import { Attributes } from "../../js/nodes.js" */
 
+/** The speeds on offer, in simulated milliseconds per real millisecond. */
 const SPEEDS = [
   1 / 1000,
   1 / 500,
@@ -91,6 +92,7 @@ export class SpeedSelect {
 
   /** @param {number} speed */
   update(speed) {
+    // Allow for rounding: a speed within 0.1 % of a listed one counts as that one.
     const listedSpeed = SPEEDS.find((option) => Math.abs(option / speed - 1) < 0.001);
     if (!listedSpeed) setAttributes(this.customOption, { value: speed, text: speedText(speed) });
     const value = String(listedSpeed ?? speed);

@@ -23,10 +23,13 @@ class PlaybackState(TypedDict):
 
     Attributes:
         frame: The frame's number.
+        past: Whether the moment shown is before the end of the run.
+        can_continue: Whether the run can advance beyond its end, which a recording can't.
         is_real_time: Whether the present of a live cluster is shown, where `speed` has no effect.
-        workload_rate, nemesis_every_ms: 0 while none is running.
+        workload_rate: Automatic commands per simulated second; 0 without a workload.
+        nemesis_every_ms: The interval between automatic faults; 0 if they are off.
         has_programs: Whether the workload consists of client programs, which have no rate.
-        seed: In decimal digits, or "" if it is not shown.
+        seed: The run's seed in decimal digits, or "" if it is not shown.
         recipe: The name of the recipe that the run began with, or "".
     """
 
@@ -47,13 +50,13 @@ class PlaybackState(TypedDict):
 
 
 class OverviewState(TypedDict):
-    """A whole run.
+    """A summary of a whole run, for the scrubber.
 
     Attributes:
-        terms: (begin_ms, term).
+        terms: (begin_ms, term) for each term.
         periods: (begin_ms, end_ms or None, leader, term) while a leader can commit.
         omitted: (begin_ms, end_ms) of each span in which periods were left out.
-        marks: (at_ms, kind, text).
+        marks: (at_ms, kind, text) for each fault and violation.
     """
 
     terms: list[tuple[float, int]]

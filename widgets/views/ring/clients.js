@@ -17,6 +17,7 @@ import { isAvailable } from "./server_controls.js";
 /** @import { Layout } from "./layout.js" */
 
 const BENDS = [0, 1, -1, 2, -2, 3, -3, 4, -4]; // How far a curve may bend, in server radii.
+/** The points at which a curve is tested for obstacles, as shares of its length. */
 const SAMPLES = Array.from({ length: 19 }, (_, step) => (step + 1) / 20);
 
 /**
@@ -43,11 +44,11 @@ export function updateClients(layer, state, ring) {
     (node, { id, status, labels, about, server, reaches }) => {
       const [line, box] = node.children;
       setAttributes(node, { class: status });
-      // Without a partition, it is enough that an answer names its server.
+      // An answered client gets a line only during a partition. Otherwise it is enough that its
+      // label names the server.
       const hasLine = status === "waiting" || ring.sides.length > 1;
-      setAttributes(line, {
-        d: hasLine && server && reaches.includes(server) && curveTo(ring, id, server),
-      });
+      const isConnected = hasLine && server && reaches.includes(server);
+      setAttributes(line, { d: isConnected && curveTo(ring, id, server) });
       setAttributes(box, { transform: translateTo(positionOf(ring, id)), "aria-label": about });
       const text = labels.find((label) => textWidth(label) <= CLIENT.width - 2) ?? "client";
       setAttributes(box.children[1], { text });
@@ -82,6 +83,7 @@ export function curveTo(ring, client, server) {
     point.y < 0 ||
     point.y > ring.height ||
     otherServers.some((position) => distanceBetween(position, point) <= ring.edge);
+  // Try a control point beside the middle of the straight path, near its start, and at its end.
   const bends = BENDS.flatMap((aside) =>
     [0.5, 0.1, 1].map((share) => pointOn(path, share, aside * ring.edge)),
   );

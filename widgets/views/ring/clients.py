@@ -20,6 +20,7 @@ def client_states(view: ClusterView) -> list[ClientState]:
         reachable_servers = {
             server for client in other_clients for server in servers_reached_by(view, client)
         }
+        # Replace the third client's state with one that stands for all the other clients.
         states[-1] = {
             "id": other_clients[0],
             "status": "waiting" if waiting_count else "done",
@@ -60,7 +61,8 @@ def client_state(view: ClusterView, client: ClientId) -> ClientState:
     elif completion := latest_completion(view, client):
         state["status"] = "done"
         state["about"] = outcome_text(completion)
-        # An answer from before a partition would seem to come from one of its sides.
+        # Show the answer only if it came after every current cut. An older answer would seem to
+        # have come from one side of the partition.
         if all(cut_ms < completion.at_ms for cut_ms in view.cut_ms.values()):
             add_answer(state, completion, view.routes.get(client))
     if unreachable_servers := [server for server in view.servers if server not in state["reaches"]]:

@@ -1,5 +1,8 @@
 // The clock that moves the messages. Between two states from the kernel it keeps running, slightly
 // behind the latest state.
+//
+// `shown_ms` and `now_ms` are simulated time, and `speed` is simulated time per real time. The
+// parameter `now`, the lag and the constants are real time.
 
 // The lag is the time between two states, which is longer in a slow browser (play/schedule.py).
 const MIN_LAG_MS = 100;
@@ -54,6 +57,8 @@ export function makeClock() {
     if (latestState === null) return 0;
     const elapsed = now - lastTickAt < MAX_FRAME_GAP_MS ? now - lastTickAt : FRAME_MS;
     lastTickAt = now;
+    // While playing, aim for the time that the kernel had reached `lag` ago. If no new state comes,
+    // stop at most `lag` beyond the latest one.
     const goal = latestState.playing
       ? latestState.now_ms + latestState.speed * Math.min(now - stateArrivedAt - lag, lag)
       : latestState.now_ms;

@@ -22,6 +22,7 @@ export function pathBetween(ring, source, target) {
   const to = positionOf(ring, target);
   const length = distanceBetween(from, to);
   const unit = { x: (to.x - from.x) / length, y: (to.y - from.y) / length };
+  // The distance from the middle of a client's box to its border, in this direction.
   const clientEdge =
     Math.min(CLIENT.width / Math.abs(unit.x), CLIENT.height / Math.abs(unit.y)) / 2;
   const start = ring.positions.has(source) ? ring.edge : clientEdge;
@@ -122,7 +123,10 @@ export function insetBox({ left, top, width, height }, marginX, marginY) {
   return boxAround({ x: left + width / 2, y: top + height / 2 }, size);
 }
 
-/** @type {[RegExp, number][]} */
+/**
+ * Groups of characters, from narrow to wide, with their width in pixels.
+ * @type {[RegExp, number][]}
+ */
 const LETTER_WIDTHS = [
   [/[ ',./ijl]/, 3.5],
   [/[frt]/, 4.5],
@@ -130,6 +134,7 @@ const LETTER_WIDTHS = [
   [/[a-ln-vx-z\dS?]/, 7],
   [/[A-LN-VX-Zw]/, 9],
 ];
+const WIDEST_LETTER_PX = 11; // For all other characters, such as m, M and W.
 
 /**
  * The width of a text of 11 px in DejaVu Sans, a wide font. It is not measured, so that the layout
@@ -138,8 +143,14 @@ const LETTER_WIDTHS = [
  */
 export function textWidth(text) {
   let width = 0;
-  for (const letter of text) width += LETTER_WIDTHS.find(([kind]) => kind.test(letter))?.[1] ?? 11;
+  for (const letter of text) width += letterWidth(letter);
   return width;
+}
+
+/** @param {string} letter */
+function letterWidth(letter) {
+  const [, width] = LETTER_WIDTHS.find(([group]) => group.test(letter)) ?? [];
+  return width ?? WIDEST_LETTER_PX;
 }
 
 /** The area that two boxes share. @param {Box} a @param {Box} b */
@@ -152,7 +163,7 @@ export function overlap(a, b) {
 // ---- popovers
 
 const GAP = 8;
-const ANCHOR_COST = 20;
+const ANCHOR_COST = 20; // Covering the anchor is this many times worse than covering an obstacle.
 
 /**
  * Chooses where a panel of this size goes: beside the anchor, or else beside all the obstacles. The
@@ -160,15 +171,17 @@ const ANCHOR_COST = 20;
  * @param {Box} anchor @param {Size} size @param {Box} room @param {Box[]} obstacles @returns {Box}
  */
 export function placeBeside(anchor, size, room, obstacles) {
-  const alignments = [0.5, 0, 1];
+  const alignments = [0.5, 0, 1]; // Centred on the anchor, or flush with its start or its end.
   const lefts = alignments.map((share) => anchor.left + share * (anchor.width - size.width));
   const tops = alignments.map((share) => anchor.top + share * (anchor.height - size.height));
   const boxes = [anchor, ...obstacles];
   const leftOfAll = Math.min(...boxes.map(({ left }) => left)) - GAP - size.width;
   const rightOfAll = Math.max(...boxes.map(({ left, width }) => left + width)) + GAP;
+  // If the panel must clear all obstacles, prefer the side that is nearer to the anchor.
   const isOnTheLeft =
     anchor.left - leftOfAll - size.width < rightOfAll - anchor.left - anchor.width;
   const farLefts = isOnTheLeft ? [leftOfAll, rightOfAll] : [rightOfAll, leftOfAll];
+  // In order of preference: right of the anchor, below it, left of it, above it, and far aside.
   const places = [
     ...tops.map((top) => ({ left: anchor.left + anchor.width + GAP, top })),
     ...lefts.map((left) => ({ left, top: anchor.top + anchor.height + GAP })),

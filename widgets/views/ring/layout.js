@@ -1,6 +1,9 @@
 // The positions of servers and clients, in pixels. The servers on each side of a partition stand
 // clockwise on an ellipse that fills that side's box. No server touches another server, a client or
 // a dividing line, and no note covers them.
+//
+// A side is a group of servers that can reach each other, so without a partition there is just one.
+// A note is a short text beside a server, such as "2 of 5 votes".
 
 import {
   boxAround,
@@ -39,7 +42,7 @@ const DISCS = [
 const TIMER_PX = 5;
 const MARGIN_PX = 3;
 const PADDING_SHARE = 0.09; // The padding at a side's left and right, as a share of its width.
-const MAX_FLATNESS = 1.8;
+const MAX_FLATNESS = 1.8; // An ellipse is at most this many times as wide as it is high.
 const CURVE_POINTS = 40;
 const SEPARATION_ROUNDS = 30;
 const AT_REST_PX = 0.3;
@@ -93,6 +96,7 @@ function placeClients(allClients, sides, { width, height }) {
   const line = { left: sides[sides.length - 1].box.left, top: 0, width: 0, height };
   const boxOf = (/** @type {string} */ id) =>
     sides.find((side) => side.clients.includes(id))?.box ?? line;
+  // Clients in low boxes have the fewest seats to choose from, so they choose first.
   const ids = allClients.map(({ id }) => id).sort((a, b) => boxOf(a).height - boxOf(b).height);
   /** @type {Map<string, Point>} */
   const clients = new Map();
@@ -114,6 +118,7 @@ function clientSeats(box) {
     CLIENT.width / 2 + MARGIN_PX,
     CLIENT.height / 2 + 1,
   );
+  // Prefer the corners that are away from the dividing line.
   const xs = box.left > 0 ? [left + width, left] : [left, left + width];
   const bottom = top + height;
   const step = CLIENT.height + MARGIN_PX;
@@ -153,7 +158,9 @@ function seatsIn(box, count, isSide) {
     width: Math.min(paddedBox.width, paddedBox.height * MAX_FLATNESS),
     height: paddedBox.height,
   };
+  // `|| 1` keeps the circumference above zero in a box without width or height.
   const pointAt = curveOf({ width: size.width || 1, height: size.height || 1 });
+  // Shares of the circumference count clockwise from the top, so 0.75 is the leftmost point.
   const first = isSide ? 0.75 + 0.5 / count : 0;
   const points = Array.from({ length: count }, (_, place) => pointAt(first + place / count));
   const middle = middleOf(paddedBox);
@@ -204,6 +211,7 @@ function pushOutOf(point, box, distance, room) {
   const { x, y } = nearestIn(room, point);
   if (distanceTo({ x, y }, box) >= distance) return;
   const nearest = nearestIn(box, { x, y });
+  // How far beyond the box the point must be if it moves only horizontally, or only vertically.
   const dx = Math.sqrt(distance ** 2 - (y - nearest.y) ** 2);
   const dy = Math.sqrt(distance ** 2 - (x - nearest.x) ** 2);
   const exits = [
@@ -227,6 +235,7 @@ function curveOf({ width, height }) {
     return { x: (width / 2) * Math.sin(angle), y: (-height / 2) * Math.cos(angle) };
   };
   const points = Array.from({ length: CURVE_POINTS + 1 }, (_, step) => pointAt(step));
+  // Approximate the ellipse by a polygon. `lengths` has the distance along it to each corner.
   let length = 0;
   const lengths = points.map((point, step) => {
     if (step > 0) length += distanceBetween(point, points[step - 1]);
@@ -235,6 +244,7 @@ function curveOf({ width, height }) {
   return (/** @type {number} */ share) => {
     const goal = (share % 1) * length;
     const next = lengths.findIndex((distance) => distance > goal);
+    // Interpolate between the corner before the goal and the one after it.
     return pointAt(next - (lengths[next] - goal) / (lengths[next] - lengths[next - 1]));
   };
 }
@@ -260,7 +270,8 @@ function stretchTo(points, { width, height }) {
 }
 
 /**
- * Whether all servers fit their sides, avoid the reserved boxes, and are `link` apart.
+ * Whether all servers fit their sides, avoid the reserved boxes, and leave at least `link` pixels
+ * between each other.
  * @param {Layout} ring
  * @param {number} link
  */
@@ -282,9 +293,11 @@ function hasRoom(ring, link) {
 
 // ---- notes beside a server
 
-const CLEARLY_FARTHER_PX = 9;
-// The maximum distance to a note's middle. A wide note seems to belong to a server only if it is
-// above or below it.
+const CLEARLY_FARTHER_PX = 9; // Other servers must be this much farther from a note than its own.
+/**
+ * How much further from the server a note's middle may be than its near edge. This keeps a wide
+ * note above or below its server, where it clearly belongs to that server.
+ */
 const REACH_PX = 32;
 const LINK_SHARES = [0.2, 0.3, 0.4, 0.5, 0.6]; // The points of a link that a note should not cover.
 /** Notes that are closer than this would read as one. They keep twice as far apart if they can. */

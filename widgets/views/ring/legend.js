@@ -1,5 +1,8 @@
 // The ring's legend, which opens from a button. It explains every shape that can occur in this
 // cluster.
+//
+// Each entry has a `name`, which is the key of its text in SHAPES, and draws a small sample with
+// the ring's own CSS classes.
 
 import { button, html, reconcile, setAttributes, svg, termClass, viewOf } from "../../js/nodes.js";
 import { LEGEND, SHAPES } from "../../text/ring.js";
@@ -51,6 +54,7 @@ function isInFlight(state, kind) {
   return state.flights.some((flight) => flight.kind === kind);
 }
 
+// Another Raft implementation may not report the roles, votes and messages of the paper's Figure 2.
 const lacksFigure2 = (/** @type {RingState} */ state) => !state.reports_figure_2;
 const hasFigure2 = (/** @type {RingState} */ state) => state.reports_figure_2;
 
@@ -72,7 +76,10 @@ function hasTransfers(state) {
   );
 }
 
-/** @param {RingState} state @param {ServerState["place"]} place */
+/**
+ * Whether some server has this kind of membership, such as "learner".
+ * @param {RingState} state @param {ServerState["place"]} place
+ */
 function hasPlace(state, place) {
   return state.servers.some((server) => server.place === place);
 }
@@ -207,7 +214,7 @@ export function makeLegend() {
     update(latestState);
   });
 
-  /** A closed legend has no nodes. @param {RingState} state */
+  /** Draws the legend while it is open, and empties it otherwise. @param {RingState} state */
   function update(state) {
     latestState = state;
     setAttributes(hint, { hidden: !isAvailable(state) });

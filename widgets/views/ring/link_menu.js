@@ -9,7 +9,7 @@ import { linkName } from "./links.js";
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { LinkPair } from "./links.js" */
 
-const ROWS = 3; // Only loss and delays. The links panel has all the settings.
+const SETTING_COUNT = 3; // Only the loss and the two delays. The links panel has all settings.
 
 /** @param {Send} send @param {() => void} close */
 export function makeLinkMenu(send, close) {
@@ -32,7 +32,7 @@ export function makeLinkMenu(send, close) {
     onclick: setBoth(true),
   });
   const directions = [makeDirection(send), makeDirection(send)];
-  const labels = directions[0].numbers.inputs.slice(0, ROWS).map((input) => input.label);
+  const labels = directions[0].numbers.inputs.slice(0, SETTING_COUNT).map((input) => input.label);
   const rows = labels.map((label, place) => {
     const cells = directions.map(({ numbers }) => html("td", {}, numbers.inputs[place].input));
     return html("tr", {}, html("th", { scope: "row", class: "rl-soft" }, label), ...cells);
@@ -67,7 +67,10 @@ export function makeLinkMenu(send, close) {
   return { node, update };
 }
 
-/** @param {Send} send */
+/**
+ * The controls for one direction of the link, which form a column of the menu's table.
+ * @param {Send} send
+ */
 function makeDirection(send) {
   /** @type {LinkState} */
   let link;

@@ -20,7 +20,11 @@ export function linkName(source, target) {
   return `${source}-${target}`;
 }
 
-/** All pairs of servers. @param {ClusterState} state @returns {LinkPair[]} */
+/**
+ * All pairs of servers. The kernel sends only faulty directions, so the healthy ones are filled in
+ * here.
+ * @param {ClusterState} state @returns {LinkPair[]}
+ */
 export function pairsOf(state) {
   const faultyLinks = new Map(
     state.links.map((link) => [linkName(link.source, link.target), link]),
@@ -66,7 +70,7 @@ export function updateLine(node, { there, back }, ring, { selected, state }) {
     updateHalf(
       node.children[place],
       link,
-      { oneWay, hasGap: isWithinSide && !link.up, name: halfClass(link, state) },
+      { oneWay, hasGap: isWithinSide && !link.up, className: halfClass(link, state) },
       ring,
     ),
   );
@@ -87,14 +91,15 @@ function halfClass(link, { healthy_loss, healthy_delay_ms }) {
 /**
  * @param {Element} node
  * @param {LinkState} link
- * @param {{ oneWay: boolean, hasGap: boolean, name: string }} look
+ * @param {{ oneWay: boolean, hasGap: boolean, className: string }} look
  * @param {Layout} ring
  */
-function updateHalf(node, link, { oneWay, hasGap, name }, ring) {
+function updateHalf(node, link, { oneWay, hasGap, className }, ring) {
   const [line, arrow] = node.children;
   const path = pathBetween(ring, link.source, link.target);
+  // A cut direction stops short of the middle, by this share of the path.
   const gap = hasGap ? Math.min(0.2, GAP_PX / (path.end - path.start)) : 0;
-  setAttributes(node, { class: name });
+  setAttributes(node, { class: className });
   setAttributes(line, lineEnds(path.from, pointOn(path, 0.5 - gap)));
   // On a link that is open in one direction only, the open half ends in an arrow.
   const transform = `${translateTo(pointOn(path, 0.5))} rotate(${degrees(path)})`;

@@ -35,7 +35,8 @@ export function makeMark(mark, heading, isSeveral = false) {
 }
 
 /**
- * The one mark for all messages that are held on a link.
+ * The one mark for all messages that are held on a link. It shows their number, `held`, unless
+ * there is no room for that (`isCramped`).
  * @param {{ held?: number, heading: number | null, isCramped?: boolean }} place
  */
 export function makeHeldMark({ held = 1, heading, isCramped }) {
@@ -52,7 +53,10 @@ export function makeLostMark() {
   return svg("path", { class: "lost", d: "M-5 0a5 5 0 1 0 10 0a5 5 0 1 0 -10 0M-6 6 6 -6" });
 }
 
-/** @param {number} heading @param {number} distance */
+/**
+ * An arrowhead at this distance from the middle of a mark.
+ * @param {number} heading @param {number} distance
+ */
 function makeHead(heading, distance) {
   return svg("path", {
     class: "head",

@@ -9,7 +9,10 @@ import { showBeside } from "./geometry.js";
  * @typedef {{ title: string, content: HTMLElement, anchor: Element, key: string }} MenuSubject
  */
 
-/** @param {Element} node */
+/**
+ * The box on the screen that the menu opens beside, for a server, a message or a link.
+ * @param {Element} node
+ */
 function boxOf(node) {
   if (!node.matches(".link-target"))
     return (node.querySelector(".disc, .shape, rect") ?? node).getBoundingClientRect();

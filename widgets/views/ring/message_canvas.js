@@ -10,7 +10,8 @@ const THEME_INTERVAL_MS = 500; // Reading the theme's style in every frame would
 /**
  * Empties a canvas, and gives it this size in the ring's pixels.
  * @param {CanvasRenderingContext2D} context @param {{ size: Size, density: number }} screen
- * @param {boolean} isEmpty Clearing an empty canvas would cost as much as a frame.
+ * @param {boolean} isEmpty Whether the canvas is empty already. It is not cleared then, because
+ *   that costs as much as drawing a frame.
  */
 export function beginFrame(context, { size, density }, isEmpty = false) {
   const { canvas } = context;
@@ -77,7 +78,9 @@ export class MessageCanvas {
   draw(look, make, { x, y }, opacity = 1) {
     const picture = this.pictures.get(look) ?? this.copy(make());
     const { canvas, half } = picture;
-    if (half === BORDER) return; // While the page is hidden, nodes have no size.
+    // While the page is hidden, nodes have no size. Such a picture must not be cached.
+    const isBlank = half === BORDER;
+    if (isBlank) return;
     this.pictures.set(look, picture);
     this.isEmpty = false;
     this.context.globalAlpha = opacity;
@@ -91,6 +94,7 @@ export class MessageCanvas {
   copy(node) {
     this.layer.append(node); // The node gets its styles from the layer.
     const { x, y, width, height } = node.getBBox();
+    // The bitmap is centred on the node's origin, so it must reach the node's farthest edge.
     const half = BORDER + Math.ceil(Math.max(-x, -y, x + width, y + height));
     const canvas = document.createElement("canvas");
     canvas.width = Math.ceil(2 * half * this.density);

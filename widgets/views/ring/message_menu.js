@@ -55,7 +55,7 @@ export function makeMessageMenu(send, select) {
    */
   function update(newFlight, bundledFlights, state) {
     flight = newFlight;
-    // The menu's title already names the sender and receiver.
+    // Drop the label's prefix, such as "S1 → S2: ", because the menu's title already has it.
     setAttributes(fields, { text: flight.label.replace(/^[^:]*: /, "") });
     setAttributes(arrival, { text: arrivalText(flight, state.now_ms) });
     const isHeld = flight.held_ms !== undefined;

@@ -35,7 +35,10 @@ export function placeNotes(ring, notes) {
   });
 }
 
-/** @param {ClusterState} state */
+/**
+ * Each server's note in alternative wordings. `server.node` names the server's Raft implementation.
+ * @param {ClusterState} state
+ */
 export function notesOf({ servers, chances }) {
   const canWin = new Map(chances);
   // Name each server's Raft implementation only if the servers differ in it.

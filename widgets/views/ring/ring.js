@@ -1,4 +1,7 @@
 // The ring: draws each state, and animates messages and timers in between.
+//
+// The kernel sends a state for each moment shown. The servers stand on an ellipse, whose positions
+// are in `this.ring`. `now` is real time, and names that end in `_ms` are simulated time.
 
 import { html, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { defineView, shareInLab } from "../../js/runtime.js";
@@ -73,7 +76,7 @@ class Ring {
     const layer = (/** @type {string} */ name) => svg("g", { class: name });
     this.sides = layer("sides");
     this.lines = layer("lines");
-    this.targets = layer("targets");
+    this.targets = layer("targets"); // Wide, invisible lines that make the links easy to click.
     this.transfers = layer("transfers");
     this.clients = layer("clients");
     this.servers = layer("servers");
@@ -127,7 +130,8 @@ class Ring {
   /** Follows what other views of the lab select and talk about. */
   listen() {
     this.root.addEventListener("rl-select-message", (/** @type {any} */ { detail }) => {
-      this.traffic.selected = detail ?? 0;
+      this.traffic.selected = detail ?? 0; // `detail` is a message's id, or null for none.
+      // Another view has changed the selection, so the ring drops its own.
       if (this.ownMessage !== null && this.ownMessage !== detail) {
         this.ownMessage = null;
         this.selection.forget();
@@ -157,7 +161,8 @@ class Ring {
   update(state) {
     this.state = state;
     this.root.classList.toggle("rl-many", state.servers.length > MANY_SERVERS);
-    this.traffic.absorb(state, this.clock.absorb(state, performance.now()));
+    const hasJumped = this.clock.absorb(state, performance.now());
+    this.traffic.absorb(state, hasJumped);
     updateQuorums(this.quorums, state.membership);
     this.legend.update(state);
     this.refresh();
@@ -219,7 +224,8 @@ class Ring {
     const leaders = state.servers.filter((server) => server.alive && server.role === "leader");
     updateTransfers(this.transfers, leaders, this.ring);
     this.menu.update(state, this.traffic);
-    // Messages can have the Tab stop only while time stands still.
+    // Messages can have the Tab stop only while time stands still. While the run plays, the input
+    // is just `true`, so that changing messages cause no update.
     const stops = state.playing || state.flights.map(({ id }) => id);
     this.redraw("Tab stop", [stops, state.available_commands], this.refreshTabStop);
   }
@@ -250,7 +256,8 @@ class Ring {
           highlighted: this.highlightedServers.includes(server.id),
           canWin: state.chances.find(([id]) => id === server.id)?.[1],
         };
-        // Timers, leases and progress change all the time, and are not part of the server's node.
+        // Timers, leases and progress change all the time, and are not drawn in the server's SVG
+        // element.
         const inputs = { ...server, timer: null, lease: null, progress: null };
         this.redraw(server.id, [inputs, marks], () => updateServer(node, server, ring, marks));
       },
@@ -293,6 +300,7 @@ class Ring {
   animate(now) {
     this.frameRequest = 0;
     if (!this.isLaidOut) return;
+    // Skip this animation frame if drawing it would exceed ANIMATION_SHARE of the time.
     const gap = Math.min(this.frameCost / ANIMATION_SHARE, MAX_FRAME_GAP_MS);
     if (now - this.messagesDrawnAt < gap) {
       this.requestFrame();

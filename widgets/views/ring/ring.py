@@ -2,6 +2,9 @@
 
 The state has each message's times of sending and arrival; the browser animates it in between. Its
 size is bounded.
+
+A flight is the browser's record of one message, and a drop is the record of a message that was
+lost.
 """
 
 from collections import deque
@@ -90,6 +93,7 @@ class Ring(View):
         self._flights: dict[int, FlightState] = {}
         """The states of the latest frame's messages, by id. The next frame reuses most of them."""
         self._discontinuity = 0
+        """The latest frame's count of jumps in time."""
         super().__init__(run, layout=layout)
 
     def view_state(self, frame: Frame) -> RingState:
@@ -106,7 +110,8 @@ class Ring(View):
             self._drops.clear()
             self._flights = {}
         self._in_flight = view.messages
-        # A paused run shows only the messages that are still in flight.
+        # While the run plays, also animate the messages that were sent and delivered between two
+        # frames. A paused run shows only the messages that are still in flight.
         self._update_flights(view, new_messages if frame.lab.playing else {})
         return {
             **ring_state(view, frame.syncing),
@@ -162,7 +167,7 @@ class Ring(View):
 
 
 def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> ClusterState:
-    """The ring without messages."""
+    """The ring without messages. `syncing` names the servers with an unfinished disk sync."""
     configuration = current_quorums(view).configuration
     config = view.config
     return {
@@ -189,7 +194,11 @@ def ring_state(view: ClusterView, syncing: Collection[ServerId] = ()) -> Cluster
 def links(view: ClusterView) -> list[LinkState]:
     """The directions of links that are not healthy."""
     healthy_link = view.config.healthy_link
-    server_pairs = sorted(ends for ends in view.links if view.servers.keys() >= {*ends})
+    server_pairs = sorted(
+        (source, target)
+        for source, target in view.links
+        if source in view.servers and target in view.servers
+    )
     link_states = (link_state(*ends, view.links[ends], healthy_link) for ends in server_pairs)
     return [link for link in link_states if link]
 

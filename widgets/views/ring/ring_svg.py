@@ -1,4 +1,8 @@
-"""The static picture of the ring."""
+"""The static picture of the ring.
+
+The servers stand on a circle. A side is a group of servers that can reach each other, so there are
+several only during a partition. A share is a fraction of a distance, from 0 to 1.
+"""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -50,6 +54,7 @@ def ring_svg(view: ClusterView) -> str:
         disc(view, server, seats[server.id], configuration, is_mixed, can_win.get(server.id))
         for server in view.servers.values()
     ]
+    # A joint configuration has two groups of voters, and any other has one.
     names = ("Old configuration", "New configuration") if configuration.is_joint else ("Voters",)
     quorums = [f"{name}: {group.text(verb)}" for name, group in zip(names, groups, strict=False)]
     captions = [
@@ -76,10 +81,13 @@ def partition_lines(
     groups: list[list[ServerId]], angles: dict[ServerId, float]
 ) -> Iterator[tuple[Point, Point]]:
     """The segments of a line around each side except the largest."""
+    # The line passes halfway between the last server of one side and the first of the next.
     margin = pi * (1 + GAP) / (len(angles) + GAP * len(groups))
     for side in sorted(groups, key=len)[:-1]:
         first = angles[side[0]] - margin
         last = angles[side[-1]] + margin
+        # Choose the radius of the inner corners so that the segment between them comes as close to
+        # the centre as INNER_RADIUS. The corners never lie further out than the servers.
         bend = INNER_RADIUS / max(cos((last - first) / 2), INNER_RADIUS / RADIUS)
         corners = [(first, OUTER_RADIUS), (first, bend), (last, bend), (last, OUTER_RADIUS)]
         yield from pairwise(on_circle(*corner) for corner in corners)
@@ -114,10 +122,12 @@ def message_marks(
             continue
         start = seats[event.source]
         end = seats[event.target]
+        # Delivery by hand gives a message a very long delay, so it is drawn like a held one.
         awaits_delivery = event.deliver_at_ms - event.at_ms > HOLDING_DELAY_MS[0] / 2
         if event.id in view.held_ms or awaits_delivery:
             held_counts[min(start, end), max(start, end)] += 1
             continue
+        # Stop 9 pixels before a partition's line, so that the arrow's tip does not cross it.
         stops = [share_before(start, end, border) - 9 / dist(start, end) for border in borders]
         share = min([flight_share(event.at_ms, event.deliver_at_ms, view.at_ms), *stops])
         arrows.append(arrow(start, end, share))
@@ -200,7 +210,7 @@ def disc(
     if can_win is not None:
         notes.append("can win" if can_win else "can't win")
     note = text(x, y + 46, ", ".join(notes), size=11, fill=SOFT)
-    if server.role is None:
+    if server.role is None:  # The server is down.
         body = circle(x, y, 31, fill="#f1f3f5", stroke="#a9b2bb")
         return (
             body

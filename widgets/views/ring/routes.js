@@ -1,5 +1,7 @@
 // Where messages are drawn. A message never crosses a partition or the gap in a cut link, and all
 // the messages that are held on a link share one mark.
+//
+// A flight is a message on its way. A share is a fraction of a path or of a delay, from 0 to 1.
 
 import { BY_HAND_MS } from "../../text/message_actions.js";
 import {
@@ -24,9 +26,14 @@ import { linkName } from "./links.js";
 
 const INSET_PX = 8; // Left free at both ends of a path, so that a message covers no server.
 const HEADING_STEP = 10; // Headings are rounded, because each one needs its own cached picture.
+/** The places along a link to try for the mark of its held messages, the best first. */
 const HELD_SHARES = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8, 0.1, 0.9];
 
-/** @param {FlightState} flight */
+/**
+ * Whether a message waits for the user: it was held, or it has the very long delay of delivery by
+ * hand.
+ * @param {FlightState} flight
+ */
 export function isHeld({ held_ms, sent_ms, deliver_ms }) {
   return held_ms !== undefined || deliver_ms - sent_ms > BY_HAND_MS / 2;
 }
@@ -56,7 +63,11 @@ export class Routes {
     this.cache = new WeakMap();
   }
 
-  /** @param {FlightState} flight */
+  /**
+   * A message's path and heading. The path ends early (`isCut`) at the border of a partition, or in
+   * the middle of a cut link.
+   * @param {FlightState} flight
+   */
   routeOf(flight) {
     const cachedRoute = this.cache.get(flight);
     if (cachedRoute) return cachedRoute;
@@ -105,8 +116,11 @@ export class Routes {
     const occupiedBoxes = [...reservedBoxes(this.ring), ...notes];
     /** @type {Map<string, FlightState[]>} */
     const byLink = new Map();
-    for (const flight of flights.filter(isHeld))
-      byLink.set(linkOf(flight), [...(byLink.get(linkOf(flight)) ?? []), flight]);
+    for (const flight of flights.filter(isHeld)) {
+      const link = linkOf(flight);
+      const earlierFlights = byLink.get(link) ?? [];
+      byLink.set(link, [...earlierFlights, flight]);
+    }
     /** @type {Map<string, Place>} */
     const places = new Map();
     for (const [link, heldFlights] of byLink) {

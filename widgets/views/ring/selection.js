@@ -45,7 +45,11 @@ export class Selection {
     this.message = null;
   }
 
-  /** @param {string} id @param {boolean} isAdding */
+  /**
+   * Handles a click on a server. With `isAdding`, the server joins or leaves the selection.
+   * Otherwise it becomes the only selected server, or is deselected if its own menu is open.
+   * @param {string} id @param {boolean} isAdding
+   */
   toggleServer(id, isAdding) {
     const otherIds = [...this.servers].filter((selectedId) => selectedId !== id);
     const wasSelected = this.servers.has(id);

@@ -50,6 +50,7 @@ export class SelectionMenu {
     const subject =
       this.serversSubject(state) ?? this.linkSubject(state) ?? this.messageSubject(state, traffic);
     this.menu.update(this.selection.hasMenu ? subject : null);
+    // Whatever was selected has left the picture, such as a message that has arrived.
     if (!subject) this.selection.forget();
     if (!this.menu.subject) this.servers.page = "main";
   }

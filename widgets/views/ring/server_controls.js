@@ -1,4 +1,8 @@
 // The actions that the user can take on the selected servers, and when each is possible.
+//
+// A function named `refuses…` returns the reason why an action is not possible now, or "" if it is
+// possible. So `a || b` gives the first reason that applies. `downText` works in the same way for a
+// server that is not running.
 
 import { downText, PAUSED, REFUSALS } from "../../text/controls.js";
 
@@ -45,15 +49,19 @@ function leadersOf(state) {
   );
 }
 
-/** @param {RingState} state */
-function refusesForNodes(state) {
+/**
+ * Some actions need the built-in Raft. `server.node` is set if a server runs another one.
+ * @param {RingState} state
+ */
+function refusesForOtherRaft(state) {
   return state.servers.some((server) => server.node) ? REFUSALS.builtInOnly : "";
 }
 
 /** @typedef {(server: ServerState, state: RingState) => string} Refuses */
 
 /**
- * A command for each selected server that does not refuse it.
+ * A control that sends a command for each selected server that can take it. The control is refused
+ * only if none of them can.
  * @param {Refuses} refuses
  * @param {(server: ServerState) => Command} command
  * @returns {Omit<Control, "name">}
@@ -96,6 +104,7 @@ function refusesTransfer(selected, state) {
   if (!leaders.length) return REFUSALS.noLeader;
   if (selected.length > 1) return REFUSALS.oneOnly;
   const leader = leaders.find((server) => server.id === target.id);
+  // A leader can be the target only while it is transferring its leadership to another server.
   if (leader) return leader.transfer ? "" : REFUSALS.isLeader;
   if (!target.alive) return downText(target);
   if (target.paused) return PAUSED;
@@ -145,7 +154,7 @@ export const MAIN = [
     name: "transfer",
     type: "TransferLeadership",
     key: "l",
-    refuses: (selected, state) => refusesForNodes(state) || refusesTransfer(selected, state),
+    refuses: (selected, state) => refusesForOtherRaft(state) || refusesTransfer(selected, state),
     commands: ([target]) => [{ type: "TransferLeadership", target: target.id }],
   },
   {
@@ -153,6 +162,7 @@ export const MAIN = [
     type: "Heal",
     key: "h",
     needsNoServer: true,
+    // `state.links` lists only the faulty links.
     refuses: (_, state) => (state.links.length ? "" : REFUSALS.healthy),
     commands: () => [{ type: "Heal" }],
   },
@@ -160,17 +170,18 @@ export const MAIN = [
 
 /** @param {RingState} state */
 function refusesChange(state) {
-  if (refusesForNodes(state)) return refusesForNodes(state);
+  if (refusesForOtherRaft(state)) return refusesForOtherRaft(state);
   if (!leadersOf(state).length) return REFUSALS.noLeaderForChange;
   return state.membership.changing ? REFUSALS.otherChange : "";
 }
 
 /** @param {RingState} state */
 function refusesNewServer(state) {
-  return refusesForNodes(state) || (state.can_add_server ? "" : REFUSALS.noRoom);
+  return refusesForOtherRaft(state) || (state.can_add_server ? "" : REFUSALS.noRoom);
 }
 
 /**
+ * A control that makes the selected servers voters, learners or outsiders (not members).
  * @param {ControlName} name
  * @param {"voter" | "learner" | "outsider"} place
  * @param {string} refusalIfUnchanged
@@ -271,7 +282,8 @@ const CLOCK = [
 ];
 
 /**
- * A switch for a fault: `on` causes it, `off` removes it.
+ * A switch for a fault of the disk. `on` has the settings that cause the fault, and `off` returns
+ * the settings that remove it.
  * @param {ControlName} name
  * @param {Exclude<keyof DiskFaultsState, "faults">} fault
  * @param {object} on

@@ -138,7 +138,7 @@ export class ServerMenu {
   turnTo(page) {
     const hadFocus = this.node.contains(document.activeElement);
     this.page = page;
-    this.selection.set([...this.selection.servers]);
+    this.selection.set([...this.selection.servers]); // This opens the menu and redraws it.
     if (hadFocus) (page === "main" ? this.more : this.back).focus({ preventScroll: true });
   }
 
@@ -157,6 +157,7 @@ export class ServerMenu {
       else explainRefusal(this.node, SELECT_FIRST);
       return true;
     }
+    // Controls can share a key. For example, "p" pauses running servers and resumes paused ones.
     const keyControls = [...this.buttons.keys()].filter(
       (control) => control.key === name && isAvailable(state, control.type),
     );

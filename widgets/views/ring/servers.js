@@ -15,7 +15,7 @@ export const PAUSE_MARK = "M-3.2 -4h2v8h-2zM1.2 -4h2v8h-2z";
 const CIRCLES = { halo: 7, focus: 7, disc: 0 };
 const VOTE_RADII = { held: 3.5, flying: 3.5, refused: 5, none: 2.5 };
 const TERM_BASELINE = 10.5;
-const SMALL_DISC = 20; // below this radius, names are smaller
+const SMALL_DISC = 20; // Below this radius, names are drawn smaller.
 
 /** @param {ServerState} server @param {(id: string, isAdding: boolean) => void} select */
 export function makeServer(server, select) {
@@ -101,6 +101,7 @@ export function updateServer(node, server, ring, { selected, violated, highlight
   setAttributes(part("name"), { y: term ? -3 : 4, "font-size": ring.disc < SMALL_DISC ? 11 : 13 });
   setAttributes(part("term"), { text: term });
   const letter = roleLetter(server);
+  // The two badges sit on the disc's rim, diagonally above its middle.
   const corner = Math.max(12.5, 0.72 * (ring.disc + 3));
   setAttributes(part("role"), {
     display: letter ? null : "none",
@@ -125,14 +126,15 @@ export function termLabel(server, disc) {
   const wordings = server.alive
     ? [`term ${server.term}`, `t${server.term}`]
     : [...(server.halted ? ["halted"] : []), "down"];
-  return (
-    wordings.find((text) => Math.hypot(textWidth(text) / 2, TERM_BASELINE) <= disc - 1.5) ?? ""
-  );
+  // A text fits if its lower corners are inside the disc, whose radius is `disc`.
+  const fits = (/** @type {string} */ text) =>
+    Math.hypot(textWidth(text) / 2, TERM_BASELINE) <= disc - 1.5;
+  return wordings.find(fits) ?? "";
 }
 
 /** @param {ServerState} server */
 function roleLetter(server) {
-  if (server.asking) return "?";
+  if (server.asking) return "?"; // The server is asking for pre-votes.
   return server.alive && ["candidate", "leader"].includes(server.role)
     ? server.role[0].toUpperCase()
     : "";

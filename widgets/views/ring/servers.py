@@ -37,6 +37,7 @@ def server_state(
     if server.alive and server.timer_ms and not is_leader:
         _, deadline_ms = server.timer_ms
         _, longest_timeout_ms = view.config.election_timeout_ms
+        # Every arc has the same scale, so the server with the least time left has the shortest arc.
         timer = [deadline_ms - longest_timeout_ms, deadline_ms]
     return {
         "id": server.id,
@@ -97,7 +98,7 @@ def votes(view: ClusterView, candidate: ServerView) -> list[VoteState]:
 
     def state(peer: ServerId) -> VoteStatus:
         if peer in voters:
-            return "held"
+            return "held"  # The candidate has received this vote.
         if peer in voters_in_flight:
             return "flying"
         return "refused" if peer in candidate.denied else "none"
@@ -181,7 +182,10 @@ def place(name: ServerId, configuration: Configuration) -> ServerPlace:
     """A server's place in the configuration. An outsider was not added yet, or was removed."""
     if name in configuration.learners:
         return "learner"
-    return "outsider" if configuration.members and name not in configuration.members else "voter"
+    # If the configuration names no members at all, no server is marked as an outsider.
+    if configuration.members and name not in configuration.members:
+        return "outsider"
+    return "voter"
 
 
 def groups_of(name: ServerId, configuration: Configuration) -> list[str]:

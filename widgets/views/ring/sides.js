@@ -21,6 +21,7 @@ export function divideRoom(groups, clients, { width, height }) {
   const columns = columnsOf(membersOf(groups, clients));
   const minWidth = Math.min(MIN_COLUMN_PX, width / columns.length);
   const spareWidth = width - minWidth * columns.length;
+  // A column's part of the spare width grows faster than the number of members in its largest side.
   const weights = columns.map((column) => Math.max(...column.map(countOf)) ** 1.5);
   const sides = [];
   let left = 0;
@@ -39,13 +40,16 @@ export function divideRoom(groups, clients, { width, height }) {
 
 /** @param {string[][]} groups @param {Client[]} clients @returns {Members[]} */
 function membersOf(groups, clients) {
+  // The first side has no servers, and collects the clients that reach none.
   /** @type {Members[]} */
   const sides = [[], ...groups].map((servers) => ({ servers, clients: [] }));
   for (const { id, reaches } of clients) {
     const side = sides.find(({ servers }) => reaches.every((server) => servers.includes(server)));
     side?.clients.push(id);
   }
-  return sides.filter(countOf).sort((a, b) => a.servers.length - b.servers.length);
+  return sides
+    .filter((side) => countOf(side) > 0)
+    .sort((a, b) => a.servers.length - b.servers.length);
 }
 
 /**
@@ -53,6 +57,7 @@ function membersOf(groups, clients) {
  * @param {Members[]} sides
  */
 function columnsOf(sides) {
+  // A column holds fewer than all members, so that a partition always needs a second column.
   const limit = Math.min(MAX_STACKED, sum(sides.map(countOf)) - 1);
   /** @type {Members[][]} */
   const columns = [];

@@ -44,7 +44,9 @@ class ServerState(TypedDict):
     """A server of the ring.
 
     Attributes:
-        node: The name of its Raft; "" for the built-in one.
+        node: The name of its Raft implementation; "" for the built-in one.
+        halted: Why it has stopped itself, or "".
+        groups: In a joint configuration, the groups in which it votes: "old", "new" or both.
         timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so
             that the server with the least time left has the shortest arc.
         asking: Whether it is collecting pre-votes.
@@ -52,7 +54,8 @@ class ServerState(TypedDict):
             for none.
         lacks_majority: Whether it leads but can't commit.
         progress: The leader's replication progress for it.
-        uncompacted: Whether its log has applied entries.
+        transfer: The server to which it is transferring its leadership.
+        uncompacted: Whether its log has applied entries that a new snapshot could replace.
     """
 
     id: ServerId
@@ -138,7 +141,7 @@ class FlightState(TypedDict):
         kind: None if it is unknown.
         ok: Whether a reply is positive; None for a request, and if it is unknown.
         hollow: Whether it is a heartbeat, which is drawn hollow.
-        held_ms: Since when it is held.
+        held_ms: When the user held it back. Absent unless it is held.
     """
 
     id: int
@@ -186,7 +189,9 @@ class ClusterState(TypedDict):
     Attributes:
         reports_figure_2: Whether roles, votes and the meaning of messages are known.
         sides: The groups of servers that can reach each other; one unless there is a partition.
-        chances: Pairs of a server and whether it can win the next election, where that is shown.
+        chances: Pairs of a server and whether it can win the next election. A server without a
+            pair gets no such note.
+        links: Only the directions that are not healthy.
     """
 
     healthy_delay_ms: list[float]

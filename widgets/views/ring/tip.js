@@ -37,6 +37,7 @@ export class Tip {
     setAttributes(this.node, {
       text: node.getAttribute("aria-description") ?? node.getAttribute("aria-label"),
     });
+    // For a button in a menu, use the menu's full width, so that the tip opens beside the menu.
     const { left, width } = (node.closest(".rl-menu") ?? node).getBoundingClientRect();
     const { top, height } = node.getBoundingClientRect();
     const obstacles = [

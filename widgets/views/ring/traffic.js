@@ -1,5 +1,9 @@
 // The messages in flight, and those that fade where they were dropped. While time stands still,
 // each is an SVG node that can be selected.
+//
+// While the run plays, messages are painted on a canvas instead, which is faster. Messages that
+// would overlap form a bundle, in which the first one is drawn and stands for the others. `now` is
+// real time. `shown_ms` and `droppedAt` are simulated time.
 
 import { setAttributes, setChildren, svg, viewOf } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
@@ -16,7 +20,7 @@ import { isHeld, linkOf } from "./routes.js";
  * undefined if this one is itself hidden in a bundle.
  * @typedef {{
  *   flight: FlightState, node: SVGGElement | null, droppedAt?: number, point?: Place | null,
- *   hides?: number[], look?: string,
+ *   hides?: number[], drawnMark?: string,
  * }} Flying
  */
 /** @typedef {{ isSeveral: boolean, chosen: boolean, highlighted: boolean }} Look */
@@ -28,8 +32,8 @@ const CROWD = 30;
 const HIT_PX = 12;
 
 /**
- * Bundles messages that fly the same way and can't be told distanceBetween, and those that are held on one
- * link: the first one stands for the others.
+ * Bundles the messages that fly the same way too close together to be told apart, and the messages
+ * that are held on one link. It sets `hides` on each entry.
  * @param {Iterable<Flying>} flying
  */
 export function bundle(flying) {
@@ -78,9 +82,9 @@ export class Traffic {
     this.flying = new Map();
     /** @type {Map<number, { point: Place, since: number }>} */
     this.fading = new Map();
-    /** @type {Set<number>} */
+    /** @type {Set<number>} Dropped messages whose flight is over. They must not fly again. */
     this.lostIds = new Set();
-    /** @type {Set<number>} */
+    /** @type {Set<number>} The messages that are in flight in the kernel's latest state. */
     this.currentIds = new Set();
     /** @type {Map<string, Place>} */
     this.heldPlaces = new Map();
@@ -91,6 +95,7 @@ export class Traffic {
     this.highlighted = 0; // The id of the message that the narration is about, or 0.
   }
 
+  /** Whether a lost message is still fading, which needs further animation frames. */
   get busy() {
     return this.fading.size > 0;
   }
@@ -121,7 +126,10 @@ export class Traffic {
     });
   }
 
-  /** @param {FlightState} flight @param {number} [droppedAt] */
+  /**
+   * Adds a message to `flying`, or updates it there.
+   * @param {FlightState} flight @param {number} [droppedAt]
+   */
   keep(flight, droppedAt) {
     if (this.lostIds.has(flight.id)) return;
     const entry = this.flying.get(flight.id);
@@ -169,7 +177,8 @@ export class Traffic {
     for (const [id, entry] of this.flying) {
       const { flight, droppedAt } = entry;
       const end = droppedAt ?? flight.deliver_ms;
-      if (shown_ms < end || (droppedAt === undefined && this.currentIds.has(id))) {
+      const isUndelivered = droppedAt === undefined && this.currentIds.has(id);
+      if (shown_ms < end || isUndelivered) {
         const share = reducedMotion && this.playing ? 0.5 : shareOfWay(flight, shown_ms);
         entry.point = shown_ms >= flight.sent_ms ? this.placeOf(flight, routes, share) : null;
         continue;
@@ -195,7 +204,8 @@ export class Traffic {
   /** @param {FlightState} flight @param {Routes} routes @param {number} share */
   placeOf(flight, routes, share) {
     if (!routes.has(flight)) return null;
-    return (isHeld(flight) && this.heldPlaces.get(linkOf(flight))) || routes.placeAt(flight, share);
+    const heldPlace = isHeld(flight) ? this.heldPlaces.get(linkOf(flight)) : undefined;
+    return heldPlace ?? routes.placeAt(flight, share);
   }
 
   /** Draws a message that moves. @param {Flying} entry @param {Place} point @param {Layout} ring */
@@ -213,14 +223,14 @@ export class Traffic {
     const { hides, flight } = entry;
     if (!entry.node) {
       entry.node = this.layer.appendChild(makeFlight(flight, this.select));
-      entry.look = undefined;
+      entry.drawnMark = undefined;
     }
     setAttributes(entry.node, { transform: translateTo(point), display: hides ? null : "none" });
     if (!hides) return;
     const look = this.lookOf(flight, hides);
     const name = markName(flight, point, look);
-    if (entry.look === name) return;
-    entry.look = name;
+    if (entry.drawnMark === name) return;
+    entry.drawnMark = name;
     const mark = markOf(flight, point, look, true);
     setAttributes(entry.node, { class: mark.getAttribute("class") });
     setChildren(entry.node, [...mark.children]);
@@ -287,7 +297,10 @@ function makeFlight(flight, select) {
   return node;
 }
 
-/** @param {FlightState} flight @param {number} at_ms */
+/**
+ * How much of its delay a message has behind it at this time, from 0 to 1.
+ * @param {FlightState} flight @param {number} at_ms
+ */
 function shareOfWay(flight, at_ms) {
   return Math.max(
     0,

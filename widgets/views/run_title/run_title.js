@@ -31,7 +31,8 @@ function makeSwitch(root) {
 }
 
 /**
- * A run's possible titles, longest first. The shorter ones are prefixes of its name.
+ * A run's possible titles, longest first. Shorter ones cut its name at a space, and end in "…". The
+ * titles that include the text `end` come before those that don't.
  * @param {Pick<RunTitleState, "name" | "end">} state
  */
 export function titles({ name, end }) {

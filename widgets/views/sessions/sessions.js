@@ -31,6 +31,7 @@ class Sessions {
   update({ sessions, more, reads, leases }) {
     reconcile(
       this.leases,
+      // Without a lease, a single row for null says that there is none.
       leases.length ? leases : [null],
       (lease) => lease?.leader ?? "",
       makeLease,

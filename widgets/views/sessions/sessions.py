@@ -18,6 +18,7 @@ from widgets.views.sessions.state import LeaseState, SessionsState, SessionState
 
 MAX_ROWS = 6
 MAX_SESSIONS_READ = 200
+"""Only this many sessions are searched for the latest ones, so that a frame stays cheap."""
 
 
 class Sessions(View):
@@ -101,11 +102,12 @@ def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
 
 
 def has_answered(leader: ServerView, voter: ServerId, round_number: int) -> bool:
-    """Whether this voter has answered the leader's heartbeat of this round."""
+    """Whether this voter has answered the leader's round of heartbeats, or a later round."""
     return voter == leader.id or leader.answered.get(voter, 0) >= round_number
 
 
 def served_read_text(view: ClusterView, read: ReadServed) -> str:
+    # The explanation may be false if the user has replaced one of these rules.
     explanation = f": {SERVED_READS[read.mode]}" if view.uses("answer_read", "is_quorum") else ""
     return (
         f"{read.client}'s read {read.sequence_num} ({read.mode.value}) was answered by "

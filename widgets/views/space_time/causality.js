@@ -1,5 +1,9 @@
 // Lamport's happened-before relation within the window shown. Events of one server are ordered, and
 // sending comes before receiving.
+//
+// Each server or client has a lane. A position is an event's number in the trace. A message's
+// `sent_at` and `ended_at` are positions: `sent_at` is null if it was sent before the window, and
+// `ended_at` is null while it is in flight.
 
 /** @typedef {{ position: number, at_ms: number }} Reach An event in one lane. */
 /**
@@ -14,6 +18,8 @@
  */
 export function causesOf(messages, lane, start) {
   const reach = new Map([[lane, start]]);
+  // In a lane without a cause, -1 comes before every event.
+  const lastCauseIn = (/** @type {string} */ name) => reach.get(name)?.position ?? -1;
   const causes = new Set();
   const arrivals = messages.flatMap((message) =>
     message.ended_at === null || message.lost ? [] : [{ message, position: message.ended_at }],
@@ -21,10 +27,9 @@ export function causesOf(messages, lane, start) {
   // Go backwards in time, so that each lane's reach is known before its arrivals are examined.
   arrivals.sort((a, b) => b.position - a.position);
   for (const { message, position } of arrivals) {
-    if (position > (reach.get(message.target)?.position ?? -1)) continue;
+    if (position > lastCauseIn(message.target)) continue;
     causes.add(message.id);
-    if (message.sent_at === null || message.sent_at <= (reach.get(message.source)?.position ?? -1))
-      continue;
+    if (message.sent_at === null || message.sent_at <= lastCauseIn(message.source)) continue;
     reach.set(message.source, { position: message.sent_at, at_ms: message.sent_ms });
   }
   return { messages: causes, reach };
@@ -36,20 +41,18 @@ export function causesOf(messages, lane, start) {
  */
 export function effectsOf(messages, lane, start) {
   const reach = new Map([[lane, start]]);
+  // In a lane without an effect, Infinity comes after every event.
+  const firstEffectIn = (/** @type {string} */ name) => reach.get(name)?.position ?? Infinity;
   const effects = new Set();
   const departures = messages.flatMap((message) =>
     message.sent_at === null ? [] : [{ message, position: message.sent_at }],
   );
   departures.sort((a, b) => a.position - b.position);
   for (const { message, position } of departures) {
-    if (position < (reach.get(message.source)?.position ?? Infinity)) continue;
+    if (position < firstEffectIn(message.source)) continue;
     effects.add(message.id);
-    if (
-      message.ended_at === null ||
-      message.lost ||
-      message.ended_at >= (reach.get(message.target)?.position ?? Infinity)
-    )
-      continue;
+    if (message.ended_at === null || message.lost) continue;
+    if (message.ended_at >= firstEffectIn(message.target)) continue;
     reach.set(message.target, { position: message.ended_at, at_ms: message.end_ms });
   }
   return { messages: effects, reach };

@@ -1,5 +1,10 @@
 // Draws the lanes, messages and events of the space-time diagram, and marks causes and effects in
 // it. Lengths are multiples of --rl-px.
+//
+// Each server or client has a horizontal lane. A point is an event, and its `place` names its lane.
+// A cone holds the causes or the effects of an event, and its `reach` has the last cause or the
+// first effect in each lane. A message's `way` is the share of the distance that it covers, which
+// is less than 1 if it is lost or held.
 
 import { clockText, reconcile, setAttributes, svg } from "../../js/nodes.js";
 import { SPACE_TIME } from "../../text/space_time.js";
@@ -11,8 +16,9 @@ import { roundNumbers } from "../timeline/time_window.js";
  *   names: string[] }} Scale
  */
 
-const LEFT = 46;
-const FOOT = 15;
+const LEFT = 46; // The width of the lanes' names.
+const FOOT = 15; // The height of the time axis.
+// A lane's minimum height, the height below which clients share a lane, and the maximum height.
 const LANE_PX = { least: 12, clear: 15, most: 40 };
 // The width of a tick's label, and its minimum distance from the ends of the axis.
 const TICK_PX = { width: 84, margin: 38 };
@@ -96,14 +102,15 @@ export class Drawing {
    */
   mark(cone, chosenId) {
     this.root.classList.toggle("marked", cone !== null);
-    this.state.messages.forEach(({ id }, place) => {
+    this.state.messages.forEach(({ id }, number) => {
       let role = "";
       if (id === chosenId) role = "chosen";
       else if (cone?.causes.messages.has(id)) role = "cause";
       else if (cone?.effects.messages.has(id)) role = "effect";
-      setAttributes(this.messages.children[place], { class: `message ${role}` });
+      setAttributes(this.messages.children[number], { class: `message ${role}` });
     });
     this.state.points.forEach(({ place, position }, number) => {
+      // In a lane that the cone does not reach, -1 and Infinity make these comparisons false.
       const isCause = position <= (cone?.causes.reach.get(place)?.position ?? -1);
       const isEffect = position >= (cone?.effects.reach.get(place)?.position ?? Infinity);
       let role = "";
@@ -128,6 +135,8 @@ export class Drawing {
  * @param {SpaceTimeState} state @param {number} width @param {number} height @returns {Scale}
  */
 function scaleOf({ from_ms, to_ms, lanes, servers }, width, height) {
+  // `servers` is the number of servers. Their lanes come first, so it is also the shared lane's
+  // index.
   const isShared = lanes.length > servers + 1 && lanes.length * LANE_PX.clear > height;
   const names = isShared ? [...lanes.slice(0, servers), SPACE_TIME.clients] : lanes;
   const pitch = Math.max(LANE_PX.least, Math.min(LANE_PX.most, Math.floor(height) / names.length));

@@ -30,10 +30,11 @@ MAX_EVENT_POINTS = 400
 
 
 class MessageFlight(Struct, frozen=True):
-    """A message.
+    """A message's way from its sender, until it is delivered or lost.
 
     Attributes:
-        sent_at, ended_at: Positions in the trace; ended_at is None while it is in flight.
+        sent_at, ended_at: The positions of those events in the trace. `sent_at` may be BEFORE, and
+            `ended_at` is None while the message is in flight.
         why_lost: "" unless it was dropped.
         way: The share of the distance that it covered, 1 unless it was dropped.
     """
@@ -83,7 +84,8 @@ class Scene(Struct, frozen=True):
 def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: float) -> Scene:
     """The messages and events of a window.
 
-    It ends early after MAX_MESSAGES, and has the first MAX_EVENT_POINTS other events.
+    The scene stops early once it has MAX_MESSAGES messages. Of the other events, it has the first
+    MAX_EVENT_POINTS.
     """
     start = trace.position_at(from_ms)
     end = trace.position_at(to_ms)
@@ -98,7 +100,8 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
             if len(sends) >= MAX_MESSAGES:
                 break
             sends[event.id] = (position, event)
-        elif type(event) is MessageRescheduled:  # A held message has no end yet.
+        elif type(event) is MessageRescheduled:
+            # A message that is held or delayed beyond the window ends at the window's edge.
             sent_at, send_event = sends[event.id]
             deliver_at_ms = min(event.deliver_at_ms, to_ms)
             sends[event.id] = sent_at, replace(send_event, deliver_at_ms=deliver_at_ms)
@@ -107,6 +110,7 @@ def scene_of(trace: Trace, servers: Iterable[Address], from_ms: float, to_ms: fl
         elif type(event) is MessageDropped:
             ends[event.id] = MessageEnd(position, event.at_ms, event.reason.value)
         elif not isinstance(event, hidden_types) and len(points) < MAX_EVENT_POINTS:
+            # An event is drawn in the lane of its first participant, if it has any.
             places = event_participants(cast("AnyEvent", event))[:1]
             text = event_text(cast("AnyEvent", event), view)
             points += [EventPoint(position, event.at_ms, place, text) for place in places]

@@ -9,7 +9,10 @@ import { causesOf, coneOf, effectsOf } from "./causality.js";
 import { Drawing } from "./drawing.js";
 
 /** @import { Send } from "../../js/runtime.js" */
-/** @typedef {{ message: number } | { point: number }} Item */
+/**
+ * Something to point at: a message by its id, or an event (a "point") by its position in the trace.
+ * @typedef {{ message: number } | { point: number }} Item
+ */
 
 class SpaceTimePanel {
   /** @type {SpaceTimeState} */
@@ -32,9 +35,9 @@ class SpaceTimePanel {
     root.append(area, this.info);
     this.refreshTabStop = shareTabStop(diagram, "[role=button]");
     for (const name of ["pointerover", "focusin"])
-      diagram.addEventListener(name, ({ target }) => this.point(itemAt(target)));
+      diagram.addEventListener(name, ({ target }) => this.hover(itemAt(target)));
     for (const name of ["pointerleave", "focusout"])
-      diagram.addEventListener(name, () => this.point(null));
+      diagram.addEventListener(name, () => this.hover(null));
     diagram.addEventListener("click", (event) => this.go(itemAt(event.target), event.clientX));
     root.addEventListener("rl-select-message", (/** @type {any} */ event) => {
       this.selected = event.detail;
@@ -66,7 +69,7 @@ class SpaceTimePanel {
   }
 
   /** @param {Item | null} item */
-  point(item) {
+  hover(item) {
     this.hoveredItem = item;
     this.highlight();
   }
@@ -132,10 +135,13 @@ function timeText(at_ms) {
 /** @param {SentMessageState} message */
 function messageText({ text, sent_ms, end_ms, ended_at, way, lost }) {
   const period = `${timeText(sent_ms)} to ${timeText(end_ms)}`;
-  let fate = "";
-  if (lost) fate = `, ${SPACE_TIME.lost}: ${lost}`;
-  else if (ended_at === null) fate = `, ${way < 1 ? SPACE_TIME.held : SPACE_TIME.inFlight}`;
-  return `${text} (${period}${fate})`;
+  let outcome = "";
+  if (lost) outcome = `, ${SPACE_TIME.lost}: ${lost}`;
+  else if (ended_at === null) {
+    const isHeld = way < 1; // The line of a held message covers only part of the way.
+    outcome = `, ${isHeld ? SPACE_TIME.held : SPACE_TIME.inFlight}`;
+  }
+  return `${text} (${period}${outcome})`;
 }
 
 export default defineView("space-time", (root, send) => new SpaceTimePanel(root, send));

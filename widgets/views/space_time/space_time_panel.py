@@ -48,7 +48,10 @@ class SpaceTimePanel(View):
 
 
 def span_for(trace: Trace, now_ms: float) -> float:
-    """The longest of SPANS_MS with at most MAX_EVENTS events up to now, or else the shortest."""
+    """The longest of SPANS_MS whose window has at most MAX_EVENTS events before `now_ms`.
+
+    If every window has more, this is the shortest span.
+    """
     position = trace.position_at(now_ms)
     for span_ms in SPANS_MS:
         from_ms = max(0.0, now_ms - SHARE_BEFORE * span_ms)
@@ -58,7 +61,11 @@ def span_for(trace: Trace, now_ms: float) -> float:
 
 
 def message_state(flight: MessageFlight, view: ClusterView) -> SentMessageState:
-    """A message in flight ends where it is expected now, and a held one where it is held."""
+    """A message's line in the diagram.
+
+    The line of a message in flight ends at its expected arrival. The line of a held message ends at
+    the moment when it was held, after only part of the `way` to its receiver.
+    """
     end_ms = flight.end_ms
     way = flight.way
     if flight.ended_at is None and flight.id in view.messages:

@@ -9,7 +9,8 @@ class SentMessageState(TypedDict):
     """A message as a line from sent_ms to end_ms.
 
     Attributes:
-        sent_at, ended_at: Positions in the trace, None if unknown or in the future.
+        sent_at, ended_at: The positions in the trace of its sending, and of its delivery or loss.
+            Each is None if that event is outside the window.
         way: The share of the distance that it covers until end_ms.
         lost: Why it never arrives, or "".
     """
@@ -31,6 +32,7 @@ class EventPointState(TypedDict):
 
     Attributes:
         position: The first event's position in the trace.
+        place: The server or client in whose lane the events are drawn.
     """
 
     position: int

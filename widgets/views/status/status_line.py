@@ -45,7 +45,11 @@ def status_state(frame: Frame) -> StatusState:
 
 
 def shown_notice(frame: Frame) -> str:
-    """The notice, unless it would repeat and cover an exercise's feedback in the checks panel."""
+    """The lab's latest error message, or "".
+
+    If the checks panel shows the same error as feedback on an exercise, the message is left out,
+    because it would cover that feedback.
+    """
     notice = frame.lab.notice
     difference = frame.check_report.rule_difference
     return "" if difference and notice in (violation_text(difference), difference.error) else notice

@@ -1,5 +1,8 @@
 // The toasts: a question, the progress of a fork, a memory warning, an error, a confirmation, and
 // the reason why a key did nothing.
+//
+// A toast is a small message that appears on top of the lab. The question offers to fork the run
+// when the user acts in the past or on a recording.
 
 import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
 

@@ -1,4 +1,7 @@
 // The lines of one key in the stores' table: one for each value, with a dot for each server.
+//
+// `row.values` has the key's distinct values, and a `number` is a position in it. `row.cells` has
+// the number of each server's value, or null if the server is down.
 
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
 import { STORES } from "../../text/views.js";
@@ -55,6 +58,7 @@ function drawLine(line, row, number, servers) {
 /** Lets a long key wrap after its separators. @param {Element} node @param {string} key */
 function writeKey(node, key) {
   if (node.textContent === key) return;
-  const parts = key.split(/(?<=[/:_-])/);
-  node.replaceChildren(...parts.flatMap((part) => [html("wbr", {}), part]).slice(1));
+  const parts = key.split(/(?<=[/:_-])/); // "user/ada_1" becomes "user/", "ada_" and "1".
+  const children = parts.flatMap((part, place) => (place === 0 ? [part] : [html("wbr", {}), part]));
+  node.replaceChildren(...children);
 }

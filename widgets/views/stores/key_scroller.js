@@ -1,6 +1,9 @@
 // Scrolls through a long list of keys, of which only a window is in the page. Rows differ in
 // height, so the space for the missing ones is an estimate. To keep the picture still when the
 // window changes, the row at the top of the box is put back where it was.
+//
+// The box is the element that scrolls. A place is a row's number in the whole list, and a position
+// is a scroll offset in pixels.
 
 import { html } from "../../js/nodes.js";
 
@@ -8,10 +11,13 @@ import { html } from "../../js/nodes.js";
 const ROW_PX = 17;
 
 export class KeyScroller {
-  /** @type {string[]} */
+  /** @type {string[]} The keys of the window. */
   keys = [];
+  /** The place of the window's first key. */
   first = 0;
+  /** The length of the whole list. */
   length = 0;
+  /** The factor by which the lab is larger than its smallest size. */
   unit = 1;
   /** The row at the top of the box, and how far it is scrolled out. @type {string | undefined} */
   topKey;
@@ -20,7 +26,7 @@ export class KeyScroller {
   position = 0;
   /** The size of the box that was last seen. */
   knownSize = "";
-  /** Whether the user last scrolled to the very end, which moves when its rows arrive. */
+  /** Whether the user last scrolled to the very end. The end moves when the real rows arrive. */
   isAtEnd = false;
 
   /** @param {HTMLElement} footer @param {() => void} onUserScroll */
@@ -55,6 +61,7 @@ export class KeyScroller {
   get topPlace() {
     const place = this.keys.indexOf(this.topKey ?? "");
     if (place >= 0) return this.first + place;
+    // The box is scrolled above or below the window, so estimate the place from the position.
     if (this.position <= this.first * this.rowPx) return Math.floor(this.position / this.rowPx);
     const rowsBelow = Math.ceil((this.rows.offsetHeight - this.position) / this.rowPx);
     return Math.max(0, this.length - rowsBelow);

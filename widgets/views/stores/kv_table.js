@@ -1,5 +1,10 @@
 // The key–value stores: a row for each key, and a column of dots for each server. The kernel sends
 // only the keys around the scroll position, or around the key that changed last (kv_table.py).
+//
+// The keys that the browser has are the window. It asks for another with a request: `around` is the
+// place in the list to centre on, or null to follow the key that changed last, and `reach` is the
+// number of keys wanted on each side. Requests are numbered, and each state names the request that
+// it answers.
 
 import { button, html, reconcile, setAttributes, unitOf } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
@@ -11,9 +16,9 @@ import { KeyScroller } from "./key_scroller.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 
-/** While the user scrolls, this many boxes of rows are ready on each side. */
+/** While the user scrolls, rows for this many times the visible height are ready on each side. */
 const BOXES_AHEAD = 3;
-/** Widths at the lab's smallest size. This one is the header without the servers' columns. */
+/** The header's width without the servers' columns. All widths are at the lab's smallest size. */
 const TITLE_AND_FILTER_PX = 150;
 const NAMED_COLUMN_PX = 17;
 const NUMBERED_COLUMN_PX = 11;
@@ -105,9 +110,10 @@ class KvTable {
   askForRowsInView() {
     const { topPlace, capacity } = this.scroller;
     const { around, reach } = this.request;
-    const isReady = around !== null && reach >= BOXES_AHEAD * capacity;
-    if (isReady && this.scroller.topKey !== undefined && Math.abs(topPlace - around) < capacity)
-      return;
+    const hasRowsInView = this.scroller.topKey !== undefined;
+    const isNearRequest = around !== null && Math.abs(topPlace - around) < capacity;
+    const hasEnoughReach = reach >= BOXES_AHEAD * capacity;
+    if (hasRowsInView && isNearRequest && hasEnoughReach) return;
     this.ask({ around: topPlace, reach: BOXES_AHEAD * capacity });
   }
 
@@ -125,16 +131,17 @@ class KvTable {
     this.scroll();
   }
 
+  /** Restores the scroll position after drawing, and asks for more rows if they are needed. */
   scroll() {
     const { scroller, state, request } = this;
-    const isKept = scroller.restoreTop();
-    if (!isKept) scroller.scrollToPlace(request.around ?? state.first);
+    const isTopRowKept = scroller.restoreTop();
+    if (!isTopRowKept) scroller.scrollToPlace(request.around ?? state.first);
     if (request.around !== null && scroller.isAtEnd) scroller.scrollTo(scroller.box.scrollHeight);
     if (request.around === null && state.latest !== null) scroller.reveal(state.latest);
     if (!this.isAnswered || state.keys.length === scroller.length) return;
     // The box may have grown, or new keys may have pushed the rows in view to the window's end.
     if (request.around !== null) {
-      if (isKept) this.askForRowsInView();
+      if (isTopRowKept) this.askForRowsInView();
     } else if (request.reach < scroller.capacity) this.ask({ reach: scroller.capacity });
   }
 
@@ -167,7 +174,7 @@ class KvTable {
       ({ id }) => html("small", { "data-store": id }),
       (node, server) =>
         setAttributes(node, {
-          text: hasNames ? server.id : server.id.slice(1),
+          text: hasNames ? server.id : server.id.slice(1), // "S3" is shortened to "3".
           title: STORES.condition(server),
           class: `rl-${server.condition}`,
         }),

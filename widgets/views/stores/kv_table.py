@@ -1,4 +1,8 @@
-"""The key-value stores: a row for each key, and a column of dots for each server."""
+"""The key-value stores: a row for each key, and a column of dots for each server.
+
+The browser asks for a window of the sorted keys with a ShowKeys command (KeysRequest in state.py).
+Unless the user has scrolled, the window follows the key that changed last.
+"""
 
 from time import monotonic
 
@@ -19,6 +23,7 @@ from widgets.views.stores.state import KeysRequest, StoresState, StoresSummary
 from widgets.views.stores.stores_svg import stores_svg
 
 MAX_REACH = 200
+"""The maximum number of keys that are sent on each side of the window's middle."""
 READING_S = 1.0
 """While a lab plays, the table stays this long at a key before it follows a newer one."""
 FIRST_REQUEST: KeysRequest = {
@@ -48,6 +53,7 @@ class KvTable(View):
         self._request = FIRST_REQUEST
         self._followed_key: str | None = None
         self._held_until_s = 0.0
+        """Until this real time, the window stays at `_followed_key`, so that it can be read."""
         super().__init__(run, layout=layout)
 
     def handle_locally(self, command: UiCommand) -> bool:
@@ -67,7 +73,8 @@ class KvTable(View):
 
     def show(self, frame: Frame) -> None:
         """Show the same frames as the logs, but answer a request at once."""
-        if self.is_due(frame, FRAMES_PER_UPDATE) or frame is self._latest_frame:
+        follows_request = frame is self._latest_frame  # A request shows the same frame again.
+        if self.is_due(frame, FRAMES_PER_UPDATE) or follows_request:
             super().show(frame)
 
     def view_state(self, frame: Frame) -> StoresState:

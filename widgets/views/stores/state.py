@@ -23,7 +23,7 @@ class KeysRequest(TypedDict):
         text, only_differing: The filter.
         around: The place in the list that the user has scrolled to, or None to follow the key that
             changed last.
-        reach: How many keys are wanted on each side of that one.
+        reach: How many keys are wanted on each side of that place.
         opened: The key whose values the user is reading in full, if any.
     """
 
@@ -40,7 +40,7 @@ class StoresSummary(TypedDict):
 
     Attributes:
         latest: The key that changed last. While a lab plays, it is up to a second old.
-        remark: Which stores are in trouble, or "".
+        remark: A sentence on the stores that have a problem, or "".
     """
 
     servers: list[StoreHeading]

@@ -1,4 +1,8 @@
 // Draws the shapes of models/timeline.py as SVG.
+//
+// A bar is a span of time, and a point is a single moment. A bar's `end_ms` is null while it lasts.
+// Its `labels` are alternatives, of which the first that fits is shown. A label may reach
+// `overhang_ms` beyond the bar's end, or any distance if that is null.
 
 import { svg, termClass } from "../../js/nodes.js";
 
@@ -29,6 +33,7 @@ const LETTER_PX = 6.8;
  */
 function drawBar(time, drawing, { unit, stretch }, endX, bar) {
   const [look, begin, end, top, height, title, labels, term, overhang] = bar;
+  // Clip the bar just outside the window, so that its rounded corners are hidden there.
   const left = Math.max(time.x(begin), -2);
   const right = end === null ? time.width + 2 : Math.min(time.x(end), time.width + 2);
   if (right < 0 || left > time.width) return [];
@@ -45,8 +50,8 @@ function drawBar(time, drawing, { unit, stretch }, endX, bar) {
     "data-title": title,
   });
   const x = Math.max(left, 0) + 6 * unit; // This leaves room for the mark of a crash.
-  const room = end === null || overhang === null ? Infinity : time.x(end + overhang);
-  const limit = Math.min(room, time.width + 2, endX);
+  const maxLabelX = end === null || overhang === null ? Infinity : time.x(end + overhang);
+  const limit = Math.min(maxLabelX, time.width + 2, endX);
   const label = labels.find((text) => x + (text.length * LETTER_PX + 4) * unit < limit);
   if (label === undefined) return [box];
   return [
@@ -93,6 +98,7 @@ export function drawTicks(time, y, unit) {
   return time.ticks(unit).flatMap((ms) => {
     const text = `${ms.toLocaleString("en")} ms`;
     const halfWidth = (text.length * LETTER_PX * unit) / 2;
+    // Labels are centred, so move that of 0 ms to the right to keep it in view.
     const x = ms === 0 ? halfWidth + unit : time.x(ms);
     if (x < halfWidth || x > time.width - halfWidth) return [];
     return [svg("text", { x, y, "text-anchor": "middle", class: "rl-timeline-tick" }, text)];

@@ -12,8 +12,8 @@ export class TimeWindow {
   width = 1;
 
   /**
-   * Keeps `width` equal to the node's, and calls `draw` after each change. If `draw` measured it,
-   * the browser would lay out the page for each frame.
+   * Keeps `width` equal to the node's width, and calls `draw` after each change. Measuring the node
+   * in `draw` instead would make the browser lay out the page for each frame.
    * @param {HTMLElement} node @param {() => void} draw
    */
   measure(node, draw) {
@@ -41,7 +41,8 @@ export class TimeWindow {
   }
 
   /**
-   * Moves the window if it does not show this moment, so that it is at this share of the width.
+   * If the window does not show the moment `ms`, moves it so that the moment is at `share` of its
+   * width. The window never begins before `earliest`.
    * @param {number} ms @param {number} share @param {number} earliest
    */
   follow(ms, share, earliest) {
@@ -50,7 +51,8 @@ export class TimeWindow {
   }
 
   /**
-   * Moves the window to `begin`, but keeps it within the run.
+   * Moves the window to `begin`, but not before `earliest`, and so that at least a tenth of it is
+   * before `latest`.
    * @param {number} begin @param {number} earliest @param {number} latest
    */
   moveTo(begin, earliest, latest) {
@@ -89,6 +91,7 @@ export function roundNumbers(low, high, minStep) {
   const step = power * ([1, 2, 5].find((factor) => factor * power >= minStep) ?? 10);
   const first = Math.ceil(low / step);
   const count = Math.floor(high / step) - first + 1;
+  // toFixed removes floating-point noise, as in 0.30000000000000004.
   return Array.from({ length: count }, (_, number) => Number(((first + number) * step).toFixed(6)));
 }
 

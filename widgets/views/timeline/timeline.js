@@ -1,4 +1,7 @@
 // The timeline of a run. The kernel sends shapes and the moment; the browser zooms and pans.
+//
+// `drawing` has the shapes, in a horizontal lane for each name on the left. `state` has the moment
+// shown. The window (`this.time`) is the part of the run that is in view.
 
 import {
   button,
@@ -19,7 +22,7 @@ import { TimeWindow } from "./time_window.js";
 /** @import { Drawing } from "./shapes.js" */
 
 const AXIS_PX = 14;
-const MAX_STRETCH = 2.2;
+const MAX_STRETCH = 2.2; // In a tall view, the lanes grow to at most this multiple of their height.
 const ZOOM_STEP = 1.6;
 // When the moment shown leaves the window, it reappears at this share of the width.
 const FOLLOW_SHARE = 0.6;
@@ -39,7 +42,7 @@ class Timeline {
     this.send = send;
     this.model = model;
     this.time = new TimeWindow();
-    this.unit = 1;
+    this.unit = 1; // The factor by which the lab is larger than its smallest size.
     this.trackHeight = 0;
     this.isFitted = true; // This becomes false when the user zooms or pans.
     /** @type {unknown[]} */
@@ -103,6 +106,7 @@ class Timeline {
     const drawing = /** @type {Drawing} */ (this.model.get("drawing"));
     // A drawing that begins elsewhere shows another part of the run, or another run.
     const isNewDrawing = drawing.begin_ms !== this.drawing?.begin_ms;
+    // Follow the moment shown, unless the user has moved the window away from it.
     const shouldFollow = isNewDrawing || this.time.shows(this.state.at_ms);
     this.state = state;
     setAttributes(this.figure, { hidden: !state.has_figure });
@@ -179,7 +183,8 @@ class Timeline {
   }
 
   /**
-   * Zooms around the position `x`, or by default around the moment shown.
+   * Multiplies the window's span by `factor`, so a factor above 1 zooms out. The position `x` stays
+   * in place, or by default the moment shown.
    * @param {number} factor @param {number} [x]
    */
   zoom(factor, x) {

@@ -2,6 +2,11 @@
 
 The "holder" is the server whose copy of the entry the question is about. A "predicate" is the part
 of a sentence that follows a server's name, such as "has crashed".
+
+An entry's "fate" is what the lab, which sees all servers, knows will become of it (fates.py).
+`server.node` is set if a server runs another Raft instead of the built-in one. `view.uses(…)` tells
+whether the named rules are Raft's own. With another Raft or a custom rule, an explanation says only
+what can be observed.
 """
 
 from raftcore._support.reprs import short_repr
@@ -55,7 +60,7 @@ def why_not_committed(view: ClusterView, index: Index, server: ServerId | None =
 
 def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None) -> str:
     holder = _find_holder(view, index, server)
-    if not holder.reports_log:
+    if not holder.reports_log:  # the lab then knows only the entries that it has applied
         return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
     fate = entry_fate(view, holder.id, index)
     skipped_note = ""
@@ -222,7 +227,8 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     """Why a leader can't commit the entry yet by counting replicas (§5.3, §5.4.2)."""
     confirmed_voters = _confirmed_voters(leader, index)
     prefix = paused_prefix(leader)
-    if leader.node or not view.uses("advance_commit_index", "is_quorum"):
+    has_own_way_of_counting = leader.node or not view.uses("advance_commit_index", "is_quorum")
+    if has_own_way_of_counting:
         departure = recent_departure(view, ABOUT_COMMITS)
         return f"{prefix}{_what_raft_requires(view, leader, index)}{departure}"
     if leader.log.term_at(index) < leader.current_term:
@@ -364,7 +370,10 @@ def _replication_status(
 def _recent_refusal(
     view: ClusterView, leader: ServerView, follower: ServerView
 ) -> AppendRefused | None:
-    """The follower's last refusal, if it was of this leader and within an election timeout."""
+    """The last AppendEntries that the follower refused, if this leader sent it recently.
+
+    "Recently" means within the shortest election timeout.
+    """
     refusal = follower.refusal
     if refusal is None or (refusal.leader, refusal.term) != (leader.id, leader.current_term):
         return None

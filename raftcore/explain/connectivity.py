@@ -1,7 +1,8 @@
 """Which servers are running and connected, and the clauses that describe this.
 
-`vocabulary/connection.py` defines "connected". In this package, a "predicate" is the part of a
-sentence that follows a server's name, such as "has crashed".
+Two servers are connected unless their link is cut, too lossy or too slow; the exact limits are in
+`vocabulary/connection.py`. In this package, a "predicate" is the part of a sentence that follows a
+server's name, such as "has crashed".
 """
 
 from collections.abc import Callable, Collection, Container, Iterable, Sequence
@@ -135,7 +136,7 @@ def _cut_text(view: ClusterView, server: ServerId, peer: ServerId) -> str:
         return f"has received nothing from {server} since {request_cut_ms:,.0f} ms (cut link)"
     if reply_cut_ms is not None:
         return f"has been unable to reach {server} since {reply_cut_ms:,.0f} ms (cut link)"
-    return f"has a link to {server} that loses every message"  # Config(loss=1)
+    return f"has a link to {server} that loses every message"  # as with Config(loss=1)
 
 
 def reachable_voters(
@@ -174,7 +175,8 @@ def may_campaign(server: ServerView) -> bool:
     A removed server still campaigns until it knows that its removal is committed (thesis 4.2.2).
     """
     is_voter = server.id in server.configuration.all_voters
-    return is_voter or server.configuration_index > server.commit_index
+    is_configuration_uncommitted = server.configuration_index > server.commit_index
+    return is_voter or is_configuration_uncommitted
 
 
 def missing_voters(
@@ -193,8 +195,10 @@ def majority_needed(configuration: Configuration) -> str:
     """The size of a quorum as text, such as "3 of 5"; both groups if it is joint (§6)."""
     groups = configuration.voter_groups
     counts = [f"{majority(len(voters))} of {len(voters)}" for voters in groups]
-    if len(groups) < 2:
-        return counts[0] if counts else "a configuration"
+    if not groups:  # the server has no configuration yet
+        return "a configuration"
+    if len(groups) == 1:
+        return counts[0]
     return " and ".join(
         f"{count} ({' '.join(voters)})" for count, voters in zip(counts, groups, strict=True)
     )

@@ -2,6 +2,10 @@
 
 Each helper describes one possible reason, and returns "" if that reason does not apply. A
 "predicate" is the part of a sentence that follows a server's name, such as "has crashed".
+
+A "node" is a server that runs another Raft instead of the built-in one; an opaque node does not
+even report its role. `view.uses(…)` tells whether the named rules are Raft's own. With a node or a
+custom rule, an explanation says only what can be observed.
 """
 
 from msgspec.structs import replace
@@ -34,7 +38,7 @@ from raftcore.vocabulary.reasons import Reason
 from raftcore.vocabulary.wording import join_with_and
 
 SLOW_TIMER_MS = 60_000.0
-"""A timer with more time left than this is ignored: such a run is meant to be timed out by hand."""
+"""A timer with more time left than this is not named: the user then starts elections by hand."""
 
 # The rules with which a candidate asks for votes and counts them.
 _VOTE_RULES = ("start_election", "handle_request_vote_reply")
@@ -60,8 +64,8 @@ def why_no_leader(view: ClusterView) -> str:
     if not view.uses("is_quorum"):
         return "No majority follows a leader. A custom rule decides what a quorum is."
     if not view.reports_roles:
-        fallback = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
-        return _too_few_running(view) or _no_connected_majority(view) or fallback
+        observations = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
+        return _too_few_running(view) or _no_connected_majority(view) or observations
     if somebody_can_win(view):
         obstacle = ""
     else:
@@ -88,7 +92,7 @@ def _timing_problems(view: ClusterView) -> str:
 
 
 def _one_way_candidates(view: ClusterView) -> str:
-    """Name the candidates that get no heartbeats, but whose later terms reach the last leader."""
+    """Name the candidates that can't hear the last leader, but can send to it and so depose it."""
     may_ignore_terms = view.config.leader_guard or view.has_nodes or not view.uses("hears_leader")
     leader = view.last_elected
     if may_ignore_terms or leader is None or not is_running(view.servers[leader]):
@@ -140,6 +144,7 @@ def _why_cannot_win(view: ClusterView, name: ServerId, winners: tuple[ServerId, 
 
 
 def _reported_leadership(view: ClusterView) -> str:
+    """Say who claims to lead, in a cluster whose servers don't report their other roles."""
     if leader := view.latest_leader:
         return (
             f"{leader.id} reports that it leads term {leader.current_term}, but no majority of "
@@ -151,7 +156,7 @@ def _reported_leadership(view: ClusterView) -> str:
 def first_election_timeout(view: ClusterView) -> tuple[float, ServerId] | None:
     """When the next election timer of a possible candidate runs out, and whose it is.
 
-    Returns None if no timer is running, or if a node does not report its own.
+    Returns None if no timer is running, or if a node does not report its timer.
     """
     candidates = _possible_candidates(view)
     if _timers_unknown(candidates):

@@ -32,7 +32,7 @@ def has_reliable_network(config: Config) -> bool:
 def with_actual_delays(view: ClusterView, config: Config) -> Config:
     """The configuration with the range of delays that healthy links have now.
 
-    Reordering delays a message a second time.
+    A link that reorders messages may delay one twice, so its longest delay counts double.
     """
     links = [
         config.healthy_link,
@@ -104,8 +104,9 @@ def all_healthy(view: ClusterView, config: Config) -> bool:
 def has_disruptive_server(view: ClusterView, config: Config) -> bool:
     """Whether a removed server is running that can disturb the others (thesis 4.2.3).
 
-    A leader's own guard lasts for the shortest election timeout after it sent a heartbeat that a
-    majority has answered.
+    The leader guard makes a server ignore candidates while it knows of a leader. The leader itself
+    is guarded for the shortest election timeout after it sent a heartbeat that a majority has
+    answered. So the next heartbeat must be sent and answered within that time.
     """
     members = view.configuration.members
     outsiders = (server for server in view.servers.values() if server.id not in members)
@@ -125,8 +126,9 @@ def _has_never_joined(server: ServerView) -> bool:
 def with_fastest_clock(view: ClusterView, config: Config) -> Config | None:
     """The configuration with the election timeouts of the fastest running clock.
 
-    If these are too short for the links, that server may win every election, and step down before a
-    reply can arrive. Returns None if they may end before the next heartbeat.
+    A fast clock shortens a server's timeouts. If they become too short for the links, that server
+    may win every election, and step down before a reply can arrive. Returns None if the shortest
+    timeout is no longer than the heartbeat interval, since a Config does not allow that.
     """
     rate = max(
         [1.0, *(server.clock_rate for server in view.servers.values() if is_running(server))]

@@ -2,6 +2,9 @@
 
 The lab sees all servers and their past, so it can answer before any server knows. The answers
 assume Raft's own rules and disks that keep synced data. Otherwise the lab makes no claim.
+
+`view.entry_history` is that record of the past, or None if the lab makes no claim. An entry is
+identified by its index and term. A "holder" is a server whose log has the entry.
 """
 
 from enum import StrEnum
@@ -24,9 +27,10 @@ class Fate(StrEnum):
 
     Attributes:
         COMMITTED: Some server has committed it.
-        SAFE: No server has committed it in this run, but every later leader has it. A quorum
-            saved it, or a later entry of the same log, while in that entry's term (thesis,
-            appendix B). Or the run started with logs that let no server win without it.
+        SAFE: No server has committed it in this run, but every later leader has it. An entry is
+            safe once a quorum has saved it during the entry's own term, and so are the entries
+            before it (thesis, appendix B). It is also safe if the run started with logs that let
+            no server win without it.
         OPEN: It is not safe, but a server that has it could still win an election.
         WILL_BE_OVERWRITTEN: It conflicts with a safe entry, so it will never be committed.
         SKIPPED: It is committed, but was not carried out: its session had already seen that command
@@ -50,10 +54,10 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
         index: The entry's index. The first entry has index 1.
 
     Returns:
-        The fate, or None if the lab makes no claim. It makes none with custom rules, other Rafts or
-        live servers, or once a disk has lied or was damaged. Nor does it call an entry open if no
-        server that has it could win now, or if the run started with it and all that could win
-        have it.
+        The fate, or None if the lab makes no claim. That is the case with custom rules, other Rafts
+        or live servers, and once a disk has lied or was damaged. The result is also None, rather
+        than OPEN, in two cases: no server with the entry could win an election now; or the entry
+        was in the initial logs, and every server that could win has it.
 
     Raises:
         ServerNotFound: The server is not in this cluster.
@@ -69,9 +73,11 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
         if index in history.skipped:
             return Fate.SKIPPED
         return Fate.COMMITTED if index <= history.commit_index else Fate.SAFE
-    if term < history.safe_term:  # terms never decrease along the safe log
+    # Terms never decrease along a log, so this entry can't come after the last safe one.
+    if term < history.safe_term:
         return Fate.WILL_BE_OVERWRITTEN
-    if term <= history.given_term and not _electable_non_holders(view, index, term):
+    is_from_initial_logs = term <= history.given_term
+    if is_from_initial_logs and not _electable_non_holders(view, index, term):
         return None
     return Fate.OPEN if _electable_holders(view, index, term) else None
 
@@ -144,6 +150,7 @@ def _validate_entry(view: ClusterView, server: object, index: object) -> tuple[S
 
 def _is_safe(view: ClusterView, index: Index, term: Term) -> bool:
     history = view.entry_history
+    # `safe_ends` maps a term to the index of its last safe entry.
     return history is not None and index <= history.safe_ends.get(term, 0)
 
 
@@ -203,7 +210,7 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
         ]
     holders = _electable_holders(view, index, term)
     keepers = [server for server in holders if server.alive or index <= server.synced_index]
-    keepers.sort(key=lambda server: server not in view.leaders)
+    keepers.sort(key=lambda server: server not in view.leaders)  # leaders come first
     rivals = _electable_non_holders(view, index, term)
     if keepers and rivals:
         keeper = keepers[0].id

@@ -34,11 +34,15 @@ ABOUT_COMMITS = (
 )
 
 RECENT_MS = 1_500.0
-"""How long a departure counts as recent. One that continues is recorded again within this time."""
+"""How long a departure counts as recent.
+
+If a server keeps breaking a rule, a new departure is recorded within this time.
+"""
 
 MAX_EVENTS = 1_000
 """How many events before a refusal are searched for the request that was refused."""
 
+# For each reason of a refusal, the names of the rules that can give it.
 _DECIDING_RULES = {
     Reason.ALREADY_VOTED: ("answer_request_vote", "answer_pre_vote"),
     Reason.LOG_BEHIND: ("answer_request_vote", "answer_pre_vote"),
@@ -56,7 +60,7 @@ def known_reason(view: ClusterView, reason: Reason) -> Reason:
 def recent_departure(view: ClusterView, rules: Container[ProgressRule]) -> str:
     """The latest departure from one of these rules, as a sentence to append; "" if none is recent.
 
-    A server that has entered another term since then is left out.
+    A departure is left out if its server has entered another term since then.
     """
     departures = []
     for server in view.servers.values():

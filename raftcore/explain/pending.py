@@ -1,6 +1,10 @@
 """Explains why a client has no answer yet.
 
 Each helper describes one place where a command can wait, and returns "" if it is not there.
+
+A "node" is a server that runs another Raft instead of the built-in one. `view.uses(…)` tells
+whether the named rules are Raft's own. `operation.latest` is the last request or reply that
+arrived or was dropped.
 """
 
 from typing import Protocol, runtime_checkable
@@ -68,9 +72,8 @@ def why_pending(view: ClusterView, operation: SubmittedOperation | OperationView
     if current_operation is not None and not _is_undone(operation):
         if current_operation.sequence_num == operation.sequence_num:
             return _why_no_answer(view, current_operation)
-        if current_operation.sequence_num < operation.sequence_num and _was_submitted(
-            view, operation
-        ):
+        is_later_command = current_operation.sequence_num < operation.sequence_num
+        if is_later_command and _was_submitted(view, operation):
             return (
                 f"{current_operation.client} sends one command at a time, "
                 "and is still waiting for the "
@@ -115,7 +118,8 @@ def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
             and operation.needs(reply.sequence_num)
         ):
             if reply.is_answer or reply.is_unknown:
-                session_suffix = "'s request for a session" if reply.sequence_num < 0 else ""
+                is_for_session = reply.sequence_num < 0  # commands have positive numbers
+                session_suffix = "'s request for a session" if is_for_session else ""
                 return (
                     f"{message_event.source}'s answer to {operation.client}{session_suffix} "
                     f"{_arrival_text(view, message_event)}. §8"
@@ -205,9 +209,8 @@ def _entry_waits(view: ClusterView, operation: OperationView) -> str:
         applied_commands = (
             (session.client, session.sequence_num) for session in leader.sessions.values()
         )
-        if (operation.client, operation.sequence_num) in applied_commands and view.uses(
-            "answer_repeated_command"
-        ):
+        is_applied = (operation.client, operation.sequence_num) in applied_commands
+        if is_applied and view.uses("answer_repeated_command"):
             return (
                 f"{leader.id} has applied it, but no answer has arrived; the session will return "
                 f"the answer when {operation.client} retries. Thesis 6.3"
@@ -238,6 +241,7 @@ def _waits_to_retry(view: ClusterView, operation: OperationView) -> str:
 
 
 def _read_before_first_commit(view: ClusterView, operation: OperationView) -> str:
+    """Explain a read that waits for a new leader to commit an entry of its own term."""
     leader = view.latest_leader
     if leader is None or operation.mode not in (ReadMode.READ_INDEX, ReadMode.LEASE):
         return ""

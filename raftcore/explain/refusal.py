@@ -35,6 +35,7 @@ _VOTE_SENTENCES = {
         "started up, so a leader may still be alive. §6, thesis 4.2.3"
     ),
 }
+# Shorter forms of _VOTE_SENTENCES, which follow a server's name in a longer sentence.
 _VOTE_PREDICATES = {
     Reason.UNKNOWN: "refused without reporting why",
     Reason.STALE_TERM: "refused because of a later term (§5.1)",
@@ -212,7 +213,9 @@ def _explain_reply(event: MessageSent | MessageDelivered) -> str:
                 )
             case ClientReply():
                 return _sentence(_CLIENT_SENTENCES, reason, server=event.source)
-    is_accepted = getattr(reply, "vote_granted", getattr(reply, "success", True))
+    # Another Raft may refuse without a reason. A message with neither field refuses nothing.
+    is_successful = getattr(reply, "success", True)
+    is_accepted = getattr(reply, "vote_granted", is_successful)
     if not is_accepted:
         return _UNKNOWN_SENTENCE.format(server=event.source)
     raise ConfigError(

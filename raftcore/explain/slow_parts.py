@@ -45,7 +45,10 @@ def bad_link(view: ClusterView, name: ServerId, peers: list[ServerId]) -> str:
 
 
 def _is_slow(view: ClusterView, duration_ms: float, healthy_ms: float) -> bool:
-    """Whether this is too slow for a vote, which needs two syncs and two messages in a timeout."""
+    """Whether a sync or a message takes longer than usual, and too long for an election.
+
+    A vote needs two syncs and two messages, all within the shortest election timeout.
+    """
     return duration_ms > healthy_ms and 2 * duration_ms >= view.config.election_timeout_ms[0]
 
 

@@ -60,7 +60,8 @@ def timing_problem(config: Config) -> str:
             f"Heartbeats may arrive {gap_ms:g} ms apart, {timeout_clause}, "
             "so followers may depose a healthy leader (§5.6)."
         )
-    # This is the highest possible age of the latest heartbeat that a majority has answered.
+    # The leader checks its quorum when a heartbeat is due. By then, the latest heartbeat that a
+    # majority has answered may be a broadcast time old, rounded up to whole intervals.
     heartbeat_age_ms = ceil(broadcast_ms(config) / config.heartbeat_ms) * config.heartbeat_ms
     if config.check_quorum and heartbeat_age_ms >= longest_ms:
         delay_clause = (

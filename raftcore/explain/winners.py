@@ -33,8 +33,9 @@ def can_win(view: ClusterView) -> tuple[ServerId, ...] | None:
 
     Returns:
         The servers in the order S1 … Sn; empty if none can win. None if the lab makes no claim:
-        where `entry_fate` makes none, while a leader reaches a quorum, and while the answer depends
-        on entries or votes that are on their way, or on a faulty link, disk or clock.
+        with custom rules, other Rafts or live servers; once a disk has lied or was damaged; while a
+        leader reaches a quorum; and while the answer depends on entries or votes that are on their
+        way, or on a faulty link, disk or clock.
 
     Raises:
         ConfigError: `view` is not a view.
@@ -62,7 +63,8 @@ def can_win(view: ClusterView) -> tuple[ServerId, ...] | None:
 def _certain_to_be_eligible(
     view: ClusterView, changing_servers: Collection[ServerId]
 ) -> tuple[ServerId, ...]:
-    """The servers that can win without any server whose log may change."""
+    """The servers that can win even if those whose logs may change take no part."""
+    # Treat those servers as paused, so that they neither campaign nor vote.
     servers = {
         name: replace(server, paused=True) if name in changing_servers else server
         for name, server in view.servers.items()
@@ -83,11 +85,13 @@ def _might_win(
     """
     if not is_running(server):
         return False
-    is_asking = server.role is CANDIDATE
-    votes = {server.id, *(server.granted if is_asking else ())}
+    is_candidate = server.role is CANDIDATE
+    votes = {server.id}
+    if is_candidate:
+        votes.update(server.granted)
     for voter in view.servers.values():
         # a candidate's request may have arrived before the link was cut
-        is_asked = is_asking or (server.id, voter.id) not in view.cut_ms
+        is_asked = is_candidate or (server.id, voter.id) not in view.cut_ms
         can_answer = is_running(voter) and (voter.id, server.id) not in view.cut_ms
         may_agree = (
             server.id in changing_servers
@@ -126,6 +130,8 @@ def _entries_on_their_way(
 ) -> Iterator[tuple[ServerView, AppendEntries | InstallSnapshot]]:
     """Messages that will arrive, or may be waiting at a server, each with its running receiver."""
     for server in view.servers.values():
+        # `offered` stands for entries or a snapshot that have arrived, but may not be processed
+        # yet.
         if server.offered and is_running(server):
             yield server, server.offered
     for message_event in view.messages.values():

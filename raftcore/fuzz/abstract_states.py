@@ -19,6 +19,10 @@ class AbstractState(NamedTuple):
         roles: The roles of both; None for a server that is down.
         term: -1, 0 or 1 if the first server's term is less, equal or greater.
         log_length: The same comparison for the lengths of the logs.
+        logs_conflict: Whether the logs have different terms at the last index that both have.
+        other_needs_snapshot: Whether the first server has compacted entries that the other lacks.
+        has_uncommitted: Whether the first server's log goes beyond its commit index.
+        is_joint: Whether the first server has a joint configuration.
     """
 
     roles: tuple[Role | None, Role | None]

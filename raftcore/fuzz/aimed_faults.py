@@ -2,6 +2,9 @@
 
 Each leads the cluster to such a moment and then disturbs it, which single faults at random times
 rarely do.
+
+`self._mix` has a weight for each kind of fault, and 0 turns a kind off. `self.round_ms` is the
+longest time that one message and one sync take without faults.
 """
 
 from collections.abc import Callable, Sequence
@@ -99,6 +102,8 @@ class AimedFaults(SplitBrainNemesis):
             self._write_random_key(self.any_leader())
             self.cluster.run_for(2 * self.round_ms)
         self.cluster.run_for(6 * self.round_ms)
+        # A partition with a single group reconnects all servers. Unlike heal(), it keeps other
+        # faults.
         self.cluster.partition(self.cluster.server_ids)  # unlike heal(), this keeps other faults
 
     def make_links_unreliable(self, name: ServerId) -> None:

@@ -1,7 +1,9 @@
 """What a hunt needs for a user's own commands, invariants and client programs.
 
-Setup commands prepare the store, such as a bank's accounts. Requests may rely on them, so they run
-before any fault, and shrinking must leave them complete.
+A hunt is a search for bugs with random runs. The user's code is called the "application" here.
+
+Setup commands prepare the store, such as a bank's accounts. Later commands may rely on them, so the
+setup runs before any fault, and shrinking must not remove any of it.
 """
 
 from collections.abc import Sequence
@@ -41,6 +43,7 @@ def checked_programs(workload: AnyPrograms, clients: int | None) -> StartWorkloa
         if clients is not None:
             raise ConfigError("clients needs a client program to run, such as workload=worker")
         return None
+    # A throwaway cluster validates the arguments, and builds the action.
     with Cluster(size=1) as cluster:
         cluster.start_workload(workload, clients=clients)
         return programs_in(cluster.scenario)

@@ -1,4 +1,9 @@
-"""The runs of a hunt that test an application: with client programs, or lasting for minutes."""
+"""The runs of a hunt that test an application: with client programs, or lasting for minutes.
+
+An application is a user's own commands, invariants and client programs. In a "stall", time passes
+and the servers receive no commands. Each class's `_draw` chooses the number of servers, the Config
+and the mix of faults for a seed.
+"""
 
 from collections.abc import Callable, Collection
 from contextlib import suppress
@@ -26,7 +31,7 @@ AFTER_FAULTS_MS = 2_000
 """How long client programs go on after the faults, so that they notice what went wrong."""
 
 IDLE_MS = 3_000
-"""A run stops losing answers when no client has waited for one for this long."""
+"""A run stops losing answers when the servers have sent none for this long."""
 
 MAX_ANSWERS = 60
 """The maximum number of answers for which a run decides whether they are lost."""
@@ -38,7 +43,7 @@ LONGEST_CLIENT_LIMIT_MS = 60_000
 def application_run_type(seed: int, has_programs: bool, faults: FaultMix | None) -> type[RandomRun]:
     """The kind of run for this seed. Client programs get only the kinds that `faults` allows."""
     if not has_programs:
-        return LongRun if seed % 4 == 3 else run_type_of(seed)
+        return LongRun if seed % 4 == 3 else run_type_of(seed)  # every fourth run is long
     run_types: list[type[RandomRun]] = []
     if faults is None or faults.partitions:
         run_types.append(LongRun)
@@ -155,8 +160,8 @@ class LongRun(RandomRun):
     def _stall(self) -> None:
         """Let time pass without commands.
 
-        Programs are cut off from the servers. One client is reconnected later than the others,
-        which may have taken over its lease by then.
+        The clients that run programs are cut off from the servers. One client is reconnected later
+        than the others, so that another may take over its lease in the meantime.
         """
         stall_ms = self.random.choice(STALLS_MS)
         if not self._programs:

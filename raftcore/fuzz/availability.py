@@ -2,6 +2,10 @@
 
 Probe clients submit one command of each kind, and one read of each mode, and submit them again
 until each has an answer. After a heal, one more client must get its answer by a retry.
+
+A "heal" repairs all faults. A "probe" is a command that the check itself submits, to see whether
+the cluster answers. An answer whose `ok` is None means that the outcome is unknown, usually because
+the client gave up.
 """
 
 from collections.abc import Callable, Iterator
@@ -92,8 +96,8 @@ def check_clients_answered(
     """Run until every probe client has an answer.
 
     `reason_to_answer` returns why the cluster must be able to answer now, or "" if it does not have
-    to. The check is not applicable unless there is a reason for as long as an answer may take, nor
-    while a backlog is worked off.
+    to. A missing answer is a failure only if there was such a reason for as long as an answer may
+    take. It is not a failure while the servers are still working off a backlog of entries.
     """
     if not cluster.config.has_extensions:  # Figure 2 has no no-op, so a read may wait for a write
         return _check_probes(cluster, OTHER_PROBES + READ_PROBES, reason_to_answer)
@@ -134,9 +138,9 @@ def _check_probes(
 def check_retry_answered(cluster: Cluster) -> NotConverged | None:
     """Drop the leader's first reply to a client, and check that the retry is answered in time.
 
-    The cluster must have no faults. Returns what failed, or None. Nothing is checked without
-    sessions, since the command could be applied twice, nor if clients wait very long before they
-    retry.
+    The cluster must have no faults. Returns what failed, or None. The check is skipped without
+    sessions, since the command could be applied twice. It is also skipped if clients wait very long
+    before they retry.
     """
     config = cluster.config
     leader = cluster.leader
@@ -219,9 +223,10 @@ class ProbeClients:
                 self._submit(client, command)
 
     def _failed_after_retry(self, outcome: Completed) -> bool:
-        """Whether a server has answered that a compare-and-set failed.
+        """Whether this unknown outcome is really a server's answer that a compare-and-set failed.
 
-        Without sessions, the outcome is unknown after a retry.
+        Without sessions, a client that has retried can't trust that answer: an earlier attempt may
+        have succeeded. It reports an unknown outcome, but the cluster did answer.
         """
         config = self._cluster.config
         is_after_retry = config.client_retry_ms <= outcome.latency_ms < config.client_limit_ms
@@ -234,9 +239,11 @@ class ProbeClients:
         not_converged = check_convergence(view) if view.leader is None else None
         state = not_converged.sentence if not_converged else f"{view.leader} leads"
         leader = view.servers[view.leader] if view.leader else None
-        # A custom node does not need a no-op, since all its reads go through the log.
-        if leader and not leader.node and leader.log.end[0] < leader.current_term:
-            state += ", and has not appended a no-op in its term (§8)"
+        # Only the built-in Raft needs a no-op. Another Raft (a node) reads through the log.
+        if leader and not leader.node:
+            last_term, _ = leader.log.end
+            if last_term < leader.current_term:
+                state += ", and has not appended a no-op in its term (§8)"
         waited_ms = self._cluster.now_ms - since_ms
         sentence = (
             f"{client} has had no answer to {format_command(command)} for {waited_ms:,.0f} ms, "

@@ -1,4 +1,8 @@
-"""Counts how the commands of an application ended in a hunt, and how long its runs were."""
+"""Counts how the commands of an application ended in a hunt, and how long its runs were.
+
+A hunt is a search for bugs with random runs, and an application is a user's own commands and client
+programs. A command's "verb" is its first word, such as SET or TRANSFER.
+"""
 
 from collections import Counter
 from collections.abc import Collection, Iterable
@@ -53,7 +57,8 @@ class CommandCoverage(Struct):
     def of(cls, trace: Trace, verbs: Iterable[str], clients: Collection[str] | None = None) -> Self:
         """The coverage of one run that has these custom commands.
 
-        If `clients` is given, only their commands count. The others only read, as part of a fault.
+        If `clients` is given, only their commands count. Other clients only send the reads that
+        belong to injected faults.
         """
         coverage = cls(expected=set(verbs), runs=1, total_ms=trace.end_ms, longest_ms=trace.end_ms)
         for command in sent_commands(trace):
@@ -69,10 +74,11 @@ class CommandCoverage(Struct):
     def add_unfinished(
         self, trace: Trace, scenario: Scenario, programs: Collection[ProgramState]
     ) -> None:
-        """Count the programs that this run has stopped, and their commands that got stuck.
+        """Count the programs that had not finished at the end of this run, and their stuck verbs.
 
-        A command is stuck if it never succeeded after the faults, although a client still sent it
-        or had repeated it before. A command that each client sends only at its start is not stuck.
+        A verb is stuck if it never succeeded after the faults, although it was expected to. It is
+        expected to if an unfinished program still sent it then, or had succeeded with it more than
+        once before. So a command that each client sends only at its start is not stuck.
         """
         running_programs = {
             program.client: program.name for program in programs if program.is_unfinished
@@ -85,6 +91,7 @@ class CommandCoverage(Struct):
         stop_position = next(stop_positions, None)
         if not running_programs or stop_position is None:
             return
+        # The faults end with the last action before the programs are stopped.
         healed_ms = scenario.actions[stop_position - 1].at_ms
         earlier_successes: Counter[tuple[str, str]] = Counter()
         expected_verbs: set[str] = set()
@@ -176,6 +183,7 @@ def _verb(command: SentCommand) -> str:
 
 def _outcome(command: SentCommand) -> str:
     if command.result is None:
+        # The client got no answer, but a command that changed the store must have succeeded.
         return SUCCEEDED if command.execution and command.execution.changes else UNKNOWN
     if command.result.ok:
         return SUCCEEDED

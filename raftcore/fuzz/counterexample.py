@@ -1,4 +1,8 @@
-"""A failure that a hunt has found, as text, as a cluster, as code and as a test."""
+"""A failure that a hunt has found, as text, as a cluster, as code and as a test.
+
+A hunt is a search for bugs with random runs. After the faults of a run, its liveness checks submit
+commands of their own ("probes") to see whether the cluster still answers.
+"""
 
 import textwrap
 from contextlib import suppress
@@ -126,9 +130,10 @@ class Counterexample(Struct, frozen=True):
         scenario, until_ms = self.before_probes or (self.scenario, self.violation.at_ms)
         code = self._code(scenario, until_ms, _refused_by_raft(scenario, self.rules))
         imports, _, run_code = code.partition("\n\n")
-        extra_import, assertion = _ASSERTIONS.get(self.violation.property) or _no_violation(
-            scenario
-        )
+        if self.violation.property in _ASSERTIONS:
+            extra_import, assertion = _ASSERTIONS[self.violation.property]
+        else:
+            extra_import, assertion = _no_violation(scenario)
         if self.violation.property == TERMINATION:
             run_code += f"{self._wait_for_programs()}\n"
         body = "\n".join(
@@ -161,7 +166,7 @@ class Counterexample(Struct, frozen=True):
 
     @unattended()
     def _story(self) -> list[str]:
-        """The steps of a replay and its final store, or why there are none."""
+        """Lines that list the steps of a replay and its final store, or say why there are none."""
         name = self.violation.property
         if name == NONDETERMINISTIC:  # its sentence says that the run can't be repeated
             return []
@@ -179,7 +184,8 @@ class Counterexample(Struct, frozen=True):
             is_repeated = any(
                 self._is_same(violation, cluster) for violation in replayed_violations
             )
-        # a replay makes only the checks that happen during a run
+        # A replay makes only the checks that happen during a run, so it can't confirm a violation
+        # that was found at the end.
         replay_properties = {*ALL_PROPERTIES, *custom_properties(self.rules)}
         replay_properties -= {*FINAL_PROPERTIES, TERMINATION}
         if name not in replay_properties or is_repeated:
@@ -193,7 +199,11 @@ class Counterexample(Struct, frozen=True):
         ]
 
     def _is_same(self, replayed_violation: Violation, cluster: Cluster) -> bool:
-        """Whether a replay's violation equals this one, apart from a message that a hunt added."""
+        """Whether a replay's violation has the same sentence as this one.
+
+        For another Raft, the hunt may have added a description of the last message to the sentence.
+        So the same is added to the replay's sentence before a second comparison.
+        """
         if replayed_violation.sentence == self.violation.sentence:
             return True
         if diagnosis := self.rules.node_diagnosis():

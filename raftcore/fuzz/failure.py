@@ -25,11 +25,12 @@ class Failure(Struct, frozen=True):
         faults_end_ms: When the failed liveness check began; for other properties, when the run
             ended.
         full_scenario: `scenario`, followed by the actions of the failed liveness check, if any.
-        evidence_kinds: The types of the events that show the violation, the kind of
-            NotConverged, the names of the programs that did not finish, or the exception and the
-            line at which a program failed.
+        evidence_kinds: What tells this failure from others of the same property. Usually these are
+            the types of the events that show the violation. For liveness it is the kind of
+            NotConverged. For client programs it is the names of those that did not finish, or the
+            exception and the line at which one failed.
         expired_timers: The election timers that ran out by themselves, as actions for the shrinker.
-        cause: What probably led to a node's failure.
+        cause: What probably led to the failure, if another Raft (a node) was tested.
         setup_count: The number of setup commands that succeeded before any other client began.
         steps: The number of commands and faults up to the violation.
     """
@@ -99,7 +100,8 @@ def violation_of_exception(cluster: Cluster, error: Exception) -> Violation:
     """Convert a rule's exception to a violation, named after its type and innermost function."""
     if isinstance(error, RuleError):
         # An endless loop may be stopped at any of its lines, so the line does not identify it.
-        has_line = error.servers and not is_endless(error)
+        is_from_node = bool(error.servers)
+        has_line = is_from_node and not is_endless(error)
         line = error.line if has_line else ""
         return RuleFailure(
             error.finding,

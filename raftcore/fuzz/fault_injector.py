@@ -19,7 +19,7 @@ READERS = ("C6", "C7", "C8")
 class FaultInjector:
     """Applies operations and faults to `cluster`. `random` makes every choice.
 
-    If there are `requests`, clients write nothing else.
+    `requests` are a user's own commands. If there are any, clients send those instead of SET.
     """
 
     def __init__(self, cluster: Cluster, random: Random, requests: Sequence[Command] = ()) -> None:
@@ -81,6 +81,7 @@ class FaultInjector:
     def flood_with_reads(self, leader: ServerId, times: int) -> None:
         """Submit `times` reads in one round trip, so that many heartbeat rounds are pending."""
         key = self.random.choice("xyz")
+        # Each read has a client of its own, from C11 on, so that none waits for another.
         for number in range(times):
             self.cluster.submit(
                 Get(key, ReadMode.READ_INDEX), client=f"C{11 + number}", through=leader

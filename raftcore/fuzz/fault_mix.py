@@ -22,8 +22,9 @@ RECOVERIES = ("rejoins", "lost_entries", "promotions", "long_snapshots")
 class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     """The weight of each kind of fault: 0 for never, 1 as usual, 3 for three times as often.
 
-    Most runs whose mix has any of the last four kinds end with one of them. These four apply only
-    to the built-in Raft. The last two need three servers, and the other two need two.
+    `rejoins`, `lost_entries`, `promotions` and `long_snapshots` happen only at the end of a run,
+    and only with the built-in Raft. Most runs whose mix has any of them end with one. `rejoins` and
+    `lost_entries` need two servers; `promotions` and `long_snapshots` need three.
 
     Attributes:
         commands: Clients write and read.

@@ -2,6 +2,9 @@
 
 A run with few kinds of faults reaches states that a run with all kinds hides (swarm testing, Groce
 et al. 2012). No focus knows a particular bug.
+
+A guided run is a random run that aims at one or two such parts. A "rule" is a function of Raft that
+a user can replace with a custom one.
 """
 
 from collections.abc import Collection, Mapping
@@ -25,7 +28,7 @@ ENDINGS = ("partial_partitions", *RECOVERIES)
 CUSTOM_SHARE = 0.85
 """The share of runs that focus on a part with a custom rule.
 
-The rest focus on any part, since a rule may also break another one.
+The rest focus on any part, since a custom rule may also break a part that it does not belong to.
 """
 
 
@@ -36,7 +39,8 @@ class Focus(Struct, frozen=True):
 
     Attributes:
         rules: The rules that this part depends on.
-        faults: The kinds of faults that reach it. Every run has the first one.
+        faults: The kinds of faults that exercise this part. The first is its main kind, which a run
+            always has if this is its main focus.
         sizes: The possible numbers of servers.
         settings: The possible values for some fields of Config.
         endings: The possible last faults, from ENDINGS; "" stands for none.
@@ -129,6 +133,7 @@ def draw_focused(
     `custom_rules` names the replaced rules, and `excluded` the kinds of faults to leave out.
     """
     focuses = [focus for focus in FOCUSES.values() if focus.faults[0] not in excluded]
+    # A focus is the more likely, the larger the share of its rules that are custom.
     custom_shares = [
         sum(rule in custom_rules for rule in focus.rules) / len(focus.rules) for focus in focuses
     ]

@@ -2,6 +2,9 @@
 
 Each is determined by its seed alone, so that a hunt gives the same result on any number of cores.
 docs/decisions/checking.md says what each technique gains, and which ones gained nothing.
+
+A hunt is a search for bugs with random runs. A run's "mix" has a weight for each kind of fault, and
+0 turns a kind off. A Focus (focus.py) lists the faults and settings that test one part of Raft.
 """
 
 from collections.abc import Callable, Collection
@@ -99,6 +102,7 @@ class GuidedRun(RandomRun):
             self._actions += [aimed_faults.let_server_fall_behind] * (
                 mix.partitions + 3 * mix.snapshots
             )
+            # Changes of leader are this many times as likely as all other actions together.
             ratio = self.random.choice([0, 0.1, 0.5, 2])
             self._actions += [aimed_faults.replace_leader] * int(ratio * len(self._actions))
 

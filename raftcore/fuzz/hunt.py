@@ -63,7 +63,7 @@ from raftcore.workers import count_cores
 SHORT_ENOUGH = 15
 """A failure with at most this many actions is returned at once.
 
-Otherwise other runs may lead to a shorter one.
+After a longer one the hunt goes on, since another run may fail in a shorter way.
 """
 
 DEFAULT_RUNS = 1_000
@@ -177,6 +177,7 @@ def hunt(
     exclusions = Exclusions.of(ignore, min_size, custom_names)
     _check_choices(wanted, size, exclusions, custom_names)
     setup_commands = checked_commands("setup", setup, rulebook)
+    # Note the variables outside the client programs, to warn later if the runs changed them.
     state_before = outside_state(rulebook.programs.values())
     ignored_properties = exclusions.ignored
     checks_termination = wanted in (None, TERMINATION) and TERMINATION not in ignored_properties
@@ -208,6 +209,8 @@ def hunt(
             failures = _failures(
                 runs, statistics, limit_s, wanted, keep_going, lambda text: show(text + note)
             )
+            # With `keep_going`, all runs finish first. Otherwise each failure is shrunk as it
+            # comes, and a short one ends the search.
             candidates = list(failures) if keep_going else failures
             shortest = _shortest(candidates, rulebook, show, exclusions.min_size)
         except RuleError as error:
@@ -216,7 +219,9 @@ def hunt(
         except KeyboardInterrupt:
             show(f"interrupted after {statistics.summary(wanted)}")
             raise
-        totals = statistics.summary(wanted) + note if keep_going or not shortest else ""
+        totals = ""
+        if keep_going or not shortest:
+            totals = statistics.summary(wanted) + note
         outcome = ""
         if shortest:
             outcome = f"seed {shortest.seed}: {shortest.violation.headline()}"
@@ -297,7 +302,11 @@ def _failures(
     keep_going: bool,
     show: Callable[[str], object],
 ) -> Iterator[tuple[int, Failure]]:
-    """Count the runs and yield their failures, until time is up or EXTRA_RUNS are tried."""
+    """Add each run to the statistics, and yield the failures with their seeds.
+
+    This stops when the time is up, or EXTRA_RUNS runs after the first failure. With `keep_going` it
+    goes on after failures, unless a rule hangs or causes an endless run.
+    """
     watch = Stopwatch()
     max_runs = inf
     for seed, result in runs:
@@ -359,7 +368,7 @@ def minimize(
 
     A rule that does not return or causes an endless run takes its whole budget in each replay, so
     only one shorter scenario is tried. A nondeterministic rule fails differently in each replay, so
-    its scenario stays as it is. The last three arguments are those of `shrink`.
+    its scenario stays as it is. `max_replays`, `usual` and `min_size` are passed to `shrink`.
     """
     action_count = len(failure.full_scenario.actions)
     if failure.is_timeout:
@@ -371,7 +380,7 @@ def minimize(
             shrunk_failure = shrink_programs(failure, rules, on_progress, min_size)
         else:
             shrunk_failure = shrink(failure, rules, on_progress, max_replays, usual, min_size)
-        # replays may have failed in the same way by chance
+        # A nondeterministic rule may have failed in the same way by chance so far, so check again.
         suspects = _nondeterministic_rule(shrunk_failure, rules)
         if suspects or not _fails_again(shrunk_failure, rules):
             return _nondeterministic(seed, failure, rules, suspects)
@@ -437,6 +446,6 @@ def _check_choices(
 
 def _check_seconds(seconds: float | None) -> float:
     limit_s = inf if seconds is None else as_float(seconds)
-    if limit_s is None or not limit_s > 0:
+    if limit_s is None or not limit_s > 0:  # unlike `<= 0`, this refuses NaN too
         raise ConfigError(f"seconds={short_repr(seconds)} must be a number above 0, or None")
     return limit_s

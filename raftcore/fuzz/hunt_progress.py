@@ -46,7 +46,9 @@ class HuntProgress:
         text = f'<div {NO_MATH} style="white-space:pre-wrap">{escape(self.message)}</div>'
         if not states:
             return text
-        # the curve is flat until the run before the one that reaches new states
+        # `growth` has a pair (run, number of states) for each run that reached new states. Each
+        # pair becomes a horizontal line, which ends one run before the next pair. An extra pair
+        # ends the last line.
         points = []
         growth = (*self._statistics.growth, (runs + 1, states))
         for (first_run, state_count), (next_run, _) in pairwise(growth):

@@ -18,7 +18,8 @@ Logs: TypeAlias = dict[ServerId, list[Term]]
 def random_logs(random: Random, size: int) -> tuple[dict[ServerId, str], Term]:
     """The logs of S1 … Sn, given by their terms, and the latest term.
 
-    In each term the leader, if there is one, reaches some followers.
+    A log is text such as "1 1 3". In each term a random server leads, if it could be elected. It
+    appends up to three entries, and copies a part of its log to some followers.
     """
     logs = _empty_logs(size)
     latest_term = random.randint(1, MOST_TERMS)

@@ -44,6 +44,7 @@ class LastFaults(FaultInjector):
             leader = self._heal_and_await_leader()
             voters = list(cluster.view.servers[leader].configuration.voters)
             self.random.shuffle(voters)
+            # Two voters become learners at once, which takes a joint configuration.
             cluster.change_membership(voters[2:], learners=voters[:2])
             self.block_incoming(leader)
             cluster.run_for(self.round_ms)

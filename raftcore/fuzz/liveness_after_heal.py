@@ -1,4 +1,8 @@
-"""Heals a cluster, and checks that it converges under a stable leader and answers (§9.3)."""
+"""Heals a cluster, and checks that it converges under a stable leader and answers (§9.3).
+
+To heal a cluster is to repair all its faults. It has converged when all members have applied the
+leader's log.
+"""
 
 from collections.abc import Collection
 
@@ -31,7 +35,7 @@ from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority
 
 STABLE_LEADER_TIMEOUTS = 4
-"""Election timeouts for which a leader must stay.
+"""For how many election timeouts a leader must stay in office to count as stable.
 
 Every server that could disrupt it has campaigned by then.
 """
@@ -155,7 +159,8 @@ def check_after_heal(cluster: Cluster, ask_clients: bool = True) -> LivenessResu
         result = LivenessResult(result.checked + client_result.checked, not_live)
     may_be_disrupted = has_disruptive_server(cluster.view, cluster.config)
     has_guarantee = has_reliable_network(cluster.config) and not may_be_disrupted
-    return result if has_guarantee else NOT_APPLICABLE  # a check that can't fail was not exercised
+    # Where Raft guarantees nothing, the result counts neither as a failure nor as a passed check.
+    return result if has_guarantee else NOT_APPLICABLE
 
 
 def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
@@ -184,6 +189,7 @@ def _check_stable_convergence(cluster: Cluster) -> LivenessResult:
             return LivenessResult(
                 (CONVERGENCE,), _why_not_converged(cluster.view, corrupted_servers)
             )
+        # The servers have converged. Now see whether their leader lasts.
         leaderships += 1
         try:
             run_until_view(

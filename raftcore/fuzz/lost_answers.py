@@ -20,8 +20,9 @@ from raftcore.vocabulary.messages import ClientReply
 class LostAnswers:
     """Loses all answers to some commands.
 
-    `chance` is the probability for a kind of command that has not lost an answer yet. It falls with
-    each loss, so that a frequent command does not keep the clients from reaching the others.
+    `chance` is the probability of losing the first answer to a verb, such as SET. It falls with
+    each loss for that verb, so that a frequent command does not keep the programs from getting to
+    their other commands.
     """
 
     def __init__(self, cluster: Cluster, random: Random, chance: float) -> None:
@@ -44,7 +45,8 @@ class LostAnswers:
     def lose_or_deliver_next(self, idle_ms: float) -> bool:
         """Run until an answer is sent, and decide whether it is lost.
 
-        Returns False if none was sent within `idle_ms` after the clients that are cut off gave up.
+        Returns False if no answer is sent within `idle_ms`. While clients are cut off, the wait is
+        longer by the time that they need to give up.
         """
         cluster = self._cluster
         while not (clients := self._newly_answered_clients(cluster.view)):

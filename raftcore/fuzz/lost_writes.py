@@ -2,8 +2,8 @@
 
 In general, Raft promises nothing after such a loss, so the rest of the run is not judged. But a
 loss is tolerable if the server keeps its term and vote, and loses only entries that all other
-voters have: no election depends on them. Then Raft stays safe and live, and only the two invariants
-that say that this server keeps its entries are excused.
+voters have: no election depends on them. Then Raft stays safe and live. Only two invariants are
+excused, CommittedIsDurable and MonotonicMatch, since they assume that a server keeps its entries.
 """
 
 from msgspec import Struct
@@ -73,12 +73,13 @@ class LostWrites:
         if self._judged_until_ms is not None and violation.at_ms >= self._judged_until_ms:
             return True
         if violation.property == CommittedIsDurable.name:
-            position = violation.evidence[-1]
+            position = violation.evidence[-1]  # of the event in the trace that broke the invariant
             return position in self._tolerated_losses or self._commits_lost_entry(position)
         if violation.property == MonotonicMatch.name:
             # a late acknowledgement may raise matchIndex after the loss, so it is lowered again
             losses = self._losses_before(violation.evidence[-1])
-            return any(loss.server == violation.servers[-1] for loss in losses)
+            follower = violation.servers[-1]
+            return any(loss.server == follower for loss in losses)
         return False
 
     def _commits_lost_entry(self, position: int) -> bool:
@@ -135,17 +136,17 @@ class LostWrites:
             self._servers_at_risk.add(event.server)
             return
         self._servers_losing_writes.discard(event.server)
-        if (
-            event.server in self._servers_awaiting_restart
-        ):  # it has written nothing since the power failure
+        # The disk is repaired. If its server is still down, no new writes can be at risk.
+        if event.server in self._servers_awaiting_restart:
             self._servers_at_risk.discard(event.server)
 
     def _is_tolerable(self, position: int, event: Restarted) -> bool:
+        """Whether a restarted server has kept its term and vote, and every entry that matters."""
         view = self._trace.view_after(position)
         server = view.servers[event.server]
         return (
             server.reports_log  # otherwise the lab can't tell what it has lost
             and (event.current_term, event.voted_for) == (server.current_term, server.voted_for)
-            and not event.entries
+            and not event.entries  # its log is a prefix of the log that it had before
             and may_lose_after(view, event.server, event.kept_index)
         )

@@ -1,8 +1,8 @@
 """Checks that a healthy cluster takes snapshots, changes members and transfers leadership.
 
 An operator requests these things. A rule that ignores such a request breaks no invariant, and
-clients do not notice it. A run makes a request only if a rule for it is custom, so that other runs
-stay short, and contain no change of membership or leader that their faults exclude.
+clients do not notice it. A request is made only if the user has replaced a rule that handles it.
+Other runs thus stay short, and get no change of membership or leader that they did not ask for.
 """
 
 from collections.abc import Callable, Iterator
@@ -43,16 +43,17 @@ def check_requests_carried_out(cluster: Cluster) -> NotConverged | None:
 
     The cluster must have converged and have no faults.
     """
+    # SERVER_CLASS among these names means a custom server class, which may affect any request.
     custom_rules = {rule.rule for rule in cluster.scenario.rules}
-    for kind, requests_for, rules in _KINDS:
+    for failure_name, requests_for, rule_names in _KINDS:
         leader = cluster.view.leader
-        if leader is None or custom_rules.isdisjoint({SERVER_CLASS, *rules}):
+        if leader is None or custom_rules.isdisjoint({SERVER_CLASS, *rule_names}):
             continue
         for request in requests_for(cluster, cluster.view.servers[leader]):
             problem = _try_request(cluster, request)
             if problem:
                 return NotConverged(
-                    kind,
+                    failure_name,
                     f"all faults were healed, but {ATTEMPTS} requests to {request.description} "
                     f"{problem}",
                     ANSWERED,
@@ -79,7 +80,8 @@ def _check_failed_transfers(cluster: Cluster) -> NotConverged | None:
         return None
     target = next(name for name in voters if name != view.leader)
     cluster.crash(target)
-    # the target's log is complete the first time, and lacks the probes the second time
+    # Try twice. The target's log is complete the first time. The second time, it lacks the commands
+    # that the first check has submitted.
     for _ in range(2):
         with suppress(ControlError):
             cluster.transfer_leadership(target)

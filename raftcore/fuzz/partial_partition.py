@@ -3,6 +3,8 @@
 In most of them the leader is not part of that quorum. Omni-Paxos (EuroSys 2023) names three such
 networks: the leader loses its quorum, the only server with a quorum is not connected to the leader,
 and a chain of servers.
+
+The "hub" is the server that stays connected to a quorum, and so could lead.
 """
 
 from collections.abc import Iterator
@@ -47,7 +49,7 @@ def keep_one_quorum_connected(cluster: Cluster, random: Random) -> None:
 
 
 def _random_quorum(view: ClusterView, random: Random) -> list[ServerId]:
-    """A server that could lead, followed by the others of its quorum, usually without the leader.
+    """A hub, followed by the other servers of its quorum, usually without the leader.
 
     The list is empty if no server could lead.
     """

@@ -1,7 +1,7 @@
 """Restarts servers right after they answer a leader or a candidate, and lets a rival campaign.
 
-This shows whether a server forgets a promise when it restarts. After a random crash, it usually
-stays down until that no longer matters.
+This shows whether a server forgets a promise when it restarts. Random crashes rarely show that,
+since the server usually stays down until its promise no longer matters.
 """
 
 from contextlib import suppress
@@ -42,7 +42,9 @@ class QuickRestarts(SplitBrainNemesis):
         cluster.isolate(rival)
         cluster.run_for(self.round_ms)
         timer_ms = cluster.view.servers[rival].timer_ms
-        if timer_ms:  # forcing the timeout would exempt the lease from the checks
+        # Wait until just before the rival's timer expires. After a forced timeout, the checks would
+        # no longer hold the leader to its lease.
+        if timer_ms:
             _, deadline_ms = timer_ms
             cluster.run_to(max(cluster.now_ms, deadline_ms - 1))
         self._restart_with_rival(leader, rival)
@@ -58,7 +60,7 @@ class QuickRestarts(SplitBrainNemesis):
             cluster.time_out(leader)
 
     def _restart_with_rival(self, leader: ServerId, rival: ServerId) -> None:
-        """Cut off the rival and a majority from the leader, and restart all but the rival."""
+        """Put the rival in a majority without the leader, and restart the rest of that side."""
         cluster = self.cluster
         voters = cluster.view.servers[leader].configuration.voters
         other_voters = [name for name in self._other_voters(leader) if name != rival]

@@ -1,4 +1,8 @@
-"""Random runs: each seed determines a cluster, its Config, client commands and faults."""
+"""Random runs: each seed determines a cluster, its Config, client commands and faults.
+
+A run's "mix" has a weight for each kind of fault, and 0 turns a kind off. The "nemesis" is a source
+of longer sequences of faults, which aim at getting two leaders.
+"""
 
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
@@ -50,10 +54,13 @@ def never_stop() -> bool:
 class RandomRun(FaultInjector):
     """One random run, determined by the seed and the arguments.
 
-    If `faults`, `size` or `config` is None, the seed draws it. With a Config that has no
-    extensions, it draws none of USE_EXTENSIONS. Without `rules`, the servers run correct Raft. A
-    drawn size is raised to `min_size`. With `requests`, clients write nothing else, and all logs
-    start empty. The same holds for `programs`, which the runs of application_runs.py start.
+    If `faults`, `size` or `config` is None, it is drawn from the seed. If the Config has no
+    extensions, the drawn faults leave out the kinds in USE_EXTENSIONS. A drawn size is raised to
+    `min_size`. Without `rules`, the servers run correct Raft.
+
+    `requests` are a user's own commands, and `programs` is the action that starts a user's client
+    programs. With either, nothing else writes to the store, and all logs start empty. The programs
+    are started by the subclasses in application_runs.py.
     """
 
     def __init__(
@@ -76,12 +83,14 @@ class RandomRun(FaultInjector):
         if rulebook.nodes:
             excluded_faults.update(BUILT_IN_ONLY)
         drawn_size, drawn_config, drawn_mix = self._draw(seed, random, rulebook, excluded_faults)
-        # a node or a command for "S5" needs at least five servers
+        # Another Raft (a node) or a custom command may be meant for one server, such as "S5", which
+        # then has to exist. The key None stands for all servers.
         named_numbers = [int(name[1:]) for name in (*rulebook.nodes, *rulebook.commands) if name]
         drawn_size = max([drawn_size, min_size, *named_numbers])
         mix = faults or drawn_mix
         size = drawn_size if size is None else size
-        # some faults need new entries, but only the programs may change the store
+        # Some faults need new entries, but only the programs may change the store. A read through
+        # the log adds an entry and changes nothing.
         commands = [Get("x", ReadMode.LOG)] if programs else requests
         has_logs = mix.initial_logs and rulebook.takes_initial_state and not commands
         logs: dict[ServerId, str] = {}
@@ -287,7 +296,8 @@ class RandomRun(FaultInjector):
         self.cluster.partition(names[:cut], names[cut:])
 
     def _set_clock(self, nemesis: SplitBrainNemesis) -> None:
-        # a slow and a fast clock together drift less than leases allow for
+        # The ratio of a fast clock to a slow one must stay below 1 + max_clock_drift, or leases
+        # would be unsafe. Any exponent below 0.5 ensures that.
         fast_rate = power(1 + self.cluster.config.max_clock_drift, 0.4)
         if self.random.random() < 0.15:
             nemesis.drift_clocks_apart(1 / fast_rate, fast_rate)
@@ -442,7 +452,8 @@ def random_config(random: Random) -> Config:
         max_bytes_per_message=random.choice([1, 3, 1_000]),
         pre_vote=(pre_vote := random.random() < 0.5),
         check_quorum=random.random() < 0.7,
-        # without both, a removed server disrupts the cluster forever (thesis 4.2.3)
+        # With neither pre-vote nor the leader guard, a removed server would disrupt the cluster
+        # forever (thesis 4.2.3).
         leader_guard=not pre_vote or random.random() < 0.7,
         snapshot_every=random.choice([0, 3, 10, 50]),
         snapshot_chunk_bytes=random.choice([7, 50, 10_000]),
@@ -459,6 +470,7 @@ def random_command(random: Random) -> Command:
     value = random.choice("abc")
     expected = random.choice("abc")
     mode = random.choice([None, *ReadMode])
-    kind = random.choice(list(VERBS.values()))
+    command_type = random.choice(list(VERBS.values()))
     arguments: dict[str, Any] = {"key": key, "expected": expected, "mode": mode}
-    return kind(*(arguments.get(field, value) for field in kind.__struct_fields__))
+    # Any other field of a command is the value that it writes.
+    return command_type(*(arguments.get(field, value) for field in command_type.__struct_fields__))

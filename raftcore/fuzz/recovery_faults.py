@@ -21,7 +21,7 @@ PROBABILITY = 0.85
 """The probability that a run ends with one of these faults, if its mix has any."""
 
 HEARTBEATS_TO_FORGET = 12
-"""How long to wait until a removed server's name is free."""
+"""How many heartbeat intervals to wait at most until a removed server's name is free."""
 
 
 class RecoveryFaults(LastFaults):
@@ -61,11 +61,11 @@ class RecoveryFaults(LastFaults):
             cluster.remove_server(name)
         for _ in range(HEARTBEATS_TO_FORGET):
             cluster.run_for(cluster.config.heartbeat_ms + self.round_ms * self.random.random())
-            with suppress(ControlError):
+            with suppress(ControlError):  # refused as long as the name is in use
                 cluster.create_server(name)
                 break
         else:
-            return  # the name is still in use
+            return  # every attempt was refused
         cluster.add_server(name)
         if self.random.random() < 0.5:
             self.write(leader, "x")

@@ -1,9 +1,11 @@
 """Checks that a follower that has installed a snapshot can continue with entries (§7).
 
 If the leader has compacted those entries in the meantime, it must send another snapshot. Under
-steady load that repeats forever. A test run ends and then converges anyway, so the first repetition
-counts as a violation. It does not count if the follower lacks more entries than could have been
-sent in the time that a snapshot takes.
+steady load that repeats forever. The load of a test run ends, so the follower would catch up in the
+end and hide the problem. That is why the first repetition already counts as a violation.
+
+There is one exception. If the leader's log grows faster than entries can be sent, no follower could
+keep up, so a second snapshot is not the leader's mistake.
 """
 
 from msgspec import Struct
@@ -42,7 +44,9 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
 
     Other Rafts are not checked.
     """
-    if not cluster.view.largest_snapshot_bytes or cluster.view.has_nodes:
+    has_snapshots = cluster.view.largest_snapshot_bytes > 0
+    has_other_rafts = cluster.view.has_nodes
+    if not has_snapshots or has_other_rafts:
         return None
     snapshot_indexes: dict[ServerId, Index] = {}
     transfers: dict[ServerId, dict[ServerId, _Transfer]] = {}  # by leader and follower
@@ -55,23 +59,24 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
             if old_state is SNAPSHOT and event.state is SNAPSHOT:
                 continue  # a late reply to entries; the transfer goes on
             leader_transfers = transfers.setdefault(event.server, {})
-            # the transfer is forgotten, unless this is step 1 or 3
-            transfer = leader_transfers.pop(event.follower, None)
+            transfer = leader_transfers.get(event.follower)
             if event.state is SNAPSHOT:
-                if transfer and transfer.is_installed and transfer.compacted_at:
-                    return _violation(event, (transfer.compacted_at, position))
-                leader_transfers[event.follower] = _Transfer(snapshot_indexes.get(event.server, 0))
+                if transfer and transfer.is_installed and transfer.compacted_at is not None:
+                    return _violation(event, (transfer.compacted_at, position))  # step 4
+                snapshot_index = snapshot_indexes.get(event.server, 0)
+                leader_transfers[event.follower] = _Transfer(snapshot_index)  # step 1
             elif transfer and event.state is REPLICATE and not transfer.is_installed:
-                leader_transfers[event.follower] = _Transfer(
-                    transfer.index, transfer.compacted_at, is_installed=True
-                )
+                transfer.is_installed = True  # step 3
+            elif transfer:  # the sequence is broken
+                del leader_transfers[event.follower]
         elif type(event) is ev.SnapshotTaken:
             snapshot_indexes[event.server] = event.last_included_index
-            transfers[event.server] = {
-                follower: _Transfer(transfer.index, compacted_at=position)
-                for follower, transfer in transfers.get(event.server, {}).items()
-                if not transfer.is_installed and _keeps_up(transfer, event, cluster.config)
-            }
+            leader_transfers = transfers.get(event.server, {})
+            for follower, transfer in list(leader_transfers.items()):
+                if not transfer.is_installed and _keeps_up(transfer, event, cluster.config):
+                    transfer.compacted_at = position  # step 2
+                else:
+                    del leader_transfers[follower]
         elif type(event) is ev.SnapshotInstalled:
             snapshot_indexes[event.server] = event.last_included_index
         elif type(event) is ev.Restarted:
@@ -82,9 +87,13 @@ def find_repeated_snapshot(cluster: Cluster) -> Violation | None:
 
 
 def _keeps_up(transfer: _Transfer, snapshot: ev.SnapshotTaken, config: Config) -> bool:
-    """Whether the follower lacks at most as many entries as could be sent in a snapshot's time."""
+    """Whether the entries since the transfer began are few enough for the follower to catch up.
+
+    Each chunk of a snapshot takes a round trip, in which `most_in_flight` entries could be sent.
+    """
     chunks = snapshot.size_bytes // config.snapshot_chunk_bytes + 1
-    return snapshot.last_included_index - transfer.index <= chunks * most_in_flight(config)
+    new_entry_count = snapshot.last_included_index - transfer.index
+    return new_entry_count <= chunks * most_in_flight(config)
 
 
 def _violation(event: ev.ProgressChanged, evidence: tuple[int, int]) -> Violation:

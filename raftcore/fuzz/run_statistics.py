@@ -1,4 +1,9 @@
-"""Counts the results of many random runs: failures, exercised properties and situations."""
+"""Counts the results of many random runs: failures, exercised properties and situations.
+
+A run "exercises" a property if it gets into a state in which the property could be violated. A
+"situation" is a named occurrence that the lab counts (checks/coverage.py). A "node" is another Raft
+under test, which may report too little for some checks; an opaque node reports the least.
+"""
 
 from collections.abc import Iterable
 
@@ -31,7 +36,7 @@ class RunStatistics:
     """Totals over many runs.
 
     Attributes:
-        known: What the lab knows about every server.
+        known: The kinds of facts that all servers report, which decide what can be checked.
         observed_rules: The rules for which the steps of opaque nodes were checked.
         undecided: The number of runs whose linearizability check had no verdict.
         failed: The seeds that failed, with their failures.

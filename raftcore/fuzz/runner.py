@@ -2,6 +2,10 @@
 
 Invariants are checked during the run, and liveness and linearizability at its end. Throughout,
 `wanted` is the only property whose violation counts, or None if all count.
+
+A property is "exercised" if the run got into a state in which it could have been violated. A "node"
+is another Raft under test, and an "application" is a user's own commands, invariants and client
+programs. "Probes" are the commands that the liveness checks submit.
 """
 
 from collections.abc import Callable, Collection, Sequence
@@ -203,7 +207,7 @@ def checks_needed_for(wanted: str | None) -> CheckLevel:
     """
     if wanted is None or wanted in {invariant.name for invariant in STATE_INVARIANTS}:
         return "full"
-    return True
+    return True  # the usual checks, without the state invariants
 
 
 def replay(scenario: Scenario, rules: AnyRules, wanted: str, until_ms: float) -> Failure | None:
@@ -227,8 +231,8 @@ def counted_replay(
 ) -> tuple[Failure | None, int]:
     """Like `replay`, but also return the number of events.
 
-    The replay ends early once a workload has sent more than `max_commands`. For `is_patient`, see
-    `check_termination`.
+    The replay ends early once a workload has sent more than `max_commands`. With `is_patient`,
+    client programs get minutes to finish, rather than a short time (see `check_termination`).
     """
     until_ms = max([until_ms, *(action.at_ms for action in scenario.actions)])
     empty_scenario = replace(scenario, actions=(), rules=())
@@ -242,7 +246,9 @@ def counted_replay(
         while cluster.now_ms < until_ms and world.workload_commands <= max_commands and not stop():
             run_past_refusals(cluster, scenario, min(cluster.now_ms + REPLAY_SLICE_MS, until_ms))
 
-    # The rule may have a mistake that the original run did not reach, and a smaller cluster may
+    # Two errors only mean that the failure did not repeat. A rule may have a mistake that the
+    # original run did not reach (RuleError). And a smaller cluster may lack a server that has rules
+    # or a node of its own (ServerNotFound).
     # lack a server that has rules or a node of its own.
     failure = None
     event_count = 0
@@ -281,7 +287,7 @@ def run_and_check(
 
     With `check_end`, it is then healed, and checked for liveness and linearizability. If
     linearizability is wanted, it is checked in any case. The `ignored` properties may be violated.
-    For `is_patient`, see `check_termination`.
+    With `is_patient`, client programs get minutes to finish, rather than a short time.
     """
     lost_writes = LostWrites(cluster.trace)
 
@@ -350,9 +356,10 @@ def run_and_check(
 def _ends_the_search(error: RuleError, cluster: Cluster, wanted: str | None) -> bool:
     """Whether the error must be raised, because the result of the run would not show it.
 
-    A mistake in a rule's signature or result is not a violation. While another property is wanted,
-    a failed rule would count as "no violation". It is ignored only if it may follow from an earlier
-    violation, and did not run into a limit.
+    An error without a `finding` (its name as a violation) is a mistake in a rule's signature or
+    result, and is always raised. Other errors count as violations. But while another property is
+    wanted, the run would end with "no violation", so the error is raised then too. The exception is
+    an error that may follow from an earlier violation, unless the rule ran into a limit.
     """
     if not error.finding:
         return True
@@ -491,6 +498,7 @@ def _check_at_end(
         final_checks.checked.add(LINEARIZABILITY)
     if result.cannot_follow is None:
         return None
+    # `cannot_follow` is the operation that fits no order. Its times are positions in the trace.
     position = int(result.cannot_follow.ended)
     return Violation(
         LINEARIZABILITY, cluster.trace[position].at_ms, result.sentence, (), (position,)
@@ -513,6 +521,7 @@ def _raised_by_program(cluster: Cluster, violation: Violation) -> tuple[str, ...
 def _evidence_kinds(
     cluster: Cluster, violation: Violation, final_checks: FinalChecks
 ) -> tuple[str, ...]:
+    """What tells this failure from other violations of the same property, for the shrinker."""
     if final_checks.unfinished and violation.property == TERMINATION:
         return final_checks.unfinished.names
     if violation.property == CLIENT_PROGRAMS:

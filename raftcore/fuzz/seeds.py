@@ -71,7 +71,7 @@ def _map_in_order(
             result = future.result()
         except WorkerLostError as error:
             raise WorkerLostError(f"seed {seed}: {error}") from None
-        queue.extend(islice(submissions, 1))
+        queue.extend(islice(submissions, 1))  # submit the next seed, if there is one
         yield seed, result
 
 

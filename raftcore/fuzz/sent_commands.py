@@ -13,11 +13,11 @@ from raftcore.vocabulary.messages import ClientReply, Entry
 
 
 class Execution(Struct, frozen=True):
-    """The first time that any server applied an entry, or a read outside the log.
+    """The first time that any server applied a command's entry, or served it as a read.
 
     Attributes:
-        position: Its position in the trace.
-        changes: What it changed in the store.
+        position: The position of that event in the trace.
+        changes: What the command changed in the store.
         call: The result of a custom command's function, if that ran.
     """
 
@@ -65,6 +65,8 @@ class SentCommand(Struct):
 
 def sent_commands(trace: Trace) -> list[SentCommand]:
     """The commands in the order in which their clients started them."""
+    # Commands are keyed by client and sequence number. An Applied event has only an index, so
+    # `entries` follows every server's log to tell which command that is.
     commands: dict[tuple[ClientId, int], SentCommand] = {}
     entries: dict[tuple[ServerId, Index], Entry] = {}
     for position, event in enumerate(trace):

@@ -68,10 +68,10 @@ def shrink(
     Shrinking stops after `max_replays` candidates or MAX_EVENTS. If it finishes earlier, no single
     action can be removed from the result.
 
-    The first attempt makes timeouts explicit, and replays only its final result with correct rules.
-    If that result is long, or fails with correct rules too, a second attempt starts over without
-    explicit timeouts, and checks each step with correct rules. It often finds another local
-    minimum.
+    The first attempt turns election timeouts into explicit actions, and replays only its final
+    result with correct rules. If that result is long, or fails with correct rules too, a second
+    attempt starts over without explicit timeouts, and checks each step with correct rules. It often
+    finds another local minimum.
 
     Args:
         failure: The failure to shrink.
@@ -122,21 +122,17 @@ def replay_without_actions(failure: Failure, rules: AnyRules) -> Failure | None:
 
 
 def fails_in_raft(failure: Failure, rules: AnyRules) -> bool:
-    """Whether a final property that custom rules violate is violated with correct rules too.
+    """Whether this failure of custom rules also happens with Raft's own rules.
 
-    Raft guarantees those properties only for suitable settings and clocks, and a
-    simplification must not leave that range.
+    Only the final properties are tried: liveness and linearizability. Raft guarantees them only for
+    suitable settings and clocks, so a simplified scenario could violate them without any bug.
     """
     property_name = failure.violation.property
     rulebook = Rulebook.of(rules)
-    return (
-        property_name in FINAL_PROPERTIES
-        and bool(rulebook.names())
-        and replay(
-            failure.scenario, rulebook.with_correct_raft(), property_name, failure.faults_end_ms
-        )
-        is not None
-    )
+    if property_name not in FINAL_PROPERTIES or not rulebook.names():
+        return False
+    correct_rules = rulebook.with_correct_raft()
+    return replay(failure.scenario, correct_rules, property_name, failure.faults_end_ms) is not None
 
 
 def _shorten(shrinker: "Shrinker", usual: Config) -> None:
@@ -235,18 +231,17 @@ class Shrinker:
     def _may_replace_failure(self, new_failure: Failure) -> bool:
         if new_failure.signature != self.failure.signature:
             return False
-        if (
-            new_failure.setup_count < self.failure.setup_count
-        ):  # even correct commands may fail then
+        # Without all the commands that set up the store, even a correct application may fail.
+        if new_failure.setup_count < self.failure.setup_count:
             return False
         return not (self.must_hold_in_raft and fails_in_raft(new_failure, self._rules))
 
     def make_timeouts_explicit(self) -> None:
         """Turn the election timeouts that occurred into actions, and make the timers very long.
 
-        Then removing an action hardly changes the rest of the run. The shortest timeout stays as it
-        was where the failure depends on it, since it is also how long the leader guard holds.
-        Liveness needs the original timers.
+        Then removing an action hardly changes the rest of the run. If the failure disappears, a
+        second try keeps the original shortest timeout, which is also how long the leader guard
+        holds. A failure of liveness needs the original timers, and is left as it is.
         """
         if self._is_liveness:
             return
@@ -355,6 +350,7 @@ class Shrinker:
         gap_start_ms = actions[start - 1].at_ms if start > 0 else 0.0
         gap_end_ms = actions[end].at_ms if end < len(actions) else self._end_ms
         heartbeat_ms = self.scenario.config.heartbeat_ms
+        # Round the time to cut down to whole heartbeat intervals.
         cut_ms = (gap_end_ms - gap_start_ms - kept_ms) // heartbeat_ms * heartbeat_ms
         if cut_ms <= LONG_GAP * self._end_ms:
             return False

@@ -55,7 +55,8 @@ def shrink_programs(
     shrunk_failure = shrinker.failure
     if shrunk_failure.violation.property != TERMINATION:
         return shrunk_failure
-    # the candidates' programs had little time, so they may only have been slow
+    # To save time, candidates gave their programs only a short while to finish. So replay the
+    # result with the full waiting time, in case the programs were merely slow.
     confirmed_failure, _ = counted_replay(
         shrunk_failure.scenario, rules, TERMINATION, shrunk_failure.faults_end_ms, is_patient=True
     )
@@ -63,7 +64,7 @@ def shrink_programs(
 
 
 def _until_stuck(failure: Failure, rules: AnyRules) -> Failure:
-    """Extend a violation of Termination to the last progress of its programs."""
+    """Move a violation of Termination to the time at which its programs last made progress."""
     stuck_ms = stuck_since_ms(failure.scenario, rules)
     if stuck_ms is None:
         return failure
@@ -172,7 +173,10 @@ def _without_some_servers(scenario: Scenario, random: Random) -> Scenario:
 
 
 def _without_one_client(scenario: Scenario, random: Random) -> Scenario:
-    """Remove the last client, unless no other runs its program. Another client gets its faults."""
+    """Remove the last client, unless it is the only one that runs its program.
+
+    The faults that named the removed client then hit another one.
+    """
     workload = programs_in(scenario)
     if workload is None or workload.clients <= len(workload.programs or ()):
         return scenario

@@ -34,8 +34,9 @@ def named_in(action: Action) -> set[object]:
 
 
 def with_fewer_servers(scenario: Scenario) -> Iterator[Simplification]:
-    """Simplifications that remove the least used servers, and then each single one."""
+    """Simplifications that remove several of the least used servers, and then single servers."""
     mentions = Counter(name for action in scenario.actions for name in named_in(action))
+    # The servers that actions name least often come first; among equals, the highest number.
     numbers = sorted(range(scenario.size, 0, -1), key=lambda number: mentions[f"S{number}"])
     for count in range(scenario.size - 1, 1, -1):
         yield partial(_without_servers, scenario.size, numbers[:count])
@@ -65,7 +66,8 @@ def _without_servers(size: int, numbers: list[int], scenario: Scenario) -> Scena
 def _swap_names(removed_server: ServerId, last_server: ServerId, value: Any) -> Any:
     """Swap the two names in a value, and leave the removed server out of collections.
 
-    An action on the removed server is then refused, since `last_server` no longer exists.
+    An action on the removed server thus names `last_server`. The smaller cluster has no server of
+    that name, so a replay skips the action.
     """
     rename = partial(_swap_names, removed_server, last_server)
     if isinstance(value, tuple):
@@ -112,7 +114,7 @@ def with_simpler_actions(scenario: Scenario) -> Iterator[Simplification]:
 
 
 def _without_field(position: int, name: str, scenario: Scenario) -> Scenario:
-    # an earlier simplification may have led to the refusal of an action, and moved the others
+    # The actions may have changed since `position` was chosen, so check that it still fits.
     actions = list(scenario.actions)
     if position >= len(actions) or name not in OPTIONAL_FIELDS.get(type(actions[position]), ()):
         return scenario

@@ -2,6 +2,8 @@
 
 Most safety bugs show only then, and random faults rarely lead there. So this nemesis (Jepsen's term
 for a source of faults) looks at the state of the cluster first.
+
+`self.round_ms` is the longest time that one message and one sync take without faults.
 """
 
 from collections.abc import Callable
@@ -30,6 +32,8 @@ class SplitBrainNemesis(FaultInjector):
         self._restart_some()
         candidates = self._partition_candidates()
         if candidates:
+            # Each timeout raises a candidate's term by one, so time out both until they share a
+            # term.
             term = 1 + max(server.current_term for server in candidates)
             for candidate in candidates:
                 for _ in range(term - candidate.current_term):
@@ -122,6 +126,7 @@ class SplitBrainNemesis(FaultInjector):
         if len(names) == 1:
             self.cluster.change_membership(names, [])
             return
+        # Cut the shuffled names in three: voters, learners, and servers that are left out.
         voters_end, learners_end = sorted(self.random.sample(range(len(names) + 1), 2))
         self.cluster.change_membership(names[:voters_end], names[voters_end:learners_end])
 

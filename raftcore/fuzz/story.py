@@ -2,6 +2,10 @@
 
 A command is listed at the time when it took effect, so the steps explain the store. One that no
 server has executed is listed at the time when it was sent.
+
+The list of these steps is the run's "story". Steps are keyed and ordered by their position in the
+trace. An "execution" of a command is the first time that any server applied its entry; a command
+that was sent again may have several.
 """
 
 from collections.abc import Collection, Iterable, Iterator
@@ -98,6 +102,7 @@ def _message_text(event: MessageSent) -> str:
 
 def _command_texts(command: SentCommand) -> Iterator[tuple[int, str]]:
     request = f"{command.invoked.client}: {short_command(command.invoked.command)}"
+    # A command that was never executed is listed at the position where it was sent.
     main_execution = command.execution or Execution(command.position)
     yield main_execution.position, f"{request} -> {_outcome(command)}"
     for execution in command.executions.values():
@@ -106,6 +111,7 @@ def _command_texts(command: SentCommand) -> Iterator[tuple[int, str]]:
 
 
 def _outcome(sent_command: SentCommand) -> str:
+    """How a command ended, such as "ok: 3", "no answer yet" or "ok (the client gave up)"."""
     result = sent_command.result
     no_answer_text = "the client gave up" if sent_command.answer else "no answer yet"
     if sent_command.answer and sent_command.lost_answer:
@@ -126,7 +132,8 @@ def _outcome(sent_command: SentCommand) -> str:
         text += f": {value_text(result.value, LONGEST_VALUE)}"
     elif result.value is not None:
         text += f": {_shorten(result.value)}"
-    return text if result is sent_command.answer else f"{text} ({no_answer_text})"
+    is_known_to_client = result is sent_command.answer
+    return text if is_known_to_client else f"{text} ({no_answer_text})"
 
 
 def _store_changes(commands: Iterable[SentCommand]) -> Iterator[tuple[int, Changes]]:

@@ -2,6 +2,9 @@
 
 A program may be endless or slow on purpose. So a run without faults shows which programs finish,
 and how long they take.
+
+Throughout, `needed_ms` maps the name of each program that finishes without faults to the time that
+it takes then.
 """
 
 from collections.abc import Callable, Collection, Sequence
@@ -84,9 +87,11 @@ class TerminationResult(NamedTuple):
 def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
     """Heal the cluster, and let its programs finish.
 
-    Waiting for PATIENCE_MS is too slow for each candidate of the shrinker, so a failure is only a
-    suspicion unless the check `is_patient`. Once a program has raised an exception, the check does
-    not apply, since the others may be waiting for that one.
+    With `is_patient`, programs get more than PATIENCE_MS to finish. That is too slow for the many
+    replays of the shrinker, which therefore waits only briefly, and confirms its result later.
+
+    Once a program has raised an exception, the check does not apply, since the others may be
+    waiting for that one.
     """
     cluster.run_for(0)  # as in a replay, the check sees all that happens at this time
     programs = programs_of(cluster)
@@ -113,6 +118,7 @@ def _check_expected(
     healed_ms = scenario.actions[-1].at_ms
     usual_ms = max(needed_ms.values())
     _run_while(cluster, lambda: not cluster.leader, convergence_limit_ms(cluster.config))
+    # First wait briefly: for the election, twice the usual time, and the clients' recovery.
     waited_ms = cluster.now_ms - healed_ms + 2 * usual_ms + RECOVERY_MS
     late_programs = _run_programs(cluster, needed_ms, healed_ms + waited_ms)
     if not late_programs:
@@ -132,9 +138,9 @@ def _check_expected(
                 cluster.run_to(max(cluster.now_ms, copy.now_ms))  # so that the hunt reports it
         if not late_programs:
             return TerminationResult(True)
-        if max(program.longest_sleep_ms for program in late_programs) > max(
-            usual_ms, LONGEST_BACKOFF_MS
-        ):
+        longest_sleep_ms = max(program.longest_sleep_ms for program in late_programs)
+        may_be_backing_off = longest_sleep_ms > max(usual_ms, LONGEST_BACKOFF_MS)
+        if may_be_backing_off:
             return TerminationResult(False)
 
     names = tuple(sorted({program.name for program in late_programs}))
@@ -164,7 +170,7 @@ def stuck_since_ms(scenario: Scenario, rules: AnyRules) -> float | None:
         max_events = len(cluster.trace) + MAX_EVENTS
         _run_while(cluster, lambda: len(cluster.trace) < max_events, limit_ms)
         progress_ms = _last_progress_ms(cluster, needed_ms, healed_ms)
-        # The programs count as stuck if they were idle for longer than they had made progress.
+        # The programs count as stuck if they made no progress in the later half of this time.
         is_stuck = cluster.now_ms - progress_ms > progress_ms - healed_ms
     return progress_ms if is_stuck else None
 
@@ -192,9 +198,10 @@ def endless_programs(
     names = set(start.programs or ())
     for seed in TRIAL_SEEDS:
         try:
-            names -= _time_programs(rules, start, setup, seed, config or Config()).keys()
+            needed_ms = _time_programs(rules, start, setup, seed, config or Config())
         except RuleError:  # the hunt's own runs report it, with a seed
             return set()
+        names -= needed_ms.keys()
         if not names:
             break
     return names

@@ -25,7 +25,7 @@ By default, the operating system retries less and less often, so it would take m
 that a machine is back.
 """
 
-Protocol: TypeAlias = Callable[[], asyncio.Protocol]
+ProtocolFactory: TypeAlias = Callable[[], asyncio.Protocol]
 
 
 class UnixAddress(Struct, frozen=True):
@@ -33,11 +33,11 @@ class UnixAddress(Struct, frozen=True):
 
     path: Path
 
-    async def connect(self, protocol: Protocol) -> None:
+    async def connect(self, protocol: ProtocolFactory) -> None:
         """Open a connection. Raises OSError."""
         await asyncio.get_running_loop().create_unix_connection(protocol, str(self.path))
 
-    async def listen(self, protocol: Protocol) -> asyncio.Server:
+    async def listen(self, protocol: ProtocolFactory) -> asyncio.Server:
         """Accept connections. Raises OSError."""
         return await asyncio.get_running_loop().create_unix_server(protocol, str(self.path))
 
@@ -77,7 +77,7 @@ class TlsAddress(Struct, frozen=True):
                     "raft-lab live create made"
                 )
 
-    async def connect(self, protocol: Protocol) -> None:
+    async def connect(self, protocol: ProtocolFactory) -> None:
         """Open a connection. Raises OSError, including when a certificate is not accepted."""
         context = self._context(ssl.Purpose.SERVER_AUTH)
         name = self.server.lower()
@@ -91,7 +91,7 @@ class TlsAddress(Struct, frozen=True):
                 socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, limit_ms
             )
 
-    async def listen(self, protocol: Protocol) -> asyncio.Server:
+    async def listen(self, protocol: ProtocolFactory) -> asyncio.Server:
         """Accept connections with a certificate of the same authority. Raises OSError."""
         context = self._context(ssl.Purpose.CLIENT_AUTH)
         return await asyncio.get_running_loop().create_server(
@@ -124,7 +124,8 @@ def parse_address(text: str, server: ServerId, own_name: str, folder: Path) -> S
     host, colon, port = text.rpartition(":")
     if not colon:
         return UnixAddress(folder / text)
-    if not host or not port.isdecimal() or not 0 < int(port) < 1 << 16:
+    is_valid_port = port.isdecimal() and 1 <= int(port) <= 65_535
+    if not host or not is_valid_port:
         raise ConfigError(f"{short_repr(text)} is not an address; write it as HOST:PORT")
     return TlsAddress(host.removeprefix("[").removesuffix("]"), int(port), server, own_name, folder)
 

@@ -77,7 +77,8 @@ async def measure(
         answers = list(chain.from_iterable(answers_by_client))
         duration_s = loop.time() - start_s
     latencies_ms = [answer.latency_ms for answer in answers]
-    percentiles = quantiles(latencies_ms * 2, n=100)  # doubled, as it needs at least two values
+    # `quantiles` needs at least two values, so each latency is listed twice.
+    percentiles = quantiles(latencies_ms * 2, n=100)
     syncs_after = await syncs(data)
     most_syncs = max(
         (count - syncs_before.get(server, 0) for server, count in syncs_after.items()), default=0

@@ -1,13 +1,15 @@
 """The client of a live cluster, for asyncio.
 
 What it sends, and when it retries, is decided by the same code as in the simulation.
+
+That code is SimClient. This file connects it to real sockets and a real clock. A Parcel is a
+message on the wire, and the Post wraps and unwraps parcels and records them in the trace.
 """
 
 import asyncio
 import logging
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
-from contextlib import nullcontext, suppress
 from functools import partial
 from pathlib import Path
 from random import Random
@@ -84,7 +86,7 @@ class _Watch(Struct, eq=False):
     """The state of one call of `LiveClient.watch`.
 
     Attributes:
-        changes: The changes of the key. None marks the point where the reporter was lost.
+        changes: The changes of the key. None means that the watch must subscribe again.
         reporter: The server that reports the changes.
         commit_index: The highest commit index that any server had at the last check.
     """
@@ -107,7 +109,11 @@ class _Watch(Struct, eq=False):
         ]
 
     def check(self, servers: Mapping[ServerId, Status | None]) -> bool:
-        """Record the commit index, and return whether a majority shows the reporter keeps up."""
+        """Return whether the reporter keeps up, and record the commit index for the next check.
+
+        The reporter keeps up if it has applied what was committed at the last check. A majority
+        must have answered too, or a newer commit index could have gone unseen.
+        """
         statuses = {server: status for server, status in servers.items() if status}
         keeps_up = self.reporter in self.possible_reporters(servers) and is_quorum(
             statuses[self.reporter].configuration, statuses
@@ -248,9 +254,12 @@ class LiveClient:
         for link in self._links.values():
             link.close()
         if self._trace:
-            # If the trace can't be written, `error` already reports that.
-            with suppress(OSError) if isinstance(error, OSError) else nullcontext():
+            try:
                 self._trace.close()
+            except OSError:
+                # If `error` is an OSError, it already reports that the trace can't be written.
+                if not isinstance(error, OSError):
+                    raise
 
     # ---- commands
 
@@ -373,7 +382,7 @@ class LiveClient:
         watch = _Watch(key, asyncio.Queue())
         self._watches.add(watch)
         check_task = self._loop.create_task(self._check_reporter(watch))
-        last_value: object = self  # a sentinel that equals no value
+        last_value: object = object()  # differs from every value, so the first is always yielded
         try:
             while True:
                 await self._start_watch(watch)
@@ -457,7 +466,7 @@ class LiveClient:
             ConfigError: The action is not valid.
         """
         for _, name in check_action(action).names():
-            self._address_of(cast("ServerId", name))
+            self._address_of(cast("ServerId", name))  # raises ServerNotFound
         if isinstance(action, TakeSnapshot):
             server = action.server
         elif isinstance(action, ChangeMembership) and action.voters and not force:
@@ -503,6 +512,7 @@ class LiveClient:
             raise UnknownOutcomeError(
                 f"the change has begun, but its outcome is unknown: {error}"
             ) from None
+        # A leader numbers its changes, and `given_up` is the number of the last abandoned one.
         if leader.term == acceptance.term and leader.given_up == acceptance.changes:
             raise ControlError(
                 "the change was abandoned; the voters are "
@@ -511,7 +521,11 @@ class LiveClient:
             )
 
     async def _after_change(self, acceptance: Status) -> Status:
-        """Wait until the accepted change has ended, and return the leader's status at that time."""
+        """Wait until the accepted change has ended, and return the leader's status at that time.
+
+        `changes` counts the changes that a leader has begun. If it has grown in the same term, the
+        accepted change is over, and the change in progress is a later one.
+        """
         leader = await self._leader()
         while leader.is_changing and (
             leader.term != acceptance.term or leader.changes == acceptance.changes
@@ -528,6 +542,8 @@ class LiveClient:
         """
         first_status = await self._leader()
         members = first_status.configuration.members
+        # `answered` has the latest heartbeat round that each server has answered. The leader's own
+        # entry is the latest round that it has sent.
         old_round = first_status.answered[first_status.server]
         new_servers = [server for server in configuration.voters if server not in members]
         reachable_servers = {first_status.server}
@@ -609,6 +625,8 @@ class LiveClient:
     def _lose(self, server: ServerId, message: Struct) -> None:
         """Handle a message that was never sent, so that another server can safely be asked."""
         if isinstance(message, Parcel):
+            # Pretend that the server has refused the request, so that the client tries the next
+            # one.
             self._post.lose(server, message, Reason.SERVER_DOWN)
             self._client.receive(
                 ClientReply(

@@ -63,6 +63,7 @@ A trace is less exact: a slow disk may delay the writing of an event.
 """
 
 ONLY_WHOLE_RUNS = "and only a whole run can be recorded; create another cluster"
+"""The ending of the sentences that say why a damaged trace is not continued."""
 
 DEFAULTS = replace(PRODUCTION, max_entries_per_message=1_000, snapshot_every=10_000)
 """The Config of a new cluster.
@@ -169,9 +170,10 @@ class DataDirectory(Struct, frozen=True):
 
 def _may_lack_its_end(trace: Path) -> bool:
     """Whether a reboot may have cut this trace short. Traces are not synced."""
-    return trace.stat().st_mtime < STARTED_S and not isinstance(
-        latest_event(trace), Crashed | Halted | None
-    )
+    if trace.stat().st_mtime >= STARTED_S:  # it was written after the boot
+        return False
+    was_stopped = isinstance(latest_event(trace), Crashed | Halted | None)
+    return not was_stopped
 
 
 def _first_line(trace: Path) -> bytes:
@@ -222,7 +224,9 @@ def new_client_name(data: DataDirectory) -> ClientId:
         return f"C-{token_hex(8)}"
     with (data.path / "clients").open("ab", buffering=0) as file:
         file.write(b".")
-        return f"C{(file.tell() - 1) % 9_990 + 10}"
+        earlier_client_count = file.tell() - 1
+    number = 10 + earlier_client_count % 9_990  # from 10 to 9999, and then from 10 again
+    return f"C{number}"
 
 
 def create_cluster(
@@ -359,7 +363,7 @@ def open_or_create(
             path,
             3 if size is None else size,
             adjust_config(config or DEFAULTS),
-            traced is not False,
+            traced=traced is not False,  # None means the default, which is to trace
             voters=voters,
         )
     data = open_cluster(path)
@@ -410,8 +414,11 @@ def _parse(text: bytes, name: Path) -> ClusterFile:
             f"{name} must have a number of voters from 1 to {len(cluster.servers)}, but has "
             f"{cluster.voters}"
         )
-    # The id ends with the settings that must not change. The padding covers a damaged id.
-    _, voters, timeout_ms = (*cluster.cluster_id.split("-"), "", "")[:3]
+    # The id is "RANDOM-VOTERS-SESSION_TIMEOUT", with the two settings that must not change. Empty
+    # strings stand in for the missing parts of a damaged id.
+    id_parts = [*cluster.cluster_id.split("-"), "", ""]
+    voters = id_parts[1]
+    timeout_ms = id_parts[2]
     if voters != str(cluster.voters):
         raise FileError(
             f"{name} must keep voters={voters}; once the servers have started, use "

@@ -39,16 +39,16 @@ class GuardedNode(RaftNode):
     A message is checked when it is processed, not on arrival, as earlier ones may change the log.
     """
 
-    _complaint = ""
+    _last_logged_reason = ""
 
     def _dispatch(self, stimulus: Stimulus) -> None:
         is_rpc = type(stimulus) in _RPCS
         reason = why_impossible(self.state, stimulus) if is_rpc else ""  # type: ignore[arg-type]
         if not reason:
             super()._dispatch(stimulus)
-        elif reason != self._complaint:
+        elif reason != self._last_logged_reason:
             LOG.warning("ignored %s: %s", type(stimulus).__name__, reason)
-            self._complaint = reason
+            self._last_logged_reason = reason
 
 
 class GuardedServer(Server):
@@ -72,9 +72,9 @@ def why_impossible(me: NodeState, message: Rpc) -> str:
         return ""
     match message:
         case AppendEntries():
-            return _why_no_entries(me, message)
+            return _why_entries_are_impossible(me, message)
         case InstallSnapshot():
-            return _why_no_snapshot(me, message)
+            return _why_snapshot_is_impossible(me, message)
         case (
             AppendEntriesReply(match_index=index) | InstallSnapshotReply(last_included_index=index)
         ) if index > me.log.last_index:
@@ -82,7 +82,7 @@ def why_impossible(me: NodeState, message: Rpc) -> str:
     return ""
 
 
-def _why_no_entries(me: NodeState, request: AppendEntries) -> str:
+def _why_entries_are_impossible(me: NodeState, request: AppendEntries) -> str:
     term = request.prev_log_term
     for index, entry in enumerate(request.entries, request.prev_log_index + 1):
         if not term <= entry.term <= request.term:
@@ -95,7 +95,7 @@ def _why_no_entries(me: NodeState, request: AppendEntries) -> str:
     return ""
 
 
-def _why_no_snapshot(me: NodeState, chunk: InstallSnapshot) -> str:
+def _why_snapshot_is_impossible(me: NodeState, chunk: InstallSnapshot) -> str:
     if chunk.last_included_term > chunk.term:
         return "its snapshot has a later term than its leader"
     if not chunk.configuration.voters:

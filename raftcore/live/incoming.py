@@ -1,6 +1,10 @@
 """A connection that another server or a client has opened to this server.
 
 Invalid input can at worst close this connection. It never stops the server.
+
+The first frame is a Hello, whose `source` is the name of a server, or "" for a client. `_handle` is
+the method that gets the next frame: first `_accept_hello`, then the one for a server or for a
+client, and `_ignore` once the connection has been refused.
 """
 
 import asyncio
@@ -43,10 +47,17 @@ from raftcore.vocabulary.validation import check_command
 LOG = logging.getLogger("raftcore.live")
 
 MAX_UNREAD_BYTES = 16 * MAX_FRAME_BYTES
-"""The limit on all clients' unread replies together. Beyond it, the fullest connections close."""
+"""The limit on all clients' unread replies together.
+
+Beyond it, the connections with the most unread bytes are closed.
+"""
 
 WRITE_BYTES = 1 << 16
-"""Replies are batched up to this size. TLS counts as unread only what follows a full buffer."""
+"""Replies are batched up to this size.
+
+Batches must be limited, since a TLS transport reports bytes as unread only if they were written
+after its buffer had filled.
+"""
 
 MAX_NAMES = 10_000
 """The maximum number of clients and watched keys on one connection."""
@@ -64,6 +75,7 @@ TOO_MANY = f"this server already has {MAX_CONNECTIONS} connections"
 HELLO_LIMIT_S = 5.0
 """How long the other side may take to introduce itself."""
 
+# For each type of RPC, the field that names its sender: the first that ends in "_id".
 _SENDER_FIELD = {
     kind: next(field for field in kind.__struct_fields__ if field.endswith("_id"))
     for kind in get_args(Rpc)
@@ -149,6 +161,7 @@ class Incoming(asyncio.Protocol):
     def _limit_unread(self) -> None:
         """Close connections until unread replies are within the limit. Replies can be large."""
         total_bytes = 0
+        # The connections with the fewest unread bytes come first, so those are the ones that stay.
         for connection in sorted(self._host.connections, key=Incoming._unread_bytes):
             total_bytes += Incoming._unread_bytes(connection)
             if total_bytes > MAX_UNREAD_BYTES:
@@ -218,7 +231,9 @@ class Incoming(asyncio.Protocol):
                 f"this server speaks version {VERSION} of the protocol, but the other side speaks "
                 f"version {hello.version}"
             )
-        _check_server_names(hello.target, hello.source or hello.target)
+        _check_server_names(hello.target)
+        if hello.source:
+            _check_server_names(hello.source)
         assert self._transport
         if not certificate_has_name(
             self._transport.get_extra_info("peercert"), hello.source or CLIENT
@@ -258,16 +273,18 @@ class Incoming(asyncio.Protocol):
                 self.send(self._host.status())
             case StatusRequest():
                 self.send(self._host.status())
-            case _:
+            case _:  # a ServerAction
                 _check_server_names(*(name for _, name in message.names()))
-                self.send(self._host.status(self._host.act(message)))
+                objection = self._host.act(message)
+                self.send(self._host.status(objection))
 
     def _receive_command(self, parcel: Parcel[ClientRequest], size_bytes: int) -> None:
         message = parcel.message
         command = message.command
         if isinstance(command, Call):
             raise CommandError(NO_LIVE_COMMANDS)
-        # A short frame can't contain an overlong key or value, so it mostly skips the check.
+        # Checking takes time, and a short frame can't contain an overlong key or value. So check
+        # only long frames, and commands with an empty key.
         if not isinstance(command, OpenSession) and (size_bytes > MAX_KEY_BYTES or not command.key):
             check_command(command)
         if self._host.clients.get(message.client_id) is not self:

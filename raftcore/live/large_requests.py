@@ -21,10 +21,10 @@ MAX_WAITING_BYTES = 128 << 20
 
 
 class ReadingTurns:
-    """Lets only one client that sends a lot be read in each turn of the event loop.
+    """Makes clients that send a lot take turns: one is read in each iteration of the event loop.
 
-    Each turn sends only a part of a large AppendEntries, and heartbeats wait behind the rest. So
-    turns must stay short.
+    In each iteration, a server can send only a part of a large AppendEntries, and its heartbeats
+    wait behind the rest. So iterations must stay short.
     """
 
     def __init__(self) -> None:
@@ -68,7 +68,8 @@ class LargeRequests:
         """Remove and return the oldest requests, until they fill or exceed `room_bytes`."""
         parcels = []
         while self._waiting and room_bytes > 0:
-            parcel = self._waiting.pop(next(iter(self._waiting)))
+            oldest_key = next(iter(self._waiting))
+            parcel = self._waiting.pop(oldest_key)
             size = value_bytes(parcel.message.command)
             self._waiting_bytes -= size
             room_bytes -= size

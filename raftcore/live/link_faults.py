@@ -55,7 +55,8 @@ class LinkFaults:
     def set_link(self, target: ServerId, link: Link) -> None:
         """Change the link to this server.
 
-        Delayed messages are due after the new delay at the latest, since later ones wait for them.
+        Messages that are already waiting are delivered within the new delay. Otherwise they would
+        hold up all later messages, which must not overtake them.
         """
         self._links[target] = link
         latest_s = monotonic() + link.delay_ms[1] / 1_000
@@ -91,5 +92,9 @@ class LinkFaults:
             self._deliver_at(target, until_s)
             return
         queue = self._waiting[target]
-        while queue and queue[0][0] <= until_s:
-            self._carry(target, queue.popleft()[1])
+        while queue:
+            arrival_s, parcel = queue[0]
+            if arrival_s > until_s:
+                break
+            queue.popleft()
+            self._carry(target, parcel)

@@ -1,4 +1,8 @@
-"""Starts, stops and injects faults into the server processes of a live cluster."""
+"""Starts, stops and injects faults into the server processes of a live cluster.
+
+A "node" is another Raft that runs in place of the built-in one, and "rules" are functions that
+replace parts of the built-in one.
+"""
 
 import os
 import select
@@ -148,6 +152,7 @@ class LiveCluster(LiveRun):
             return book.supported_config(with_settings(base, settings), MAX_SNAPSHOT_OF_NODES)
 
         self._data = open_or_create(check_path(data), size, config, trace, voters, adjust_config)
+        # Check the servers that have their own rules or node. The key None stands for all servers.
         for server in (*book.by_server, *filter(None, book.nodes)):
             self._data.check_server(server)
         super().__init__(self._data)
@@ -216,7 +221,8 @@ class LiveCluster(LiveRun):
                     self._processes[server] = self._spawn(server)
                 _for_each(new_servers, finish)
             finally:
-                # Kill what is not ready, as after an interrupt: it may not know of cut links.
+                # Kill the servers that are not ready, as after an interrupt. They may not have been
+                # told which links are cut.
                 for server in unready_servers & self._processes.keys():
                     self._processes[server].kill()
                     self._processes[server].wait()
@@ -486,9 +492,10 @@ class LiveCluster(LiveRun):
         """Tell a server the state of its links, if it runs. Raises ControlError."""
         requests = [
             LinkRequest(target, link)
-            for (end, target), link in self._links.items()
-            if end == source
+            for (link_source, target), link in self._links.items()
+            if link_source == source
         ]
+        # The empty source introduces this process as a client.
         hello = Hello(VERSION, self._data.cluster.cluster_id, "", source)
         reader = FrameReader()
         answer_count = 0
@@ -566,9 +573,12 @@ class LiveCluster(LiveRun):
         with (self.data / f"{server}.log").open("ab") as log, TemporaryFile() as rules:
             rules.write(self._packed_rules)
             rules.seek(0)
-            descriptors = [rules.fileno()] if self._packed_rules else []
+            descriptors = []
+            if self._packed_rules:
+                descriptors.append(rules.fileno())
+                command.append(f"--rules-from={rules.fileno()}")
             return subprocess.Popen(  # noqa: S603  the program is this one
-                [*command, *(f"--rules-from={number}" for number in descriptors)],
+                command,
                 pass_fds=descriptors,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
@@ -637,7 +647,7 @@ def _remove_all(
 
 
 def _for_each(servers: Iterable[ServerId], operation: Callable[[ServerId], None]) -> None:
-    """Call `act` for every server, and then raise one ControlError with all failures."""
+    """Call `operation` for every server, and then raise one ControlError with all failures."""
     failures = []
     for server in servers:
         try:

@@ -88,7 +88,8 @@ class Prediction:
         self.view = cluster.view
         self.run = self.cluster.fork()
         try:
-            self.answer = limited(self.question.answer, ANSWER_LIMIT_S, "the question")(self.run)
+            answer_in_time = limited(self.question.answer, ANSWER_LIMIT_S, "the question")
+            self.answer = answer_in_time(self.run)
         except UnsuitableRun:
             raise
         except (ConditionNotReached, ConfigError, ControlError, RuleError) as error:

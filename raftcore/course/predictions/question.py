@@ -30,7 +30,8 @@ class Question(Struct, frozen=True):
         start: Builds the situation from a seed.
         answer: Lets a run continue, and computes the answer. Raises ControlError if the run is not
             in the situation that the question needs.
-        in_words: Whether the answer's `facts` say everything, so that the cluster is irrelevant.
+        in_words: Whether the question is fully stated in words (its text, and the answer's
+            `facts`), so that the student need not see the cluster.
     """
 
     text: str
@@ -61,7 +62,8 @@ def question(
         text: The question as students see it, and its key in QUESTIONS.
         lab: The number of the lab that teaches the topic.
         start: Builds the cluster from a seed.
-        in_words: Whether the answer's `facts` say everything, so that the cluster is irrelevant.
+        in_words: Whether the question is fully stated in words (its text, and the answer's
+            `facts`), so that the student need not see the cluster.
     """
 
     def add(answer: Callable[[Cluster], Answer]) -> Callable[[Cluster], Answer]:

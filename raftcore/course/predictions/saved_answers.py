@@ -53,9 +53,10 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     student: str = ""
 
     def answers(self, prediction: Prediction, cell: str) -> bool:
-        """Whether this is the answer to the same question.
+        """Whether this answer belongs to `prediction`, which `cell` has asked.
 
-        If the same cell asks again, the time may differ, since a lab may have played the run on.
+        The question and the scenario must be the same. So must the moment of the question, unless
+        the same cell asks again: a lab may have advanced the cluster's time since the first call.
         """
         if (self.question, self.scenario) != (prediction.question.text, prediction.scenario):
             return False
@@ -63,7 +64,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         return self.at_ms == prediction.at_ms or is_same_cell
 
     def restore(self) -> Prediction:
-        """The answered question.
+        """Rebuild the Prediction, and commit this answer to it.
 
         Raises RaftLabError, for example if the run used rules that can't be imported.
         """
@@ -188,9 +189,10 @@ def score(path: str | Path = FILE_NAME, *, student: str | None = None) -> Score:
         FileError: The file is damaged, or does not contain answers.
         OSError: The file can't be read.
     """
-    return Score(
-        judge_answers(answer for answer in load_answers(path) if student in (None, answer.student))
-    )
+    answers = [
+        answer for answer in load_answers(path) if student is None or answer.student == student
+    ]
+    return Score(judge_answers(answers))
 
 
 def judge_answers(answers: Iterable[SavedAnswer]) -> tuple[JudgedAnswer, ...]:

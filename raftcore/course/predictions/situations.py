@@ -19,7 +19,7 @@ SETTLED_MS = 1_500.0
 
 
 class UnsuitableRun(ControlError):
-    """A question needs a different situation; the sentence says which."""
+    """A question needs a different situation; the error's message says which."""
 
 
 @public_function
@@ -106,6 +106,7 @@ def crash_some(cluster: Cluster, count: int, random: Random) -> None:
 
 def set_order(cluster: Cluster, names: Iterable[ServerId]) -> None:
     """Set these servers' timers to expire in turn, each after the previous election has ended."""
+    # The first timer expires in 50 ms, and the others follow at intervals of 70 ms.
     cluster.set_timers({name: 50.0 + 70 * place for place, name in enumerate(names)})
 
 
@@ -121,7 +122,7 @@ def timers_text(view: ClusterView) -> str:
 
 
 def campaigning(view: ClusterView) -> list[ServerId]:
-    """The servers that ask for votes, or whether they would get them (thesis 9.6)."""
+    """The running servers that are asking for votes, or for pre-votes (thesis 9.6)."""
     return [
         name
         for name, server in view.servers.items()
@@ -141,6 +142,7 @@ def commit_command(run: Cluster) -> tuple[ServerId, Index] | None:
 
     Returns the leader that commits it, and its index; None if nobody does within SETTLED_MS.
     """
+    # The length of the trace makes the command unique, so that it can be recognised in a log.
     command = Set("asked", str(len(run.trace)))
     run.submit(command, client=free_client(run.view))
     reader = run.trace.subscribe(len(run.trace))

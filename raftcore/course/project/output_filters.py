@@ -1,4 +1,9 @@
-"""Filters that adjust a node's outputs during grading, so that unrelated mistakes cost nothing."""
+"""Filters that adjust a node's outputs during grading, so that unrelated mistakes cost nothing.
+
+A node is one server of the student's Raft. For each input it returns an Output: its state, the
+records to save and the messages to send. A filter may change that Output before the lab checks it.
+The Mirror is the lab's copy of what the node has reported and saved so far.
+"""
 
 from collections.abc import Collection
 from typing import Any
@@ -47,6 +52,7 @@ def _add_missing_entries(mirror: Mirror, node_input: Input, output: Output) -> O
     if any(type(record) is SaveEntries for record in output.save):
         return output
     if state.role is Role.LEADER:
+        # A leader appends one entry: a client's command, or else a no-op.
         command: Any = node_input.command if type(node_input) is OnCommand else None
         prev_index = log.last_index
         entries = [Entry(state.current_term, command)]
@@ -55,10 +61,12 @@ def _add_missing_entries(mirror: Mirror, node_input: Input, output: Output) -> O
         if not was_accepted:
             return output
         request = node_input.message
+        # Leave out the entries that the follower's snapshot covers.
         prev_index = max(request.prev_log_index, log.base_index)
         entries = list(request.entries[prev_index - request.prev_log_index :])
     else:
         return output
+    # The entries are only a guess. Use it only if the node reports a log that ends with them.
     if not entries or state.last_log_index != prev_index + len(entries):
         return output
     return replace(output, save=[*output.save, SaveEntries(prev_index + 1, entries)])

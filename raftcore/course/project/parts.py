@@ -19,7 +19,7 @@ class Part(Struct, frozen=True):
 
     Attributes:
         notebook: The notebook with its instructions, in labs/project.
-        safety_scenarios: The scenarios that a Raft must get through to count as safe.
+        safety_scenarios: The scenarios that a Raft must get through to earn the safety points.
     """
 
     name: str

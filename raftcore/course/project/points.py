@@ -3,6 +3,9 @@
 If a Raft breaks a safety rule in a scenario, the scenario is run again with only the rules that it
 tests, so that one mistake does not cost every scenario. To earn the points for safety, a Raft must
 also get through the part's safety scenarios. Otherwise it could earn them by doing nothing.
+
+A result `is_reached` if the Raft got into the situation that the scenario tests. Its `found` is the
+counterexample, if it failed. A "row" is one line of the report: a scenario, or safety.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -35,6 +38,7 @@ IGNORABLE_RULES = tuple(name for name in (*ALL_PROPERTIES, *SafetyRule) if name 
 """The safety rules that a run can ignore."""
 
 UNSAFE_FAILURES = (*IGNORABLE_RULES, NOT_SAVED, WRONG_SAVE, WRONG_APPLY)
+"""The failures that cost the points for safety."""
 
 NAMED_FAILURES = (*UNSAFE_FAILURES, *LIVENESS, *EXPECTATIONS, RUNAWAY)
 """Failures that have the same name in a notebook and in a sandbox, unlike a node's exceptions."""
@@ -70,7 +74,7 @@ def grade_part(
     weights = weights_of(part, points)
     rules = replace(rules_of(node), node_filter=hide_progress)
     try:
-        Cluster(3, rules=rules).close()
+        Cluster(3, rules=rules).close()  # raises RuleError if the Raft does not even start
         [first_result] = run_scenarios(rules, PARTS[part].scenarios[:1], seed, (), 1)
         if first_result.found and has_timed_out(first_result.found.violation):
             # Every other scenario would wait for the timeout too.
@@ -82,6 +86,8 @@ def grade_part(
             result for result in results if _violated_property(result) in UNSAFE_FAILURES
         ]
         reruns = [_with_tested_rules_only(result) for result in unsafe_results]
+        # The report explains one failure in detail: the first unsafe one, or else the first of any
+        # kind.
         failed_results = unsafe_results or [result for result in results if result.failed]
         main_failure = _with_progress(failed_results[0]) if failed_results else None
     except RuleError as error:
@@ -90,12 +96,15 @@ def grade_part(
     final_results = {result.name: result for result in (*results, main_failure, *reruns) if result}
     safety_row = _safety_row(results, main_failure if unsafe_results else None, weights[SAFETY])
     broken_rules = {result.name: _violated_property(result) for result in unsafe_results}
-    rows = *_scenario_rows(list(final_results.values()), broken_rules, weights), safety_row
+    scenario_rows = _scenario_rows(list(final_results.values()), broken_rules, weights)
+    rows = (*scenario_rows, safety_row)
     not_reached = tuple(
         result.name for result in results if not (result.is_reached or result.failed)
     )
     if not main_failure:
-        grade = Grade(part, rows, safety_row.text if safety_row.cause else "", not_reached)
+        # No scenario failed, so the only possible problem is that safety could not be judged.
+        problem = safety_row.text if safety_row.cause else ""
+        grade = Grade(part, rows, problem, not_reached)
         return Report(grade, lambda: None)
     grade = Grade(part, rows, f"{main_failure.name}: {main_failure.sentence}", not_reached)
     return Report(
@@ -125,27 +134,29 @@ def _with_tested_rules_only(unsafe_result: ScenarioResult) -> ScenarioResult:
 def _scenario_rows(
     results: Sequence[ScenarioResult], broken_rules: dict[str, str], weights: dict[str, int]
 ) -> Iterator[Result]:
-    """One row for each scenario. `broken_rules` has the rule that each broke in its first run."""
+    """Yield one row for each scenario.
+
+    `broken_rules` maps a scenario's name to the safety rule that the Raft broke in its first run.
+    If several scenarios fail in the same way, only the first row describes the failure.
+    """
     first_scenario_by_failure: dict[str, str] = {}
     for result in results:
         name = result.name
         max_points = weights[result.name]
         text = result.sentence
         cause = _cause(result)
-        failure_name = (
-            _violated_property(result) if _violated_property(result) in NAMED_FAILURES else ""
-        )
-        first_scenario = first_scenario_by_failure.setdefault(
-            failure_name or _problem(result) or text, name
-        )
+        property_name = _violated_property(result)
+        failure_name = property_name if property_name in NAMED_FAILURES else ""
+        failure_key = failure_name or _problem(result) or text
+        first_scenario = first_scenario_by_failure.setdefault(failure_key, name)
         if result.failed and first_scenario != name:
             text = f"{failure_name or 'The same error'}, as in {first_scenario}."
             cause = ""
-        if name in broken_rules and broken_rules[name] != _violated_property(result):
+        if name in broken_rules and broken_rules[name] != property_name:
             text = f"Unsafe ({broken_rules[name]}). Apart from that: {text or 'passed.'}"
             cause = ""
         # Some correct designs never reach the tested situation. Neither does a Raft that does
-        # nothing, so this earns points only if the first scenario has passed.
+        # nothing, so avoiding the situation earns points only if the first scenario has passed.
         is_avoided = not (result.failed or (result.is_reached and result.is_applicable))
         points = max_points if result.passed or (is_avoided and results[0].passed) else 0
         yield Result(name, "", points, max_points, text or SCENARIOS[name].description, cause)
@@ -183,6 +194,7 @@ def _safety_row(
 
 
 def _tests_safety(result: ScenarioResult) -> bool:
+    """Whether the Raft got far enough in this scenario for its safety to be tested."""
     return result.is_reached and (result.passed or _violated_property(result) in CHECKED_LAST)
 
 

@@ -18,6 +18,7 @@ MAX_SOURCE_BYTES = 1 << 20
 """A larger file can't be a student's source file, and is ignored."""
 
 MAX_MODULES = 50
+"""The maximum number of source files of one Raft."""
 
 DEFINES_RAFT = {
     ".py": re.compile(rb"^[ \t]*class\s+(Raft\b|\w+\s*\([^()]*\bNode\b)", re.MULTILINE),
@@ -42,7 +43,7 @@ class SubmittedRaft(Struct, frozen=True):
     Attributes:
         main: The name of the file that defines the Raft.
         sources: The contents of that file and of those that it needs, by path from its folder.
-        counted: The path of that file in the submission.
+        counted: The path of the main file in the submission, for the teacher's report.
         ignored: The paths of other Rafts in the submission, which are not graded.
     """
 
@@ -55,8 +56,9 @@ class SubmittedRaft(Struct, frozen=True):
 def find_raft(files: Sequence[Path]) -> SubmittedRaft | None:
     """Choose the Raft to grade among these files, or return None if there is none.
 
-    In order of importance, it should be edited, not be a backup, have the starter's name, and have
-    the most lines of the student's own.
+    The starter is the raft.py or raft.go that students begin with. In order of importance, the
+    chosen file should differ from the starter, not be a backup, have the starter's name, and have
+    the most lines that the starter lacks.
     """
     root = Path(commonpath([file.parent for file in files])) if files else Path()
     own_line_counts = {
@@ -99,6 +101,7 @@ def read_sources(main: Path) -> dict[str, bytes]:
 
 
 def _lines(file: Path) -> set[bytes]:
+    """The distinct lines of a file that are not blank, with all white space removed."""
     return {b"".join(line.split()) for line in file.read_bytes().splitlines()} - {b""}
 
 
@@ -113,6 +116,7 @@ def _python_files(main: Path) -> dict[str, bytes]:
     for importer in source_files:  # the loop appends to this list
         lines = (line for line in importer.read_bytes().splitlines() if b"import" in line)
         words = set(re.findall(r"\w+", b" ".join(lines).decode(errors="replace"))) - {"raftcore"}
+        # Any word on an import line may name a file or a package in the main file's folder.
         imported_files = [
             file
             for sibling in siblings
@@ -136,6 +140,7 @@ def _go_files(main: Path) -> dict[str, bytes]:
         and not _GO_MAIN.search(text)
     )
     sources = {name: texts_by_name[name] for name in [main.name, *helper_names][:MAX_MODULES]}
+    # protocol.go provides `func main`, so it is needed unless the student's file has its own.
     if not _GO_MAIN.search(texts_by_name[main.name]):
         sources["protocol.go"] = texts_by_name.get("protocol.go") or GO_PROTOCOL.read_bytes()
     return sources

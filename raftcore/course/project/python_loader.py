@@ -70,6 +70,7 @@ class _Importer:
     """The modules of one server. Python's own importer would share them among all servers."""
 
     def __init__(self, sources: dict[str, bytes]) -> None:
+        # One stand-in module with the PUBLIC_NAMES serves as both `raftcore` and `raftcore.nodes`.
         lab = ModuleType("raftcore")
         vars(lab).update(PUBLIC_NAMES, nodes=lab)
         self._sources = sources
@@ -81,6 +82,7 @@ class _Importer:
         } | {"__import__": self._import, "open": _refuse_file}
 
     def run(self, name: str, file: str) -> ModuleType:
+        """Execute a submitted file as a new module. A missing `__init__.py` counts as empty."""
         module = ModuleType(name)
         package = file.rpartition("/")[0].replace("/", ".")
         vars(module).update(__builtins__=self._builtins, __file__=file, __package__=package)
@@ -101,7 +103,9 @@ class _Importer:
         fromlist: Sequence[str] | None = None,
         level: int = 0,
     ) -> ModuleType:
-        name = resolve_name("." * level + name, importer_globals["__package__"]) if level else name
+        """Stand in for `__import__`, with the same arguments, in the student's files."""
+        if level:  # a relative import, with this many leading dots
+            name = resolve_name("." * level + name, importer_globals["__package__"])
         top_package, _, submodule = name.partition(".")
         if top_package in sys.stdlib_module_names or top_package == "msgspec":
             return __import__(name, fromlist=fromlist or ())
@@ -111,9 +115,11 @@ class _Importer:
         for member in fromlist or ():
             if member != "*" and not hasattr(module, member):
                 setattr(module, member, self._module(f"{name}.{member}"))
+        # As in Python, `import a.b` gives the package `a`, and `from a.b import c` gives `a.b`.
         return module if fromlist else self._modules[top_package]
 
     def _module(self, name: str) -> ModuleType:
+        """The module with this dotted name. It and its parent packages are run on first use."""
         parent, _, short_name = name.rpartition(".")
         package = self._module(parent) if parent and name not in self._modules else None
         if name in self._modules:
@@ -140,6 +146,7 @@ def _compile_cached(file: str, text: bytes) -> CodeType:
     try:
         return compile(text, file, "exec")
     except (SyntaxError, ValueError) as error:
+        # Null bytes suggest that the file was saved as UTF-16.
         advice = "; save it as UTF-8" if b"\0" in text else ""
         raise RuleError(f"{file} has a syntax error: {error}{advice}") from None
 

@@ -67,7 +67,11 @@ def _missing_file_advice() -> str:
 
 
 def _load_python(main: str, sources: dict[str, bytes]) -> type[Node]:
-    """Load the class outside any module, so that workers get its code and don't reread the file."""
+    """Load the Raft's class from the text of its files.
+
+    The class belongs to no importable module. So it is pickled with its code, and worker processes
+    don't reread a file that may have been edited since.
+    """
     for name, text in sources.items():  # for tracebacks
         lines = text.decode(errors="replace").splitlines(keepends=True)
         linecache.cache[name] = (len(text), None, lines, name)
@@ -75,7 +79,10 @@ def _load_python(main: str, sources: dict[str, bytes]) -> type[Node]:
 
     def new_server(node_class: type[Node]) -> Node:
         """Reload the class, so that servers share no variables and a crash loses them all."""
-        return _load_again(main, sources)() if node_class is node else object.__new__(node_class)
+        if node_class is not node:  # a subclass is instantiated as usual
+            return object.__new__(node_class)
+        reloaded_class = _load_again(main, sources)
+        return reloaded_class()
 
     node.__new__ = staticmethod(new_server)  # type: ignore[assignment, method-assign]
     return node
@@ -116,7 +123,7 @@ def _build_go(main: str, sources: dict[str, bytes]) -> Program:
 
 
 def go_error(main: str, compiler_output: str) -> RuleError:
-    """Convert the compiler's output to an error, without its complaint about the sandbox."""
+    """Convert the compiler's output to an error, without Go's heading and telemetry warning."""
     compiler_output = re.sub(
         r"(?m)^(# command-line-arguments|failed to start telemetry).*\n", "", compiler_output
     )

@@ -93,4 +93,4 @@ TESTED_RULES: dict[str, set[str]] = {
     "unreliable-install": _AFTER_SNAPSHOT | _KEEP_PROGRESS,
     "snapshot-churn": _SAME_COMMANDS,
 }
-"""The rules of each scenario. It has none if it tests only traffic, heartbeats or determinism."""
+"""The rules by scenario. The set is empty for tests of traffic, heartbeats or determinism."""

@@ -2,6 +2,10 @@
 
 These statements may be written in any order, and only they are executed. The rest of a notebook,
 such as a lab that it opens, is not. A submitted Python file runs as a whole if they import it.
+
+The "starter" is the code that the exercise gives to students. An "experiment" is a cell below the
+solution, where students try things out. A "rival" is code that is not graded, although the student
+may have meant it to be, such as a second definition of the function.
 """
 
 import __future__
@@ -52,7 +56,8 @@ class Statement(Struct, frozen=True, eq=False):
         needs: The names that it reads, including inside the functions that it defines.
         changes: The names whose objects it mutates.
         is_empty: Whether it defines a function without code, or the unchanged starter function.
-        error: The syntax error, if it is a placeholder for broken lines. It is then also empty.
+        error: The syntax error, if the statement is a placeholder for broken lines. `is_empty` is
+            then true as well.
     """
 
     cell: SourceCell
@@ -129,8 +134,10 @@ def find_definition(cells: list[SourceCell], exercise: Exercise) -> Definition:
         raise NotFound(_why_missing(cells, statements, rule))
     name, function = max(candidates, key=lambda candidate: _rank(candidate[1], rule))
     modules = SubmittedModules(cells, function.file, partial(_execute_module, exercise))
-    scope = _by_priority(function.file, list(_protect_names(function, statements)), modules)
-    needed_statements = tuple(_needed_statements(scope, name, modules))
+    protected_statements = list(_protect_names(function, statements))
+    ordered_statements = _by_priority(function.file, protected_statements, modules)
+    needed_statements = tuple(_needed_statements(ordered_statements, name, modules))
+    # A broken statement does no harm if the starter provides the name that it should define.
     starter_names = exercise.given_names().keys()
     _check_syntax(
         statement for statement in needed_statements if statement.binds.isdisjoint(starter_names)
@@ -149,10 +156,11 @@ def _rank(definition: Statement, rule: str) -> tuple[int, ...]:
 
 
 def _protect_names(function: Statement, statements: list[Statement]) -> Iterator[Statement]:
-    """Yield the statements, minus any bindings that would override a name that the function uses.
+    """Yield the statements, with names removed from `binds` and `changes` where they would harm.
 
-    A later cell of lower priority can't assign such a name, and an experiment can't mutate its
-    object either. Neither an experiment nor another file can replace a builtin.
+    A later cell of lower priority must not reassign a name that was defined for the function. If
+    that cell is an experiment, it must not mutate the name's object either. Neither such an
+    experiment nor another file may replace a builtin.
     """
     protected_names = set[str]()
     is_after_function = False
@@ -209,7 +217,7 @@ def _rival_statements(
 def _rival_files(
     cells: list[SourceCell], imported_files: tuple[SourceCell, ...]
 ) -> Iterator[SourceCell]:
-    """The code that could not be read, and the unused namesakes of imported files."""
+    """The cells that could not be read, and unused files with the same name as an imported one."""
     paths = {cell.file for cell in imported_files}
     names = {path.name for path in paths} - {"__init__.py"}
     for cell in cells:
@@ -226,7 +234,11 @@ def _check_syntax(statements: Iterable[Statement]) -> None:
 
 
 def _why_missing(cells: list[SourceCell], statements: list[Statement], rule: str) -> str:
-    """Say that there is no function, and what may be the reason. Other exercises are left out."""
+    """Say that there is no function, and what may be the reason.
+
+    The message lists the functions that the submission does define, except those in SUITABLE, which
+    are the solutions of other exercises.
+    """
     sentences = [f"The function {rule} is missing or empty"]
     function_names = dict.fromkeys(
         statement.node.name
@@ -282,7 +294,8 @@ def _names_for(statements: list[Statement], rule: str) -> Iterator[str]:
         for node in ast.walk(statement.node)
         if isinstance(node, ast.Call)
     ]
-    # The labs pass deliberately broken functions to Rules, and may be among the submitted files.
+    # Ignore calls of `Rules(…)`. The course's own notebooks pass deliberately broken functions to
+    # it, and a student may hand in those notebooks too.
     calls = [call for call in calls if getattr(call.func, "id", "") != "Rules"]
     arguments = [
         keyword.value for call in calls for keyword in call.keywords if keyword.arg == rule
@@ -297,6 +310,7 @@ def _names_for(statements: list[Statement], rule: str) -> Iterator[str]:
 def _statements(cells: list[SourceCell], exercise: Exercise) -> Iterator[Statement]:
     starter_code = {ast.dump(node) for node in ast.parse(exercise.given).body}
     for cell in cells:
+        # Register the cell's text, so that tracebacks can show its lines.
         linecache.cache[cell.place] = (
             len(cell.text),
             None,
@@ -331,6 +345,7 @@ def _placeholder_for(block: BrokenBlock, cell: SourceCell) -> Statement:
 
 
 def _globals_used(scope: SymbolTable) -> Iterator[str]:
+    """The global names that a scope, or any scope inside it, may read or declares as global."""
     for symbol in scope.get_symbols():
         # a class reads a global until it has assigned the name itself, as in `limit = limit`
         may_be_global = symbol.is_global() or scope.get_type() == "class"
@@ -392,12 +407,12 @@ def _last_binding(
 ) -> int | None:
     """The position of the last statement that binds a name, or None.
 
-    Code that the student has written is preferred to an empty function, and to an import of a file
-    that was not submitted, which may have been renamed. A syntax error is the last resort, since it
-    defines nothing in a notebook either.
+    Code that the student has written is preferred to an empty function. It is also preferred to an
+    import of a file that was not submitted, since the student may have renamed that file. A
+    statement with a syntax error is the last resort, since it defines nothing in a notebook either.
 
     An import of one of the submitted `modules` counts as the student's own code. With
-    `own_code_only`, nothing else is accepted.
+    `own_code_only`, only the student's own code is accepted.
     """
     positions = [
         position for position, statement in enumerate(statements) if name in statement.binds
@@ -473,8 +488,11 @@ def _needed_statements(
     visited_positions = {*needed_by_position}
 
     def visit(name: str, before: int, *, own_code_only: bool = False) -> None:
+        """Add the last definition of a name before a position, and the mutations that follow it."""
+        # The graded function itself must be a definition, so no import counts as own code for it.
+        own_modules = () if own_code_only else modules
         position = _last_binding(
-            statements[:before], name, () if own_code_only else modules, own_code_only=own_code_only
+            statements[:before], name, own_modules, own_code_only=own_code_only
         )
         if position is None:
             return
@@ -489,12 +507,14 @@ def _needed_statements(
                     add(later_position)
 
     def add(position: int) -> None:
+        """Add the statement at this position, after the statements that it depends on."""
         visited_positions.add(position)
         statement = statements[position]
         is_scope = isinstance(statement.node, Scope)  # a function may call itself
         for dependency in sorted(statement.needs):
             # A statement such as `limit = limit + 1` reads the value from before itself.
-            needs_earlier_value = dependency in statement.binds | statement.changes and not is_scope
+            is_also_written = dependency in statement.binds or dependency in statement.changes
+            needs_earlier_value = is_also_written and not is_scope
             visit(dependency, position if needs_earlier_value else len(statements))
         needed_by_position[position] = statement
 
@@ -546,7 +566,8 @@ def _execute(
         try:
             exec(statement.code, names)  # noqa: S102  this is what the process was made for
         except Exception as error:
-            if statement.changes or not statement.binds:  # in a notebook, later cells would run too
+            # Only a failed definition is fatal. In a notebook, later cells run after an error too.
+            if statement.changes or not statement.binds:
                 continue
             problem = f"{type(error).__name__}: {shortened(error)}".rstrip(": ")
             raise NotFound(

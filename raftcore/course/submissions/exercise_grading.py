@@ -56,7 +56,9 @@ def grade_exercise(
             why = str(error)
         else:
             report = grade_solution(exercise, solution)
-            why = connection.broken  # if it broke, the report blames later calls unfairly
+            # If the sandbox stopped answering, the report blames all later calls unfairly. So the
+            # reason why it stopped is shown instead.
+            why = connection.broken
         if sandboxes.failure:
             raise GraderError(sandboxes.failure)
         if why or report is None:
@@ -80,7 +82,11 @@ def _read(
 
 
 def _replay_page(report: Report, connection: Connection) -> bytes:
-    """The replay as HTML; empty without a counterexample, a live sandbox or the widgets."""
+    """The replay as HTML.
+
+    It is empty if there is no counterexample, if the sandbox has stopped answering, or if the
+    widgets are not installed.
+    """
     with TemporaryDirectory() as folder, suppress(ControlError, RuleError):
         page = Path(folder, "replay.html")
         report.to_html(page)

@@ -2,6 +2,10 @@
 
 Requests are pickled, since the sandbox trusts the grader. Answers are MessagePack of the types
 below, and are never trusted. No request reveals what Raft's own rule does.
+
+A rule is the function that the student has written. It runs in the sandbox on a copy of the
+server's state. The answer carries the changed state back, and the grader writes it into the real
+one.
 """
 
 from collections import deque
@@ -24,8 +28,10 @@ FIXED_RANDOM = 0.5
 """The value of every random number in the sandbox. The grader then draws the real ones."""
 
 MAX_DRAWS = 100
+"""The most random numbers that the grader draws for one call, whatever the sandbox claims."""
 
 _LOG_FIELDS = {field.name: field.type for field in fields(LogStore) if field.name != "_batch"}
+# Struct types with the same fields as the server's state and as its log, for MessagePack.
 _Fields = defstruct("_Fields", list(FIELD_TYPES.items()), array_like=True)
 _LogFields = defstruct("_LogFields", list(_LOG_FIELDS.items()), array_like=True)
 
@@ -51,23 +57,28 @@ class WritableState(Struct, frozen=True):
         version = me.log.version
         _assign(me.log, self.log)
         if me.log.version != version:
-            me.log._batch = NO_BATCH  # noqa: SLF001  as each method of the log does
+            me.log._batch = NO_BATCH  # noqa: SLF001  every change of the log must reset this
         _assign(me, self.fields)
         if me.configuration == me.log.configuration:
             me.configuration = me.log.configuration
         me.outbox += self.outbox
         me.events += self.events
-        # Repeat the rule's draws with the run's own random numbers. Keep the resulting deadline
-        # only if the rule's deadline came from a draw too.
-        deadline_ms = me.deadline_ms
+        # A rule draws a random number when it resets the election timer, and in the sandbox it got
+        # FIXED_RANDOM. So repeat those resets with the run's own random numbers.
+        rule_deadline_ms = me.deadline_ms
         for _ in range(min(self.draws, MAX_DRAWS)):
             me.reset_election_timer()
-        if deadline_ms != me.now_ms + me.min_timeout_ms + me.timeout_range_ms * FIXED_RANDOM:
-            me.deadline_ms = deadline_ms
+        fixed_deadline_ms = me.now_ms + me.min_timeout_ms + me.timeout_range_ms * FIXED_RANDOM
+        if rule_deadline_ms != fixed_deadline_ms:  # the rule's deadline did not come from a reset
+            me.deadline_ms = rule_deadline_ms
 
 
 def _assign(target: Any, source: Any) -> None:
-    """Copy only the fields that differ, since the server and the guard compare some by identity."""
+    """Copy the fields that differ from `source` to `target`.
+
+    Equal fields keep their objects, and the leader's state and the list of entries are changed in
+    place. The server, and the checks on custom rules, compare some fields by identity.
+    """
     for name in source.__struct_fields__:
         old_value = getattr(target, name)
         new_value = getattr(source, name)

@@ -1,7 +1,7 @@
 """A rule that sends each call to the student's function in a sandbox.
 
-Its answers pass the same guard as those of any custom rule, and only this process compares them
-with Raft's own.
+The function's results are validated like those of any custom rule. They are compared with the
+results of Raft's own rule in this process, never in the sandbox.
 """
 
 import pickle
@@ -36,7 +36,7 @@ WORKER = "raftcore.course.submissions.exercise_worker"
 class Connection:
     """The grader's connection to an ExerciseWorker. Raises GraderError if the sandbox won't start.
 
-    `broken` says in a sentence why the worker no longer answers. It is "" while the worker does.
+    `broken` says in a sentence why the worker no longer answers. It is "" as long as all is well.
     """
 
     def __init__(self, sandbox: Sandbox, sandboxes: SandboxGroup) -> None:
@@ -57,6 +57,7 @@ class Connection:
             line = self._process.exchange(request)
             answer = decoder(return_type).decode(b64decode(line[:MAX_ANSWER_BYTES]))
         except RuleError as error:
+            # Cut off the error's advice about the line protocol, which the student does not use.
             self.broken = str(error).partition(", where one line")[0]
         except (*UNREADABLE, ValueError):
             self.broken = "The submission sent the grader something that is not a rule's answer"
@@ -109,6 +110,7 @@ class SandboxedSolution(Solution):
 
 
 def _without_answer(call: RecordedCall) -> RecordedCall:
+    """A copy of a recorded call that does not reveal what Raft's own rule did."""
     return RecordedCall(_sendable(call.me), call.request, {}, 0, frozenset())
 
 
@@ -121,7 +123,8 @@ def _sendable(argument: Any) -> Any:
 
 
 def _proxy(name: str, statement: Statement, connection: Connection) -> Callable[..., Any]:
-    return_type = rule_types(name)[1]
+    """A function that stands in for the rule `name`, and forwards each call to the sandbox."""
+    _, return_type = rule_types(name)
 
     def proxy(*arguments: Any) -> Any:
         answer = connection.ask(return_type, "call", *map(_sendable, arguments))
@@ -140,6 +143,8 @@ def _proxy(name: str, statement: Statement, connection: Connection) -> Callable[
     def definition(*_arguments: Any) -> None:
         """A placeholder at the line of the student's function, for error messages."""
 
+    # Error messages find a rule's source through `__wrapped__`, so point that at the student's
+    # cell.
     definition.__code__ = definition.__code__.replace(
         co_filename=statement.cell.place, co_firstlineno=statement.node.lineno
     )

@@ -37,6 +37,7 @@ def sources(definition: Definition, exercise: Exercise) -> dict[str, str]:
     texts = {f"{exercise.rule}.py": "\n\n".join(text for _, text in passages) + "\n"}
     for cell in definition.imported_files:
         name = cell.place
+        # A submitted file may have the same name as the extracted function's file.
         while name in texts:
             name = f"_{name}"
         texts[name] = cell.text
@@ -52,7 +53,10 @@ def _text(statement: Statement) -> str:
 
 
 def remarks(definition: Definition, exercise: Exercise) -> tuple[str, ...]:
-    """Flag a copy of Raft's own rule or of a model answer, ignoring names, comments and hints."""
+    """Flag a copy of Raft's own rule or of a model answer.
+
+    Names of variables, comments and type hints make no difference.
+    """
     [own_rule] = ast.parse(inspect.getsource(getattr(RAFT, exercise.rule))).body
     trees: list[ast.AST] = [statement.node for statement in definition.needed]
     trees += [file.tree for file in definition.imported_files if file.tree]

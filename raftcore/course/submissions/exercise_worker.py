@@ -1,6 +1,9 @@
 """The program in the sandbox of an exercise: it loads the student's function, and calls it.
 
 The submission can change everything that happens here, so nothing here decides the points.
+
+The grader sends one request per line; exercise_protocol.py has the format. Most requests call the
+function with a copy of a server's state, which is sent back with its changes.
 """
 
 import os
@@ -51,6 +54,7 @@ class ExerciseWorker:
         return SandboxAnswer()
 
     def call(self, *arguments: Any) -> SandboxAnswer[Any]:
+        """Call the student's function, and return its result and the state that it left."""
         me = arguments[0]
         draws = 0
 
@@ -91,8 +95,9 @@ class ExerciseWorker:
 def _valid_state(me: NodeState, draws: int) -> WritableState | None:
     """The state that a function left when it failed, or None if it has values of the wrong type."""
     try:
+        # Decoding checks the types, so a round trip shows whether the grader could read this state.
         return decoder(None).decode(encode(SandboxAnswer(state=WritableState.of(me, draws)))).state
-    except Exception:  # noqa: BLE001  the error that is sent names the mistake
+    except Exception:  # noqa: BLE001  the answer already carries the function's own error
         return None
 
 

@@ -43,16 +43,21 @@ def grade(seed: int | None = None, **solution: Callable[..., Any]) -> grading.Re
 
 def _check_notebook(exercise: grading.Exercise, function: Callable[..., Any]) -> None:
     """Raise NotFound if the teacher's grading would miss the function, or refuse its imports."""
-    shell: Any = getattr(sys.modules.get("IPython"), "get_ipython", lambda: None)()
+    # Don't import IPython: if it is not loaded already, this is not a notebook.
+    get_ipython = getattr(sys.modules.get("IPython"), "get_ipython", None)
+    shell: Any = get_ipython() if get_ipython else None
     cell_texts = shell.history_manager.input_hist_raw if shell else []
     if not cell_texts or exercise.rule not in cell_texts[-1]:  # the call does not come from a cell
         return
     code = code_of(function)
+    # The function may come from a Python file rather than from a cell.
     cells = read_submission([Path(code.co_filename).absolute()] if code else [])
     cells += [
         parsed(SourceCell(Path.cwd() / "notebook", "the notebook", text)) for text in cell_texts
     ]
     definition = find_definition([cell for cell in cells if cell.tree], exercise)
+    # The definition that was found is the latest one, so its imports say nothing about an older
+    # version of the function.
     is_latest_version = shell.user_ns.get(definition.name, function) is function
     if is_latest_version:
         user_modules = [

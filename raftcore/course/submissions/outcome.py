@@ -33,7 +33,7 @@ class Outcome(Struct, frozen=True):
     is_refused: bool = False
 
     def with_rivals_flagged(self) -> "Outcome":
-        """Tell the teacher that other code may have been meant, unless no points were lost."""
+        """If points were lost, remark that the student may have meant other code to be graded."""
         if self.grade.points == self.grade.max_points:
             return self
         remark = f"Points were lost, and other code may have been meant. Counted: {self.counted}."

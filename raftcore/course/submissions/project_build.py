@@ -60,7 +60,9 @@ def server_command(raft: SubmittedRaft, folder: Path, sandbox: Sandbox) -> list[
         if starter_error:
             raise GraderError(f"Go can't build the starter either: {starter_error}")
         raise go_error(raft.main, compiler_error)
-    # The shell greets the grader as project_runner.py does for Python, and then starts the program.
+    # The shell does what project_runner.py does for Python. It writes an empty line to show that
+    # the sandbox works, waits for a line in return, and writes `{}` (an empty `Loaded` message).
+    # Then it becomes the program.
     words = ["sh", "-c", 'echo; read _ && echo {} && exec "$0"', str(program)]
     return sandbox.command(words, [program], {"GOMAXPROCS": "1"})
 
@@ -80,9 +82,9 @@ def _copy_interface(package: Path) -> Path:
 
 
 def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
-    """Write the program, or return Go's error message."""
+    """Compile the sources to the file `program`. Return Go's error message, or "" on success."""
     root, library = _go_installation()
-    # Debian keeps parts of Go in /usr/share
+    # Debian keeps parts of Go in /usr/share and links to them, so the sandbox needs those too.
     link_targets = [
         file.resolve() for file in (*root.iterdir(), *root.glob("pkg/*")) if file.is_symlink()
     ]
@@ -111,7 +113,9 @@ def _build_go(sources: Path, program: Path, sandbox: Sandbox) -> str:
         raise GraderError(f"while Go was compiling, {WAS_KILLED}")
     if build.returncode not in (0, COMPILE_ERROR_CODE):
         raise GraderError(f"the sandbox for Go exited with code {build.returncode}: {error_output}")
-    return (error_output.strip() or "the compiler gave up") if build.returncode else ""
+    if build.returncode == 0:
+        return ""
+    return error_output.strip() or "the compiler gave up"
 
 
 @cache

@@ -62,9 +62,9 @@ def grade_project_part(
             program.has_pre_vote = node_details.has_pre_vote
             # shrinking starts so many sandboxes that it would take longer than the grading
             report = grade_part(program, part, seed, cores=1, points=points, shrink=False)
-            outcome = Outcome(
-                report.grade, f"class {node_details.name} of " if node_details.name else ""
-            )
+            # `_with_files` completes this to a text such as "class Raft of raft.py".
+            class_prefix = f"class {node_details.name} of " if node_details.name else ""
+            outcome = Outcome(report.grade, counted=class_prefix)
         if sandboxes.failure:
             raise GraderError(sandboxes.failure)
         if replay and report is not None:
@@ -74,6 +74,7 @@ def grade_project_part(
 
 
 def _with_not_reached(outcome: Outcome) -> Outcome:
+    """Add a remark that names the scenarios whose test situation never came about."""
     if not outcome.grade.not_reached:
         return outcome
     remark = (
@@ -84,6 +85,7 @@ def _with_not_reached(outcome: Outcome) -> Outcome:
 
 
 def _with_replay(outcome: Outcome, report: Report, page: Path, sandboxes: SandboxGroup) -> Outcome:
+    """Add a page that plays the reported failure, or a remark on why there can be none."""
     try:
         if not report.counterexample:
             return outcome
@@ -97,6 +99,7 @@ def _with_replay(outcome: Outcome, report: Report, page: Path, sandboxes: Sandbo
 
 
 def _with_files(outcome: Outcome, raft: SubmittedRaft) -> Outcome:
+    """Add which file was graded, the source code, and remarks about copied code."""
     ignored_note = f", and not {', '.join(raft.ignored)}" if raft.ignored else ""
     sources = {
         name: text.decode(errors="replace")

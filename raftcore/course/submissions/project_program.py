@@ -71,7 +71,9 @@ class SubmittedProcess(SandboxProcess):
             )
         if answer.startswith(b'{"type":"Mistake"'):
             mistake = self._decode(answer, Mistake)
-            # Accept only an exception's name, or a submission could claim an excused violation.
+            # `finding` becomes the name of the failure, such as "KeyError in on_message". Accept
+            # only that form, or a submission could give the name of a violation that grading
+            # ignores.
             if re.fullmatch(r"\w{0,50}(Error|Exception) in [\w<>]{1,100}", mistake.finding):
                 raise node_error(mistake.sentence, mistake.finding)
             if mistake.is_endless:

@@ -34,7 +34,13 @@ class Loaded(msgspec.Struct, frozen=True):
 
 
 class Mistake(msgspec.Struct, frozen=True, tag=True):
-    """The message that the node has failed. `sentence` describes the error and names its line."""
+    """The message that the node has failed.
+
+    Attributes:
+        sentence: Describes the error, and names its line.
+        is_endless: Whether the node was stopped because it did not return.
+        finding: A short name for the error, such as "KeyError in on_message", or "".
+    """
 
     sentence: Annotated[str, msgspec.Meta(max_length=MAX_SENTENCE)]
     is_endless: bool
@@ -52,6 +58,7 @@ class Runner:
 
     @rule_wrapper
     def run(self, should_greet: bool) -> None:
+        """Load the file, and answer each line of input with the node's output."""
         if should_greet:
             self._answers.write(b"\n")
             self._answers.flush()
@@ -81,6 +88,7 @@ class Runner:
         self._answers.flush()
 
     def _stop_loop(self, _signal: int, innermost: FrameType | None) -> None:
+        """Handle the timer's signal: the node has used STEP_S of processor time in one step."""
         place = running_place((frame for frame, _ in walk_stack(innermost)), None)
         self.fail(
             error_at(f"{self.title} has not returned for {STEP_S:g} s", place), is_endless=True

@@ -1,7 +1,9 @@
 """Flags copies of the solutions that this project publishes. Nothing is run.
 
-Code is compared by its shape, so names, comments, type hints, formatting and the order of the
-methods make no difference. Only hashes of the solutions are installed, which `make tidy` writes.
+Code is compared by its shape: the types of its syntax nodes in Python, and its keywords and
+punctuation in Go. A "passage" is any short, consecutive piece of that shape. So names, comments,
+type hints, formatting and the order of the methods make no difference. Only hashes of the solutions
+are installed, which `make tidy` writes.
 """
 
 import ast
@@ -35,8 +37,11 @@ Independent Rafts share dozens, which would be a large share of a short solution
 """
 
 _GO_TOKEN = re.compile(
+    # Comments and separators, which are left out.
     r"(?P<ignored>//.*|/\*(?s:.*?)(?:\*/|\Z)|[;,])"
+    # Strings, which all count as the same token.
     r"""|"(?:\\.|[^"\n])*"?|`[^`]*`?"""
+    # Keywords and punctuation, which count as themselves; then names and numbers, which don't.
     r"|(?P<kept>(?:func|if|else|for|range|switch|case|return|struct|map|var)\b|[^\w\s])|\w+"
 )
 
@@ -71,6 +76,7 @@ def passages(sources: Mapping[str, bytes]) -> set[str]:
         if name.endswith(".go"):
             size = GO_PASSAGE
             tokens = _GO_TOKEN.finditer(text)
+            # Every name, number and string becomes "x".
             shape = [token["kept"] or "x" for token in tokens if not token["ignored"]]
         else:
             size = PYTHON_PASSAGE

@@ -148,7 +148,8 @@ class Sandbox(Struct, frozen=True):
             environment: The variables that it gets.
         """
         variables = [f"{name}={value}" for name, value in (environment or {}).items()]
-        warn_s = self.limits.processor_s  # with SIGXCPU, which tells why the process ended
+        # At `warn_s` the process gets SIGXCPU, so that its exit code shows why it ended.
+        warn_s = self.limits.processor_s
         kill_s = warn_s + 1
         if not self.bwrap:
             limit = f'ulimit -c 0; ulimit -S -t {warn_s}; ulimit -H -t {kill_s}; exec "$@"'
@@ -156,13 +157,17 @@ class Sandbox(Struct, frozen=True):
         limits = self.limits
         hidden_folders = _hidden_folders()
         return [
+            # A shell opens the seccomp filter as descriptor 3, from which bubblewrap reads it.
             *("sh", "-c", 'exec "$@" 3<"$0"', f"/proc/{os.getpid()}/fd/{filter_descriptor()}"),
             *("env", "-i", self.bwrap, *ISOLATION, "--seccomp", "3", "--dev", "/dev"),
             *("--size", str(limits.disk_bytes), "--tmpfs", "/tmp", "--chdir", "/tmp"),  # noqa: S108
+            # Mount the system's files, cover private folders with empty ones, and add the caller's
+            # files. Everything but /tmp is read-only.
             *(word for path in _shown_paths() for word in _mount_arguments(path)),
             *(word for path in hidden_folders for word in ("--tmpfs", path)),
             *(word for path in readable for word in ("--ro-bind", *[str(path.absolute())] * 2)),
             *(word for path in (*hidden_folders, "/dev", "/") for word in ("--remount-ro", path)),
+            # Inside the sandbox: drop the capabilities, set the limits, and run the program.
             *(*FIRST_PROCESS, "prlimit", "--core=0"),
             f"--cpu={warn_s}:{kill_s}",
             *(f"--as={limits.memory_bytes}", f"--nproc={limits.processes}", "--nofile=256"),
@@ -207,7 +212,7 @@ def _package(name: str) -> Path:
 
 @cache
 def _shown_paths() -> list[Path]:
-    """The system's programs and libraries, and those of Python."""
+    """The paths that every sandbox can read: the system's programs and libraries, and Python."""
     libraries = Path(sysconfig.get_path("stdlib")).resolve().parent
     system_paths = [path for path in map(Path, SYSTEM) if path.exists()]
     python_paths = [path for path in (libraries, _PYTHON) if not _is_within(path, system_paths)]
@@ -224,6 +229,7 @@ def _hidden_folders() -> list[str]:
     hidden_folders = {
         folder for folder in private_folders if _is_within(folder, shown_paths) and folder.is_dir()
     }
+    # A folder inside a hidden one is hidden already.
     return sorted(
         str(folder) for folder in hidden_folders if not _is_within(folder, hidden_folders)
     )

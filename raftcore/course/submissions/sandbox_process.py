@@ -41,8 +41,8 @@ WAS_KILLED = (
 class SandboxGroup:
     """State shared by the sandboxes of one task. `processor_s` is each one's time limit.
 
-    failure: why the task can't be graded, or "". A run blames every error on the submission, so the
-    caller must check this field afterwards.
+    `failure` says why the grader itself can't go on, or is "". A simulated run blames every error
+    on the submission, so the caller must check `failure` afterwards.
     """
 
     def __init__(self, processor_s: int) -> None:
@@ -59,7 +59,7 @@ class SandboxGroup:
 
 
 class SandboxProcess(ProgramProcess):
-    """A process in a sandbox. Creating one raises RuleError unless it greets with an empty line."""
+    """A process in a sandbox. Creating one raises RuleError unless its first line is empty."""
 
     def __init__(self, command: list[str], title: str, sandboxes: SandboxGroup) -> None:
         sandboxes.check()
@@ -81,6 +81,8 @@ class SandboxProcess(ProgramProcess):
         except RuleError as error:
             limit_s = self._sandboxes.processor_s
             used_s = _ended_children_s() - before_s
+            # The exit code misses Go, which ignores SIGXCPU. So also look at the time that was
+            # used.
             if self._process.returncode in OVER_LIMIT or used_s > 0.9 * limit_s:
                 raise timeout_error(
                     f"{self.title} has used up its {limit_s} s of processor time",
@@ -105,12 +107,18 @@ def _is_asleep(pid: int | str) -> bool:
     """
     try:
         return all(
-            (thread / "stat").read_bytes().rpartition(b")")[2].split()[0] == b"S"
+            _thread_state(thread) == b"S"  # sleeping
             and all(map(_is_asleep, (thread / "children").read_text("ascii").split()))
             for thread in Path(f"/proc/{pid}/task").iterdir()
         )
     except OSError:
         return False
+
+
+def _thread_state(thread: Path) -> bytes:
+    """The letter for a thread's state. Its `stat` file begins like this: `42 (python) S`."""
+    _, _, after_name = (thread / "stat").read_bytes().rpartition(b")")
+    return after_name.split()[0]
 
 
 def _ended_children_s() -> float:

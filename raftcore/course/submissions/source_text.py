@@ -21,7 +21,7 @@ MAGIC = re.compile(r"^[ \t]*([%!].*|\w+ *= *[%!].*|[\w.]*\?\??[\w.]*[ \t]*)$", r
 """A line for IPython, such as `%time`, `!ls`, `files = !ls` or `grade?`."""
 
 MAX_PARTS = 20
-"""The maximum number of earlier cells that the rest of a split cell is joined with.
+"""How many earlier cells are tried as the beginning of a cell that was split by accident.
 
 Without a limit, a long text that is not Python would take hours.
 """
@@ -64,6 +64,7 @@ class SourceCell(Struct, frozen=True):
 
     @property
     def is_unreadable(self) -> bool:
+        """Whether even the text is missing, because the file is damaged or the code is too long."""
         return bool(self.error) and not self.text
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -111,9 +112,11 @@ def _cells_of(file: Path, name: str) -> Iterator[SourceCell]:
 
 
 def _add(cells: list[SourceCell], new_cell: SourceCell) -> None:
-    """Add a cell, or join it with the parts before it if it is the rest of a split cell.
+    """Add a cell to `cells`, unless it has no code.
 
-    Non-code cells may come between them.
+    If the cell continues code that was split over several cells, those cells are joined into one.
+
+    Cells without code may lie between the parts.
     """
     cell = parsed(new_cell)
     if not _is_code(cell):
@@ -150,8 +153,10 @@ def _is_code(cell: SourceCell) -> bool:
     """Whether a cell has real code, and not just comments or a word such as "Answer"."""
     if not cell.tree:
         return cell.is_code
-    prose_nodes = () if cell.is_code else (ast.Expr, ast.AnnAssign)
-    return not all(isinstance(node, prose_nodes) for node in cell.tree.body)
+    if cell.is_code:
+        return bool(cell.tree.body)
+    # Prose may parse by chance: "Answer" is an expression, and "Note: this" is an annotation.
+    return not all(isinstance(node, ast.Expr | ast.AnnAssign) for node in cell.tree.body)
 
 
 def parsed(cell: SourceCell) -> SourceCell:
@@ -160,12 +165,13 @@ def parsed(cell: SourceCell) -> SourceCell:
         error = f"The code in {cell.place} has more than {MAX_CODE_LENGTH:,} characters"
         return replace(cell, text="", tree=None, error=error)
     error = ""
-    for text in (cell.text, MAGIC.sub("", cell.text)):
+    text_without_magics = MAGIC.sub("", cell.text)
+    for text in (cell.text, text_without_magics):
         try:
             return replace(cell, text=text, tree=parse_quietly(text), error="")
         except PARSE_ERRORS as problem:
             error = describe_error(problem, cell.place)
-    tree = _parse_indented(text) if cell.is_code else None
+    tree = _parse_indented(text_without_magics) if cell.is_code else None
     return replace(cell, tree=tree, error="" if tree else error)
 
 
@@ -190,7 +196,7 @@ def _parse_indented(text: str) -> ast.Module | None:
     has_return = any(isinstance(node, ast.Return) for node in body)
     if not has_function or has_return:
         return None
-    return ast.increment_lineno(ast.Module(body, []), -1)
+    return ast.increment_lineno(ast.Module(body, []), -1)  # don't count the line `if True:`
 
 
 def parse_quietly(source: str) -> ast.Module:

@@ -1,7 +1,7 @@
 """Lets a submission import its own Python files.
 
-The sandbox does not have these files: it is sent their text. Only files that the code names can be
-imported, so the teacher's page can show all that may run.
+These files are not on the sandbox's disk: the grader sends their text. Only files that the code
+names can be imported, so the teacher's page can show all code that may run.
 """
 
 import ast
@@ -41,6 +41,7 @@ class SubmittedModules(MetaPathFinder, Loader):
         self.package = self._package_of(importer)
 
     def _add(self, cell: SourceCell, parts: tuple[str, ...]) -> None:
+        """Register a file under the module name with these parts, such as ("util", "log")."""
         if parts[0] not in sys.stdlib_module_names:
             self._files.setdefault(".".join(parts).removesuffix(".__init__"), cell)
             self._packages.update(".".join(parts[:length]) for length in range(1, len(parts)))
@@ -52,7 +53,11 @@ class SubmittedModules(MetaPathFinder, Loader):
         return self._files.get(name)
 
     def keep_reachable(self, statements: Sequence[ast.stmt]) -> list[SourceCell]:
-        """Drop the files that these statements don't name, even indirectly. Return the others."""
+        """Drop the files that these statements can't import, and return the remaining ones.
+
+        A module stays if each part of its dotted name occurs in an import or a string, either in
+        these statements or in another module that stays.
+        """
         words = {
             word for statement in statements for word in _module_words(statement, self.package)
         }
@@ -64,6 +69,7 @@ class SubmittedModules(MetaPathFinder, Loader):
                 if cell.tree:
                     words.update(_module_words(cell.tree, name))
         self._files = reachable_files
+        # A file may be importable under several names, but is listed once.
         return list({cell.file: cell for cell in reachable_files.values()}.values())
 
     def _package_of(self, file: Path) -> str:

@@ -1,6 +1,9 @@
 """Limits a syntax error to the definition that has it.
 
 A cell or a file may hold the functions of several exercises, and each is graded on its own.
+
+The text is split into "blocks", each of which begins at a line that is not indented. Every block is
+parsed by itself.
 """
 
 import ast
@@ -23,7 +26,9 @@ BLOCK_START = re.compile(r"""^(?!(?:else|elif|except|finally)\b)(?=[\w@"'])""", 
 """The start of a line that may begin a statement outside of functions."""
 
 DEFINITION = re.compile(r"\s*(?:(?:async\s+)?def|class)\s+(\w+)|(\w+)\s*(?::.*)?=")
+"""Matches `def name`, `class name` (group 1), or `name = …` and `name: type = …` (group 2)."""
 IMPORT = re.compile(r"(?:from\s+\S+\s+)?import\b(.*)", re.DOTALL)
+"""Matches `import …` and `from module import …`. The group is the text after `import`."""
 
 
 class BrokenBlock(Struct, frozen=True):
@@ -49,7 +54,8 @@ def split_at_errors(cell: SourceCell) -> list[ast.stmt | BrokenBlock]:
     position = 0
     line = 1
     while position < len(blocks):
-        count = _count_valid(blocks[position : position + MAX_PARTS]) or 1
+        valid_count = _count_valid(blocks[position : position + MAX_PARTS])
+        count = max(valid_count, 1)  # a broken block is taken by itself
         block = "".join(blocks[position : position + count])
         _add_block(parts, block, line, cell.place)
         position += count
@@ -58,7 +64,10 @@ def split_at_errors(cell: SourceCell) -> list[ast.stmt | BrokenBlock]:
 
 
 def _count_valid(blocks: list[str]) -> int:
-    """How many blocks make up the first statement, such as a long string; 0 if it is broken."""
+    """How many blocks must be joined until they parse; 0 if they never do.
+
+    That is usually 1, but a statement such as a multi-line string may have unindented lines.
+    """
     for count in range(1, len(blocks) + 1):
         try:
             parse_quietly("".join(blocks[:count]))
@@ -69,6 +78,7 @@ def _count_valid(blocks: list[str]) -> int:
 
 
 def _add_block(parts: list[ast.stmt | BrokenBlock], text: str, line: int, place: str) -> None:
+    """Add the statements of a block to `parts`, or a BrokenBlock if it does not compile."""
     try:
         tree = ast.increment_lineno(parse_quietly(text), line - 1)
     except PARSE_ERRORS:
@@ -93,6 +103,7 @@ def _has_lost_indentation(text: str, problem: Exception) -> bool:
 
 
 def _break_last_function(parts: list[ast.stmt | BrokenBlock], error: str) -> None:
+    """Replace the last function in `parts` with a BrokenBlock that has this error."""
     for position in reversed(range(len(parts))):
         part = parts[position]
         if isinstance(part, ast.FunctionDef):

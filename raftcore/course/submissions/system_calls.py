@@ -19,7 +19,11 @@ REFUSED_CALLS = (
 )
 
 REFUSED_FCNTL = (5, 6, 7, 36, 37, 38, 1024, 1026)
-"""F_GETLK, F_SETLK and F_SETLKW, the same with F_OFD_, F_SETLEASE and F_NOTIFY."""
+"""The commands of `fcntl` that lock or watch a file, which other sandboxes could notice.
+
+They are F_GETLK, F_SETLK, F_SETLKW, F_OFD_GETLK, F_OFD_SETLK, F_OFD_SETLKW, F_SETLEASE and
+F_NOTIFY.
+"""
 
 # The values of SCMP_ACT_ALLOW, SCMP_ACT_ERRNO and SCMP_CMP_MASKED_EQ in seccomp.h.
 ALLOW = 0x7FFF0000
@@ -44,6 +48,7 @@ def filter_descriptor() -> int:
     rules = ctypes.c_void_p(library.seccomp_init(ALLOW))
 
     def intercept(call: str, error: int, *conditions: _Comparison) -> None:
+        """Make a system call return this errno without running, if all conditions hold."""
         number = library.seccomp_syscall_resolve_name(call.encode())
         array = (_Comparison * len(conditions))(*conditions)
         if library.seccomp_rule_add_array(rules, RETURN_ERRNO | error, number, len(array), array):
@@ -51,7 +56,8 @@ def filter_descriptor() -> int:
 
     for call in REFUSED_CALLS:
         intercept(call, errno.EPERM)
-    for command in REFUSED_FCNTL:  # Linux ignores the upper half of this argument
+    for command in REFUSED_FCNTL:
+        # Compare only the lower 32 bits of argument 1, the command, since Linux ignores the others.
         intercept("fcntl", errno.EPERM, _Comparison(1, MASKED_EQUAL, 0xFFFFFFFF, command))
     # flock reports success but locks nothing, since Go's compiler would stop at an error.
     intercept("flock", 0)

@@ -1,6 +1,10 @@
 """Questions for lab 06: what is on disk, and what a crash loses.
 
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
+
+A question gets `run`, a fork of the cluster, and computes the answer by letting it continue. In an
+answer, `why` explains options or likely mistakes. `not_yes` is shown to a student who wrongly says
+yes, and `not_no` to one who wrongly says no.
 """
 
 from random import Random
@@ -95,7 +99,7 @@ def volatile_commit_index(run: Cluster) -> Answer:
     run.restart(leader.id)
     right = run.view.servers[leader.id].commit_index
     run.run_for(600)
-    covered = leader.snapshot.last_included_index if leader.snapshot else 0
+    snapshot_index = leader.snapshot.last_included_index if leader.snapshot else 0
     mistakes = {
         leader.commit_index: "That was its commit index before the crash. It is not on disk.",
         leader.log.last_index: (
@@ -103,9 +107,11 @@ def volatile_commit_index(run: Cluster) -> Answer:
         ),
         0: "Its snapshot is still there, and covers only committed entries.",
     }
-    if covered:
-        snapshot_reason = f"Its snapshot covers the entries up to {covered}, which were committed."
-        coverage = f"its snapshot covers the entries up to {covered}"
+    if snapshot_index:
+        snapshot_reason = (
+            f"Its snapshot covers the entries up to {snapshot_index}, which were committed."
+        )
+        coverage = f"its snapshot covers the entries up to {snapshot_index}"
     else:
         snapshot_reason = "It has no snapshot, so it starts at 0."
         coverage = "it has no snapshot"
@@ -171,6 +177,7 @@ def synced_entries(run: Cluster) -> Answer:
 
 
 SLOW_MS = 100.0
+"""The time that a slow disk needs for one sync."""
 
 
 def slow_disks(seed: int) -> Cluster:
@@ -236,7 +243,7 @@ def forgetful_disks(seed: int) -> Cluster:
 @question("Can x be lost if all servers lose power now?", lab=6, start=forgetful_disks)
 def lost_by_disks(run: Cluster) -> Answer:
     """A committed entry survives whatever the disks do, or one bad disk is enough to lose it."""
-    leader_of(run)
+    leader_of(run)  # raises UnsuitableRun if there is no leader
     lossy_servers = [
         name
         for name, server in run.view.servers.items()
@@ -249,7 +256,10 @@ def lost_by_disks(run: Cluster) -> Answer:
         run.restart(name)
     empty_servers = [name for name in names if not run.view.servers[name].log.last_index]
     winners = [name for name in empty_servers if wins_if_first(run, name)]
-    set_order(run, winners[:1] or [name for name in names if name not in empty_servers][:1])
+    # Continue the run with the election of a server that has lost x, if one of them can win.
+    keepers = [name for name in names if name not in empty_servers]
+    candidates = winners or keepers
+    set_order(run, candidates[:1])
     run.run_for(300)
     if winners:
         reason = "Servers that forget x are a majority, so they can elect a leader without it."
@@ -265,7 +275,7 @@ def lost_by_disks(run: Cluster) -> Answer:
     return yes_or_no(
         bool(winners),
         not_yes=(
-            f"{join_with_and(name for name in names if name not in empty_servers)} still have it, "
+            f"{join_with_and(keepers)} still have it, "
             "and nobody can win without one of their votes."
         ),
         not_no=f"{join_with_and(empty_servers)} are a majority without it, so one of them can win.",
@@ -313,6 +323,7 @@ def follower_steps(run: Cluster) -> Answer:
                 step_positions.setdefault(STEPS[2], position)
             case Applied(server=server, index=applied) if server == follower and applied == index:
                 step_positions.setdefault(STEPS[3], position)
+    # A step that never happened is sorted last.
     return Order(
         right=tuple(sorted(STEPS, key=lambda step: step_positions.get(step, len(run.trace)))),
         why={

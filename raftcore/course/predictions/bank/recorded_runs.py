@@ -1,6 +1,10 @@
 """Questions for lab 11: what the tables of a run will say.
 
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
+
+A question gets `run`, a fork of the cluster, and computes the answer by letting it continue. `why`
+maps each likely wrong answer to its explanation. A bare `leader_of(run)` only checks that there is
+a leader. `commit_command` returns the leader that committed a new command and its index, or None.
 """
 
 from random import Random
@@ -104,7 +108,9 @@ def messages_of_command(run: Cluster) -> Answer:
         for event in sends
         if isinstance(event.message, AppendEntriesReply) and event.message.match_index >= index
     ]
-    right = len(requests) + min(len(replies), len(requests))
+    # Replies to heartbeats acknowledge the entry too, so count at most one reply for each request.
+    reply_count = min(len(replies), len(requests))
+    right = len(requests) + reply_count
     mistakes = {
         size - 1: f"{leader.id} sends that many, and each is answered.",
         size: f"{leader.id} sends no message to itself, and each of the others answers.",
@@ -184,7 +190,8 @@ def rows_in_log(run: Cluster) -> Answer:
             "in this cluster no command can be committed; restart servers or heal links first"
         )
     run.run_for(200)
-    right = int((run.recording.log["index"] == commit[1]).sum())
+    _, index = commit
+    right = int((run.recording.log["index"] == index).sum())
     mistakes = {
         1: "Each server has its own log, and the table has them all.",
         size: "Crashed servers store nothing.",

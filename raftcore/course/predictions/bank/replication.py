@@ -1,6 +1,11 @@
 """Questions for lab 02: replication and commitment.
 
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
+
+A question gets `run`, a fork of the cluster, and computes the answer by letting it continue. In an
+answer, `why` explains options or likely mistakes. `not_yes` is shown to a student who wrongly says
+yes, and `not_no` to one who wrongly says no. A bare `leader_of(run)` only checks that there is a
+leader.
 """
 
 from random import Random
@@ -62,9 +67,9 @@ def copies_needed(run: Cluster) -> Answer:
         )
     name, index = commit
     leader = run.view.servers[name]
-    right = (leader.synced_index >= index) + sum(
-        progress.match_index >= index for progress in leader.progress.values()
-    )
+    leader_copies = 1 if leader.synced_index >= index else 0
+    follower_copies = sum(progress.match_index >= index for progress in leader.progress.values())
+    right = leader_copies + follower_copies
     mistakes = {
         majority(running_count): (
             f"That is a majority of the {running_count} running servers. Crashed servers count too."
@@ -92,16 +97,19 @@ def crashes_left(run: Cluster) -> Answer:
     leader = leader_of(run).id
     size = len(run.view.configuration.all_voters)
     running_servers = running(run.view)
-    right = -1
-    for name in [*(other for other in running_servers if other != leader), leader]:
+    followers = [name for name in running_servers if name != leader]
+    # Crash one server after each commit, until no command is committed any more.
+    crash_count = 0
+    for name in [*followers, leader]:
         if commit_command(run) is None:
             break
-        right += 1
         run.crash(name)
-    if right < 0:
+        crash_count += 1
+    if crash_count == 0:
         raise UnsuitableRun(
             "this cluster is already unable to commit commands; restart servers or heal links first"
         )
+    right = crash_count - 1  # the last crash was one too many
     max_crashes = (size - 1) // 2
     mistakes = {
         max_crashes: (
@@ -155,8 +163,9 @@ def who_knows(run: Cluster) -> Answer:
         raise UnsuitableRun(
             "in this cluster no command can be committed; restart servers or heal links first"
         )
+    _, index = commit
     informed_servers = tuple(
-        name for name, server in run.view.servers.items() if server.commit_index >= commit[1]
+        name for name, server in run.view.servers.items() if server.commit_index >= index
     )
     run.run_for(100)
     why = {}
@@ -208,25 +217,23 @@ def fate_of_a_command(run: Cluster) -> Answer:
     commit_times = [
         event.at_ms for event in events if isinstance(event, Committed) and event.index >= index
     ]
-    times = dict(
-        zip(
-            COMMIT_STEPS,
-            (sync_times[0], sync_times[quorum_size - 1], commit_times[0], commit_times[-1]),
-            strict=True,
-        )
-    )
+    leader_stores, majority_stores, leader_commits, all_know = COMMIT_STEPS
+    times = {
+        leader_stores: sync_times[0],
+        majority_stores: sync_times[quorum_size - 1],
+        leader_commits: commit_times[0],
+        all_know: commit_times[-1],
+    }
     times_text = ", ".join(f"{at_ms:,.0f} ms" for at_ms in sorted(times.values()))
     return Order(
         right=tuple(sorted(COMMIT_STEPS, key=lambda step: times[step])),
         why={
-            COMMIT_STEPS[0]: f"{leader.id} adds the command to its own log before it sends it.",
-            COMMIT_STEPS[1]: "A command can't be committed before a majority has stored it.",
-            COMMIT_STEPS[
-                2
-            ]: f"{leader.id} commits the command as soon as it knows that a majority has it.",
-            COMMIT_STEPS[
-                3
-            ]: "The followers learn from a later message that the command is committed.",
+            leader_stores: f"{leader.id} adds the command to its own log before it sends it.",
+            majority_stores: "A command can't be committed before a majority has stored it.",
+            leader_commits: (
+                f"{leader.id} commits the command as soon as it knows that a majority has it."
+            ),
+            all_know: "The followers learn from a later message that the command is committed.",
         },
         reason=f"The times were {times_text}. §5.3",
     )
@@ -322,7 +329,7 @@ def losers(run: Cluster) -> Answer:
 
 
 def held_copy(seed: int) -> Cluster:
-    """A follower is about to receive entries once more, after the entries that follow them."""
+    """A copy of an AppendEntries is held back, while its follower receives later entries."""
     cluster = led_cluster(seed)
     random = Random(seed)
     leader = leader_of(cluster).id
@@ -334,7 +341,8 @@ def held_copy(seed: int) -> Cluster:
     cluster.duplicate_message(
         next(send.id for send in _sent_entries(cluster.view) if send.target == follower)
     )
-    cluster.hold_message(max(cluster.view.messages))
+    copy_id = max(cluster.view.messages)  # the newest message has the highest id
+    cluster.hold_message(copy_id)
     for number in range(random.randint(1, 4)):
         cluster.client("C2").set("y", number)
     cluster.run_for(3 * cluster.view.config.heartbeat_ms)
@@ -342,6 +350,7 @@ def held_copy(seed: int) -> Cluster:
 
 
 def _sent_entries(view: ClusterView) -> list[MessageSent]:
+    """The AppendEntries in flight that carry entries, unlike heartbeats."""
     return [
         send
         for send in view.messages.values()

@@ -1,11 +1,17 @@
 """Questions for lab 05: which logs can win, and what can be lost.
 
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
+
+A question gets `run`, a fork of the cluster, and computes the answer by letting it continue. In an
+answer, `why` explains options or likely mistakes. `not_yes` is shown to a student who wrongly says
+yes, and `not_no` to one who wrongly says no.
+
+A log is written as the terms of its entries, such as "1 1 2". `log.end` is the term and the index
+of the last entry, so the greater `end` belongs to the more up-to-date log.
 """
 
 from collections.abc import Mapping
 from functools import partial
-from itertools import takewhile
 from random import Random
 
 from raftcore.cluster.cluster import Cluster, run_until_view
@@ -55,6 +61,7 @@ def fork_with_candidate(run: Cluster, name: ServerId) -> Cluster:
     trial.set_timers(
         {other: 0.0 if other == name else longest_ms for other in servers_with_timer(trial.view)}
     )
+    # Stop before the timers of the other servers run out.
     trial.run_for(longest_ms * 0.9)
     return trial
 
@@ -62,7 +69,7 @@ def fork_with_candidate(run: Cluster, name: ServerId) -> Cluster:
 def servers_with_timer(view: ClusterView) -> list[ServerId]:
     """The servers whose election timer runs.
 
-    A leader has none, even if nobody follows it any more.
+    A leader has no election timer, even if nobody follows it any more.
     """
     return [
         name
@@ -199,7 +206,7 @@ def _vote_text(
 
 
 def final_logs(run: Cluster) -> list[tuple[Term, ...]]:
-    """How the log looks after each election that is possible now."""
+    """For each server that can win the next election, the terms in its log once it leads."""
     logs = []
     for name in running(run.view):
         trial = fork_with_candidate(run, name)
@@ -211,11 +218,14 @@ def final_logs(run: Cluster) -> list[tuple[Term, ...]]:
 def safe_index(run: Cluster) -> Index:
     """The highest index up to which the current entries survive every possible election."""
     latest_term = max(server.current_term for server in run.view.servers.values())
-    columns = takewhile(
-        lambda terms: len(set(terms)) == 1 and terms[0] <= latest_term,
-        zip(*final_logs(run), strict=False),
-    )
-    return len(list(columns))
+    index = 0
+    for terms_at_index in zip(*final_logs(run), strict=False):
+        is_in_every_log = len(set(terms_at_index)) == 1
+        exists_already = terms_at_index[0] <= latest_term  # the next leader's term is later
+        if not (is_in_every_log and exists_already):
+            break
+        index += 1
+    return index
 
 
 def holders(view: ClusterView, index: Index) -> list[ServerId]:
@@ -240,7 +250,7 @@ def majority_index(view: ClusterView) -> Index:
 def on_a_majority(seed: int) -> Cluster:
     """A majority has an entry of an earlier term, as in Figure 8.
 
-    In half of these situations it can be lost.
+    For half of the seeds, a server without that entry can still win, and so overwrite it.
     """
     return _with_majority(seed, can_be_lost=Random(seed).random() < 0.5)
 
@@ -303,7 +313,9 @@ def figure_8(run: Cluster) -> Answer:
         raise UnsuitableRun("in this cluster nobody can win an election")
     can_be_lost = safe_index(run) < index
     rivals = [name for name in winners if name not in owners]
-    set_order(run, (rivals or winners)[:1])
+    # Continue the run with the election of a server that lacks the entry, if one can win.
+    candidates = rivals or winners
+    set_order(run, candidates[:1])
     run.run_for(400)
     if can_be_lost:
         reason = (
@@ -394,12 +406,13 @@ def unmatched_log(run: Cluster) -> Answer:
     invalid_log = ""
     for log in (any_log(random) for _ in range(1_000)):
         if are_impossible({"S1": s1_log, "S2": log}):
-            invalid_log = invalid_log or log
+            if not invalid_log:
+                invalid_log = log
         elif len(valid_logs) < 3 and log != s1_log:
             valid_logs.add(log)
         if invalid_log and len(valid_logs) == 3:
             break
-    else:
+    if not invalid_log or len(valid_logs) < 3:
         raise UnsuitableRun(
             "this question needs S1 to have a short log with entries from at least two of the "
             "terms 1 to 4"

@@ -1,6 +1,10 @@
 """Questions for lab 07: snapshots and compacted logs.
 
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
+
+A question gets `run`, a fork of the cluster, and computes the answer by letting it continue. In an
+answer, `why` explains options or likely mistakes. `not_yes` is shown to a student who wrongly says
+yes, and `not_no` to one who wrongly says no.
 """
 
 from random import Random
@@ -58,8 +62,10 @@ def entries_or_snapshot(run: Cluster) -> Answer:
     right = (
         SNAPSHOT if any(isinstance(message, InstallSnapshot) for message in messages) else ENTRIES
     )
+    # A leader keeps up to half of the entries that its first snapshot covers, for slow followers.
     last_deleted_index = snapshot_index - snapshot_index // 2
-    if last_index >= snapshot_index or (right == SNAPSHOT) != (last_index < last_deleted_index):
+    expected_answer = SNAPSHOT if last_index < last_deleted_index else ENTRIES
+    if last_index >= snapshot_index or right != expected_answer:
         raise UnsuitableRun(
             "this question needs a leader with one snapshot, and a follower that has just "
             "restarted and lacks entries that it covers"
@@ -109,7 +115,7 @@ def uncompacted(seed: int) -> Cluster:
 def entries_left(run: Cluster) -> Answer:
     """A snapshot covers the whole log."""
     leader = leader_of(run)
-    if not leader.last_applied > leader.log.base_index:
+    if leader.last_applied <= leader.log.base_index:
         raise UnsuitableRun(
             "this question needs a leader with committed entries that are not in a snapshot yet"
         )
@@ -163,7 +169,7 @@ def who_compacts(run: Cluster) -> Answer:
 
 
 MAX_LISTED_ENTRIES = 20
-"""The longest log whose commands a question lists. Its picture has room for only a few."""
+"""The longest log whose commands a question lists. The log's picture has room for only a few."""
 
 
 def overwritten_keys(seed: int) -> Cluster:

@@ -1,6 +1,10 @@
 """Questions for lab 12: election timeouts.
 
 Each question's docstring is false on purpose: it is the misconception that the question addresses.
+
+A question gets `run`, a fork of the cluster, and computes the answer by letting it continue. In an
+answer, `why` explains options or likely mistakes. `not_yes` is shown to a student who wrongly says
+yes, and `not_no` to one who wrongly says no.
 """
 
 from itertools import count
@@ -49,7 +53,7 @@ def time_text(time_ms: float) -> str:
 
 
 def require_leader(*times_ms: float) -> None:
-    """Raise UnsuitableRun if the times can't be compared, because none of them is known."""
+    """Raise UnsuitableRun if all these times are infinite, which means that nobody was elected."""
     if min(times_ms) == inf:
         raise UnsuitableRun(
             f"this question needs a cluster that elects a leader within {LIMIT_MS:,} ms"
@@ -236,9 +240,12 @@ def lost_heartbeats(run: Cluster) -> Answer:
 def narrow_or_wide(seed: int) -> Cluster:
     """A range of timeouts that makes split votes either rare or frequent."""
     random = Random(seed)
-    timeout_ms = random.choice([(500.0, 2_000.0), (150.0, 175.0)])
-    # four servers split their votes as often as eight, because two candidates can tie
-    size = random.choice([3, 4]) if timeout_ms[0] == 500 else 3
+    wide_range = (500.0, 2_000.0)
+    narrow_range = (150.0, 175.0)
+    timeout_ms = random.choice([wide_range, narrow_range])
+    # With the narrow range, only three servers clearly beat a larger cluster. Four servers split
+    # their votes as often as eight, because two candidates can tie.
+    size = random.choice([3, 4]) if timeout_ms == wide_range else 3
     return Cluster(size, seed, replace(FIGURE_2, election_timeout_ms=timeout_ms))
 
 

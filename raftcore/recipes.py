@@ -72,7 +72,7 @@ def run_to_next_election(cluster: Cluster) -> None:
     """
     cluster.run_for(40)
     deadlines_ms = [
-        server.timer_ms[1]
+        server.timer_ms[1]  # a timer is the pair of its start and its deadline
         for server in cluster.view.servers.values()
         if server.timer_ms and server.role is Role.FOLLOWER
     ]
@@ -197,7 +197,7 @@ def one_way_partition() -> Cluster:
 )
 def flapping_link() -> Cluster:
     cluster = led_by_s1(config=Config(check_quorum=True))
-    for change in range(20):
+    for change in range(20):  # the link goes down and comes up in turn, every 300 ms
         for source, target in (("S1", "S2"), ("S2", "S1")):
             cluster.act(SetLink(cluster.now_ms + 300 * change, source, target, up=change % 2 == 1))
     return cluster

@@ -2,7 +2,9 @@
 
 The clock and the disk may be simulated or real.
 
-- Each step of the node returns a Ready, which is carried out in order: save, then send, then apply.
+- The node is the consensus algorithm, without any I/O. Each of its steps takes a stimulus, such as
+  a message or a timeout, and returns a Ready: a bundle of what the server must do.
+- A Ready is carried out in order: save, then send, then apply.
 - Nothing is sent or applied before the disk has synced what the step saved (Figure 2: "before
   responding to RPCs").
 - Messages that arrive during a sync wait, and are then processed together, so that one sync serves
@@ -191,9 +193,15 @@ class Server:
 
         # ---- the disk
         self._unsaved = bool(disk.names())
-        """Whether data was written since the last sync began. Recovery rewrites a used disk."""
+        """Whether data was written since the last sync began.
+
+        It starts as True if the disk has files, because recovery has written them again.
+        """
         self._sync_phase: Literal["idle", "syncing", "synced"] = "idle"
-        """The node steps only while "idle". "synced" lasts until `_held` is carried out."""
+        """The node steps only while "idle".
+
+        The phase is "synced" from the end of a sync until the Readys in `_held` are carried out.
+        """
         self._held: list[Ready] = []
         """Outputs that wait for the next sync, oldest first. Nothing in them has been sent yet."""
         self.unreported_indexes: list[Index] = []
@@ -474,7 +482,8 @@ class Server:
         if self.applied_index - snapshot_index >= max_entries:
             self._snapshot_due = True
             return
-        # Measuring the store is slow, so do it only if the log has grown a lot since the last time.
+        # The limit on the log's bytes depends on the size of the store, which is slow to measure.
+        # So measure it again only when the log has grown by the limit for an empty store.
         if self._applied_bytes - self._compared_bytes < max_log_bytes(store_bytes=0):
             return
         self._compared_bytes = self._applied_bytes
@@ -485,8 +494,8 @@ class Server:
     def _report_applied(self, first_index: Index, results: Iterable[Result]) -> None:
         assert self._emit
         now_ms = self._clock.now_ms
-        outcomes = self._machine.outcomes
-        verdicts = self._machine.verdicts
+        outcomes = self._machine.outcomes  # of custom commands, by index
+        verdicts = self._machine.verdicts  # of the user's invariants, by index
         for index, result in enumerate(results, first_index):
             if index in outcomes:
                 self._emit(Called(now_ms, self.id, index, *astuple(outcomes[index])))
@@ -520,7 +529,8 @@ class Server:
         wake_ms = self._deadline_ms
         now_ms = self._clock.now_ms
         is_overdue = wake_ms < now_ms  # after a long sync or a pause
-        has_work_left = self._inbox and self._sync_phase != "syncing"  # after an error in a rule
+        # An error in a rule can interrupt `_catch_up`, and leave stimuli in the inbox.
+        has_work_left = self._inbox and self._sync_phase != "syncing"
         if is_overdue or has_work_left:
             wake_ms = now_ms
         if wake_ms < self._wake_ms:
@@ -581,7 +591,8 @@ class Server:
         """Handle a wake-up that was scheduled for `at_ms`."""
         if at_ms != self._wake_ms:  # replaced by an earlier wake-up
             return
-        if at_ms < self._deadline_ms < inf and not self._inbox:  # the deadline has moved
+        # If the deadline has moved to a later time and nothing is waiting, sleep until then.
+        if at_ms < self._deadline_ms < inf and not self._inbox:
             self._wake_ms = self._deadline_ms
             self._clock.call_at(self._wake_ms, self._wake, self._wake_ms)
         else:

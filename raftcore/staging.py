@@ -23,7 +23,8 @@ from raftcore.vocabulary.validation import as_list
 RECIPE_SEED = 22
 """The seed of most recipes.
 
-S1 is the first leader, S4 and S5 vote for different candidates, and in Figure 8 S5 is elected.
+With it, S1 is the first leader; in a split vote, S4 and S5 vote for different candidates; and in
+Figure 8, S5 is elected.
 """
 
 NO_TIMEOUTS = replace(FIGURE_2, election_timeout_ms=(600_000.0, 600_000.0))
@@ -76,6 +77,7 @@ def cluster_with_leader(
     cluster = Cluster(size, seed, config, rules)
     leader = f"S{cluster.scenario.seed % size + 1}"
     shortest_ms, longest_ms = config.election_timeout_ms
+    # Make the chosen leader time out first, and within 800 ms even if the timeouts are very long.
     cluster.set_timers(
         {
             name: min(shortest_ms, 800.0) if name == leader else longest_ms
@@ -170,7 +172,7 @@ def by_hand(
 
 
 def elect(cluster: Cluster, name: ServerId) -> None:
-    """Make a server campaign, and retry once, since others may already be in its new term."""
+    """Make a server campaign, and retry once: others may already have voted in its new term."""
     for _ in range(2):
         server = cluster.view.servers[name]
         if server.alive and server.role is not LEADER:

@@ -1,4 +1,8 @@
-"""Gives a live cluster's run the interface of a simulated one: views, checks and recordings."""
+"""Gives a live cluster's run the interface of a simulated one: views, checks and recordings.
+
+Each process writes its own trace file. A LiveRun merges the new events of those files whenever its
+trace is read.
+"""
 
 from threading import RLock
 from typing import TYPE_CHECKING
@@ -65,7 +69,7 @@ class LiveRun:
     def scenario(self) -> Scenario:
         """The first voters and the Config.
 
-        A live run can't be repeated, so there is neither a seed nor an action in it.
+        A live run can't be repeated, so the scenario has no actions, and its seed means nothing.
         """
         return Scenario(size=self._cluster.voters, seed=0, config=self.config, live=True)
 
@@ -135,7 +139,7 @@ class LiveRun:
             writer.close()
 
     def end(self) -> None:
-        """Read the last events. The files are not needed any more."""
+        """Read the last events. After this, the run no longer needs the trace files."""
         if not self._data.why_untraced:
             self._read_new_events()
             self._has_ended = True

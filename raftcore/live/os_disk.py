@@ -24,9 +24,9 @@ successor may already be starting.
 class OsDisk:
     """The files of one directory, which is created if necessary and locked until `close`.
 
-    A sync blocks until it is done. Whatever arrives meanwhile would have to wait for it anyway, and
-    a thread for it would make each command twice as slow. The constructor raises ControlError if
-    another process keeps the lock for LOCK_LIMIT_S.
+    A sync blocks until it is done. Messages that arrive meanwhile would have to wait for the sync
+    anyway, and syncing in a thread would make each command twice as slow. The constructor raises
+    ControlError if another process keeps the lock for LOCK_LIMIT_S.
     """
 
     def __init__(self, folder: Path, owner: str) -> None:
@@ -50,7 +50,7 @@ class OsDisk:
         self._names_changed = False
         self._has_failed = False
         self._spare_descriptor: int | None = None
-        self._reserve_file()
+        self._reserve_descriptor()
         self.syncs = 0
         """How often the disk was synced."""
 
@@ -123,7 +123,7 @@ class OsDisk:
         return self._files[name]
 
     def _open(self, name: str) -> int:
-        if self._spare_descriptor is not None:
+        if self._spare_descriptor is not None:  # free it, so that os.open can use it
             os.close(self._spare_descriptor)
             self._spare_descriptor = None
         try:
@@ -137,13 +137,14 @@ class OsDisk:
         if name not in self._names:
             self._names.add(name)
             self._names_changed = True
-        self._reserve_file()
+        self._reserve_descriptor()
         return file
 
-    def _reserve_file(self) -> None:
+    def _reserve_descriptor(self) -> None:
         """Reserve a file descriptor for the next log file, since connections may use all others."""
         with suppress(OSError):  # too many files are open; the next call tries again
-            self._spare_descriptor = self._spare_descriptor or os.dup(self._directory)
+            if not self._spare_descriptor:
+                self._spare_descriptor = os.dup(self._directory)
 
     def remove(self, name: str) -> None:
         """Remove the file, if it exists. Until a sync, a power failure may bring it back."""
@@ -155,7 +156,7 @@ class OsDisk:
         self._unsynced.discard(name)
         if name in self._files:
             os.close(self._files.pop(name))
-            self._reserve_file()
+            self._reserve_descriptor()
 
     def sync(self, done: Callable[[bool], None]) -> None:
         """Call `done(True)` once all files and names so far are on the disk.

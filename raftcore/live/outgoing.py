@@ -21,16 +21,18 @@ MAX_WAITING_MESSAGES = 1_000
 
 FIRST_PAUSE_S = 0.02
 LONGEST_PAUSE_S = 0.5
-"""The longest back-off. A connection that lasts this long counts as accepted, as refusals are
-immediate.
+"""The longest pause between two attempts to connect.
+
+A connection that lasts this long counts as accepted, because a server refuses at once or never.
 """
 
 
 class Outgoing(asyncio.Protocol):
     """A connection to one server.
 
-    It is opened when there is something to send; after a failure, only after a pause that doubles
-    each time. A refusal counts as a failure, since the server would refuse again.
+    The connection is opened when there is something to send. After a failure, the next attempt
+    waits for a pause (the back-off), which doubles each time. If the server refuses the Hello, that
+    counts as a failure too, since it would refuse again.
 
     Args:
         address: Where the server listens.
@@ -60,7 +62,7 @@ class Outgoing(asyncio.Protocol):
         self._pause_s = FIRST_PAUSE_S
         self._retry_at_s = 0.0
         self._accepted_at_s = 0.0  # the connection counts as accepted if it lasts until then
-        self._complaint = ""
+        self._logged_reason = ""
         self._reader = FrameReader()
 
     def send(self, message: Struct) -> None:
@@ -70,11 +72,12 @@ class Outgoing(asyncio.Protocol):
                 self._transport.write(self._frame(message))
             else:
                 self._loop.call_soon(self._lose, message)
-        elif len(self._waiting) < MAX_WAITING_MESSAGES and (
-            self._connecting or self._loop.time() >= self._retry_at_s
-        ):
+            return
+        is_backing_off = self._connecting is None and self._loop.time() < self._retry_at_s
+        if len(self._waiting) < MAX_WAITING_MESSAGES and not is_backing_off:
             self._waiting.append(message)
-            self._connecting = self._connecting or self._loop.create_task(self._connect())
+            if self._connecting is None:
+                self._connecting = self._loop.create_task(self._connect())
         else:
             self._loop.call_soon(self._lose, message)
 
@@ -85,10 +88,10 @@ class Outgoing(asyncio.Protocol):
         return parcels
 
     def log_unreachable(self, reason: str) -> None:
-        """Log why the server can't be reached, unless that is known from the last attempt."""
-        if reason != self._complaint:
+        """Log why the server can't be reached, unless the same reason was logged last time."""
+        if reason != self._logged_reason:
             LOG.warning("no connection to %s: %s", self._hello.target, reason)
-            self._complaint = reason
+            self._logged_reason = reason
 
     def retry_now(self) -> None:
         """Skip the back-off, since the server is known to be running."""
@@ -109,7 +112,10 @@ class Outgoing(asyncio.Protocol):
             self._transport.close()
 
     def _frame(self, message: Struct) -> bytes:
-        """Encode a message. One that is too long only echoes a peer's data, and is dropped."""
+        """Encode a message, or report it as lost and return b"" if it is too long for a frame.
+
+        A message can be that long only if it repeats data that a peer has sent.
+        """
         try:
             return encode_frame(message)
         except FrameError as error:
@@ -123,7 +129,7 @@ class Outgoing(asyncio.Protocol):
         except OSError as error:
             if isinstance(error, SSLError):
                 self.log_unreachable(str(error))
-            self._pause()
+            self._back_off()
             messages = self._waiting
             self._waiting = []
             for message in messages:
@@ -131,7 +137,7 @@ class Outgoing(asyncio.Protocol):
         finally:
             self._connecting = None
 
-    def _pause(self) -> None:
+    def _back_off(self) -> None:
         self._retry_at_s = self._loop.time() + self._pause_s
         self._pause_s = min(2 * self._pause_s, LONGEST_PAUSE_S)
 
@@ -162,6 +168,6 @@ class Outgoing(asyncio.Protocol):
         self._transport = None
         if self._loop.time() >= self._accepted_at_s:
             self._pause_s = FIRST_PAUSE_S
-            self._complaint = ""
-        self._pause()
+            self._logged_reason = ""
+        self._back_off()
         self._end()

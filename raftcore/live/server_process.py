@@ -1,4 +1,8 @@
-"""Runs one `raftcore.server.Server` as a process, with a real clock, files and connections."""
+"""Runs one `raftcore.server.Server` as a process, with a real clock, files and connections.
+
+An empty marker file shows that a server is new, which means that it has never saved a term. Without
+the marker, a missing or empty log means that data was lost, and the server refuses to start.
+"""
 
 import asyncio
 import logging
@@ -71,7 +75,10 @@ MAX_OPEN_FILES = MAX_CONNECTIONS + 400
 """How many descriptors a server needs: for connections, even refused ones, and for its log."""
 
 LONGEST_BUFFERED_VALUE = 4_096
-"""An event with a longer value is flushed at once, as one step may apply thousands of APPENDs."""
+"""An Applied event with a longer value is written to the trace file at once.
+
+One step may apply thousands of APPENDs, and buffering each new value would take too much memory.
+"""
 
 READY = "ready"
 """The line on standard output when a server accepts connections."""
@@ -92,7 +99,7 @@ class ServerProcess:
         self._exit_code: asyncio.Future[int] = self._loop.create_future()
         self.id = server_id
         self.clients: dict[ClientId, Incoming] = {}
-        self.watches: dict[str, set[Incoming]] = {}
+        self.watches: dict[str, set[Incoming]] = {}  # the connections that watch each key
         self.connections: set[Incoming] = set()
         self.last_refusal = ""
         self.unchecked_bytes = 0
@@ -110,17 +117,17 @@ class ServerProcess:
         self._is_new = self._new_marker.exists()
         self._has_log = bool(generations(self._disk.names()))
         if not self._has_log and not self._is_new:
-            raise self._refusal(f"{self.id} has lost its log")
+            raise self._lost_log_error(f"{self.id} has lost its log")
         self._clock = start_clock(data)
         self._trace = trace_file(data, server_id)
         self._has_events = self._trace is not None and data.has_events(server_id)
         self._post = Post(server_id, self._clock, self._trace)
         self._large_requests = LargeRequests()
         self._role_changed = asyncio.Event()
-        self._is_changing = False  # a membership change was accepted and has not ended
+        self._is_changing_membership = False  # a membership change was accepted and has not ended
         self._change_count = 0  # the membership changes that this process has accepted
-        self._abandoned_change = 0  # the number of the last one that was abandoned, or 0
-        self._has_nodes = bool(book.nodes)
+        self._abandoned_change = 0  # the number of the last abandoned change, or 0
+        self._runs_other_raft = bool(book.nodes)
         self._first_voters = data.cluster.first_voters
         recorder = PrintRecorder(server_id, self._clock, self._emit)
         self._server = GuardedServer(
@@ -139,9 +146,9 @@ class ServerProcess:
         self._server.reports_applied = self._trace is not None
         # A server that is no longer new has saved a term, so a log without one has lost data.
         if self._has_log and not self._is_new and not self._server.node.state.current_term:
-            raise self._refusal(f"{self.id} found its log empty")
+            raise self._lost_log_error(f"{self.id} found its log empty")
 
-    def _refusal(self, fault: str) -> ControlError:
+    def _lost_log_error(self, fault: str) -> ControlError:
         """The error for a log that differs from what this server had synced."""
         advice = "take it out of the cluster, and add one with a different name"
         return ControlError(
@@ -204,7 +211,7 @@ class ServerProcess:
         """As a leader, hand over to the follower with the longest log, to avoid a timeout."""
         state = self._server.node.state
         followers = [peer for peer in state.configuration.all_voters if peer in state.progress]
-        if state.role is not Role.LEADER or not followers or self._has_nodes:
+        if state.role is not Role.LEADER or not followers or self._runs_other_raft:
             return
         target = max(followers, key=lambda peer: state.progress[peer].match_index)
         LOG.info("%s transfers its leadership to %s", self.id, target)
@@ -252,10 +259,10 @@ class ServerProcess:
         if type(event) is RoleChanged:
             LOG.info("%s is %s in term %s", self.id, event.role.value, event.term)
             self._role_changed.set()
-            self._is_changing = False
+            self._is_changing_membership = False
         elif type(event) is MembershipChangeEnded:
-            self._is_changing = False
-            if event.why:
+            self._is_changing_membership = False
+            if event.why:  # only an abandoned change has a reason
                 self._abandoned_change = self._change_count
         elif type(event) is Synced and self._is_new and event.current_term:
             # The first term is on disk, and no message that depends on it has been sent yet.
@@ -282,16 +289,16 @@ class ServerProcess:
         """The state with which this server starts, as an event."""
         state = self._server.node.state
         log = state.log
-        base = state.log.base_index
-        entries = log.after(base, log.last_index)
+        base_index = log.base_index
+        entries = log.after(base_index, log.last_index)
         return Restarted(
             self._clock.now_ms,
             self.id,
             state.current_term,
             state.voted_for,
-            base,
+            base_index,
             entries,
-            base,
+            base_index,
             state.snapshot,
         )
 
@@ -319,9 +326,10 @@ class ServerProcess:
             return f"{self.id} belongs to another cluster"
         if hello.target != self.id:
             return f"this is {self.id}, not {hello.target}"
-        if hello.source and hello.source not in self._links:
+        is_from_server = bool(hello.source)  # a client sends no name
+        if is_from_server and hello.source not in self._links:
             return f"this cluster has no other server {hello.source}"
-        if hello.source and hello.lease_settings != self._lease_settings:
+        if is_from_server and hello.lease_settings != self._lease_settings:
             return (  # the text omits the other server's name, so that it is logged only once
                 f"{self.id} runs with {self._lease_settings}, but another server has different "
                 "values; stop all servers before you change cluster.json, and give them all the "
@@ -343,7 +351,10 @@ class ServerProcess:
                 self._server.receive(self._post.unpack(source, parcel))
 
     def _process_soon(self) -> None:
-        """Defer processing: within a connection's callback, asyncio would swallow a disk error."""
+        """Pause the server, so that it queues its input until the event loop calls `_process`.
+
+        If it ran within a connection's callback, asyncio would swallow a disk error.
+        """
         if not self._server.paused:
             self._server.pause()
             self._loop.call_soon(self._process)
@@ -365,7 +376,7 @@ class ServerProcess:
         self._server.reports_applied = True
 
     def set_link(self, target: ServerId, link: Link) -> None:
-        """Treat messages to this server as the link would.
+        """Apply the link's faults, such as delay and loss, to the messages sent to `target`.
 
         Raises FrameError if there is no such link.
         """
@@ -379,7 +390,7 @@ class ServerProcess:
         state = self._server.node.state
         if self._server.is_full():  # the server would drop the proposal
             return f"{self.id} has too many requests; try again"
-        if self._has_nodes and not isinstance(action, TakeSnapshot):
+        if self._runs_other_raft and not isinstance(action, TakeSnapshot):
             return "only the built-in Raft can change its membership or transfer its leadership"
         self._process_soon()
         match action:
@@ -401,10 +412,11 @@ class ServerProcess:
                 if unknown_servers:
                     return f"this cluster has no server {unknown_servers[0]}"
                 objection = why_no_change(state, configuration)
-                if self._is_changing and not objection:  # the previous change is not in the log yet
+                # `why_no_change` can't see a previous change that is not in the log yet.
+                if self._is_changing_membership and not objection:
                     objection = CHANGE_IN_PROGRESS
                 if not objection:
-                    self._is_changing = True
+                    self._is_changing_membership = True
                     self._change_count += 1
                     self._server.receive(ProposeConfChange(configuration))
                 return objection
@@ -424,7 +436,7 @@ class ServerProcess:
             snapshot_index=state.snapshot_index,
             configuration=configuration,
             has_committed=state.role is Role.LEADER and has_committed_in_its_term(state),
-            is_changing=self._is_changing or configuration.is_joint or not is_committed,
+            is_changing=self._is_changing_membership or configuration.is_joint or not is_committed,
             changes=self._change_count,
             given_up=self._abandoned_change,
             answered=state.leader_state.answered if state.leader_state else {},

@@ -41,7 +41,7 @@ class _File:
             file.seek(self._offset)
             data = file.read()
         *lines, partial_line = (self._partial_line + data).split(b"\n")
-        header_lines = 0 if self._offset else 1
+        header_lines = 1 if self._offset == 0 else 0  # a file's first line is not an event
         self.events += [*decode_events(lines[header_lines:], self._path)]
         self._offset += len(data)
         self._partial_line = partial_line
@@ -87,20 +87,25 @@ class TraceMerger:
         return self._earliest(until_ms - LONGEST_WAIT_MS, allows_unsent=True)
 
     def _earliest(self, until_ms: float, allows_unsent: bool) -> _File | None:
-        """The file with the earliest next event, which may be an unsent arrival if allowed."""
+        """The file whose next event is the earliest, and not after `until_ms`; or None.
+
+        Unless `allows_unsent`, a file is skipped if its next event is the arrival of a message
+        whose sending has not been merged yet.
+        """
         earliest_file = None
+        earliest_ms = until_ms
         for file in self._files.values():
-            if not file.events or file.events[0].at_ms > until_ms:
+            if not file.events or file.events[0].at_ms > earliest_ms:
                 continue
-            if allows_unsent or not self._awaits_sending(file.events[0]):
+            if allows_unsent or not self._is_unsent_arrival(file.events[0]):
                 earliest_file = file
-                until_ms = file.events[0].at_ms
+                earliest_ms = file.events[0].at_ms
         return earliest_file
 
-    def _awaits_sending(self, event: Event) -> bool:
-        return isinstance(event, MessageDelivered) and event.id > self._last_sent_id.get(
-            event.source, 0
-        )
+    def _is_unsent_arrival(self, event: Event) -> bool:
+        if not isinstance(event, MessageDelivered):
+            return False
+        return event.id > self._last_sent_id.get(event.source, 0)
 
     def _merged(self, event: Event) -> Iterator[Event]:
         """Yield the events of the merged trace that stand for this event of one process."""
@@ -151,7 +156,9 @@ class TraceMerger:
         if flight is None:  # the message was already reported as lost
             return
         if isinstance(event, MessageDelivered):
-            for number in [number for number in flights if number < event.id]:
+            # A connection keeps the order, so the messages sent before this one can't arrive now.
+            earlier_numbers = [number for number in flights if number < event.id]
+            for number in earlier_numbers:
                 lost_flight = flights.pop(number)
                 yield MessageDropped(
                     event.at_ms,

@@ -37,17 +37,25 @@ VERSION = 1
 M = TypeVar("M", bound=Message)
 
 END_BYTES = 1 << 16
-"""How much of a trace's end is searched for its last event. Heartbeats are small and frequent."""
+"""How many bytes at the end of a trace are searched for its last event.
+
+That is usually enough to hold a whole event, since heartbeats are small and frequent.
+"""
 
 _DECODER: msgspec.msgpack.Decoder[AnyEvent] = msgspec.msgpack.Decoder(AnyEvent)
 
 
 def encode_event(event: Event) -> bytes:
+    """Encode an event as one line: the byte ESC becomes ESC 0, and a line break becomes ESC 1."""
     return ENCODER.encode(event).replace(b"\x1b", b"\x1b0").replace(b"\n", b"\x1b1") + b"\n"
 
 
 def _decode_event(line: bytes) -> Event:
-    """Decode a line. Raises one of UNREADABLE: ValidationError unless it is empty or cut short."""
+    """Decode a line, which may have been cut off, even just after an ESC.
+
+    Raises ValidationError if the line is not an event, and another of the UNREADABLE errors if it
+    is empty or cut short.
+    """
     return _DECODER.decode(
         line.removesuffix(b"\x1b").replace(b"\x1b1", b"\n").replace(b"\x1b0", b"\x1b")
     )
@@ -71,7 +79,8 @@ def decode_events(lines: Iterable[bytes], file: Path) -> Iterator[Event]:
 def latest_event(file: Path) -> Event | None:
     """The last event in this trace; None if there is none within its last END_BYTES."""
     with file.open("rb") as trace:
-        trace.seek(max(trace.seek(0, os.SEEK_END) - END_BYTES, 0))
+        size = trace.seek(0, os.SEEK_END)
+        trace.seek(max(size - END_BYTES, 0))
         for line in reversed(trace.read(END_BYTES).split(b"\n")):
             with suppress(*UNREADABLE):  # the header, for example
                 return _decode_event(line)
@@ -142,7 +151,8 @@ class Post:
         self._address = address
         self._clock = clock
         self._trace = trace
-        self._number = int(clock.now_ms * 1_000)  # higher than before a restart
+        # Counting from the time in microseconds keeps the numbers increasing across restarts.
+        self._number = int(clock.now_ms * 1_000)
 
     def pack(self, envelopes: Iterable[Envelope]) -> list[tuple[Address, Parcel[Message]]]:
         """Wrap the messages in numbered parcels, and record them before the caller sends them."""

@@ -70,9 +70,9 @@ class StatusRequest(Struct, frozen=True, tag=True):
 
 
 class LinkRequest(Struct, frozen=True, tag=True):
-    """Asks the server to treat its messages to `target` as this link would.
+    """Asks the server to apply this link's faults, such as loss, to its messages to `target`.
 
-    It answers with its Status.
+    The server answers with its Status.
     """
 
     target: ServerId
@@ -108,8 +108,8 @@ class Status(Struct, frozen=True, tag=True):
         is_changing: Whether the configuration, or a change of it, is not committed yet.
         changes: How many membership changes it has begun since it started.
         given_up: The number of the last change that it abandoned, or 0.
-        answered: For a leader, the latest heartbeat round that each server has answered. Its own
-            entry is the latest round of all.
+        answered: For a leader, the latest heartbeat round that each server has answered. The
+            value for the leader itself is the latest round that it has begun.
         syncs: How often it has synced its disk since it started.
         objection: Why it refused a ServerAction, or "".
     """
@@ -136,7 +136,8 @@ class Status(Struct, frozen=True, tag=True):
 ServerAction: TypeAlias = ChangeMembership | TransferLeadership | TakeSnapshot
 """What a client may ask a server to do.
 
-The first two are for the leader. The server answers with its Status.
+Only a leader can change the membership or transfer its leadership. The server answers with its
+Status.
 """
 
 ToServer: TypeAlias = (

@@ -29,7 +29,10 @@ from raftcore.vocabulary.scalars import as_int
 from raftcore.vocabulary.wording import counted
 
 STATES_PER_REPORT = 10_000
-"""States between two calls of `on_progress`."""
+"""How many states are expanded between two calls of `on_progress`."""
+
+_NO_PREDECESSOR = -1
+"""Stands for the predecessor of the first state, and for the step that led to that state."""
 
 
 @public_class
@@ -189,19 +192,21 @@ class BreadthFirstSearch:
         )
         self._symmetry = Symmetry(self._model.interner, model_path.server_ids)
         self._limit = limit
-        self._watch = Stopwatch()
+        self._stopwatch = Stopwatch()
         self._fingerprints: set[bytes] = set()
         self._parents = array("q")
         """The number of each state's predecessor. States are numbered in order of discovery."""
         self._choices = array("q")
         """For each state, the index of the step that led to it from its predecessor."""
         self._frontier: list[tuple[int, ModelState]] = []
+        """The states of the current level, each with its number."""
         self._states_generated = 1
         self._depth = 0
         self._violation = model_path.violation
         self._path = model_path.path if model_path.violation else ()
         if not model_path.violation:
-            self._visit(-1, -1, self._model.state_at(model_path.path), self._frontier)
+            first_state = self._model.state_at(model_path.path)
+            self._visit(_NO_PREDECESSOR, _NO_PREDECESSOR, first_state, self._frontier)
 
     def run(self) -> Iterator[int]:
         """Search level by level.
@@ -231,7 +236,7 @@ class BreadthFirstSearch:
             if step.broken:
                 self._path = (*self._path_to(state_number), index)
                 self._violation = ModelPath(self._model.bounds, self._path).violation
-                if self._violation is None:
+                if self._violation is None:  # the same steps gave another result when replayed
                     raise NondeterministicRule(
                         nondeterminism_message(self._model.bounds.rulebook.custom_code())
                     )
@@ -246,12 +251,14 @@ class BreadthFirstSearch:
         """Add a state to the next level, unless an equivalent one was seen before."""
         state_number = len(self._fingerprints)
         self._fingerprints.add(self._fingerprint(state))
-        if len(self._fingerprints) > state_number:
+        is_new = len(self._fingerprints) > state_number
+        if is_new:
             next_level.append((state_number, state))
             self._parents.append(parent)
             self._choices.append(index)
 
     def _fingerprint(self, state: ModelState) -> bytes:
+        """Pack the state's numbers into bytes, which are equal for equivalent states."""
         servers, messages, ghost_state, budget = state
         if self._asymmetry:
             return array("l", (*budget, *servers, ghost_state, *sorted(messages))).tobytes()
@@ -261,7 +268,7 @@ class BreadthFirstSearch:
 
     def _path_to(self, state_number: int) -> tuple[int, ...]:
         path: list[int] = []
-        while state_number:
+        while state_number > 0:  # the search began at state 0
             path.append(self._choices[state_number])
             state_number = self._parents[state_number]
         return (*self._start, *reversed(path))
@@ -274,7 +281,7 @@ class BreadthFirstSearch:
             states_generated=self._states_generated,
             distinct_states=len(self._fingerprints),
             depth=self._depth,
-            seconds=self._watch.seconds,
+            seconds=self._stopwatch.seconds,
             complete=not self._frontier and not self._violation,
             violation=self._violation,
             path=self._path,
@@ -286,7 +293,7 @@ class BreadthFirstSearch:
     def _sometimes_reached(self) -> dict[str, bool]:
         """Whether each thing that should happen in some state has happened.
 
-        A custom rule that was never called was not tested.
+        That includes a call of each custom rule, since a rule that was never called was not tested.
         """
         model = self._model
         goals = {goal.name: any(map(goal.holds, model.ghost_states.values())) for goal in SOMETIMES}

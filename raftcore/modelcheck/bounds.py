@@ -69,7 +69,7 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             )
         force_setattr(self, "size", size)
         commands: object = self.commands
-        if isinstance(commands, list | tuple | dict):  # functions, as for a Cluster
+        if isinstance(commands, list | tuple | dict):  # Cluster(commands=…) takes functions
             raise ConfigError(f"commands must be a whole number: {NO_MODEL_COMMANDS}")
         for name in BOUND_NAMES:
             count = as_int(getattr(self, name))
@@ -90,7 +90,7 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             raise ConfigError(
                 f"config={short_repr(self.config)} must be a Config, for example raftcore.FIGURE_2"
             )
-        if self.rulebook.nodes:
+        if self.rulebook.nodes:  # other Raft implementations
             raise ConfigError(
                 "a model checks only the built-in Raft; test a node with hunt(node=…)"
             )

@@ -100,13 +100,20 @@ def _in_order(values: Sequence[Any]) -> CanonicalValue:
     return tuple(map(canonicalize, values))
 
 
+def _canonicalize_disk(disk: HarnessDisk) -> CanonicalValue:
+    """The files as synced, as written, and as each unfinished sync will leave them."""
+    versions = [disk.synced, disk.written]
+    versions += [covered_files for covered_files, _ in disk.syncs]
+    return tuple(map(canonicalize_files, versions))
+
+
 _PLAIN_TYPES = {int, float, str, bytes, bool, type(None)}
 _CANONICAL_FORMS: Mapping[type, Callable[[Any], CanonicalValue]] = {
     tuple: _in_order,
     list: _in_order,
     deque: _in_order,
-    set: lambda names: frozenset(map(canonicalize, names)),
-    frozenset: lambda names: frozenset(map(canonicalize, names)),
+    set: lambda members: frozenset(map(canonicalize, members)),
+    frozenset: lambda members: frozenset(map(canonicalize, members)),
     dict: lambda table: frozenset((key, canonicalize(value)) for key, value in table.items()),
     Configuration: lambda configuration: (
         frozenset(configuration.voters),
@@ -127,11 +134,7 @@ _CANONICAL_FORMS: Mapping[type, Callable[[Any], CanonicalValue]] = {
         _by_target(ready.send),
         *(canonicalize(getattr(ready, field)) for field in _COMPARED_READY_FIELDS),
     ),
-    HarnessDisk: lambda disk: tuple(
-        map(
-            canonicalize_files, (disk.synced, disk.written, *(covered for covered, _ in disk.syncs))
-        )
-    ),
+    HarnessDisk: _canonicalize_disk,
 }
 
 
@@ -152,7 +155,8 @@ def _by_target(envelopes: Sequence[Envelope]) -> CanonicalValue:
 def canonicalize_files(files: DiskFiles) -> CanonicalValue:
     """The canonical form of the files on a disk.
 
-    How often the log was rewritten does not matter.
+    Each rewrite of the log makes a file with a new number, its generation. These numbers are not
+    part of the canonical form, so it does not matter how often the log was rewritten.
     """
     log = [(generation, files[file_name(generation)]) for generation in generations(list(files))]
     other_files = frozenset(
@@ -163,7 +167,7 @@ def canonicalize_files(files: DiskFiles) -> CanonicalValue:
 
 def recovered(files: DiskFiles) -> Recovered:
     """What a server would recover from these files."""
-    log_generations = generations(list(files)) or [1]
+    log_generations = generations(list(files)) or [1]  # no log reads as an empty first file
     _, log_file = newest_complete_file(
         log_generations, lambda generation: files.get(file_name(generation), b"")
     )

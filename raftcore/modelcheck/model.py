@@ -2,6 +2,9 @@
 
 Server states, packets and ghost states are passed as their numbers in the Interner. A `server`
 argument is a position in `ModelState.servers`.
+
+A ghost state is what the invariants remember of the past, such as who has voted for whom. A
+transition is one server's response to one stimulus, whatever the rest of the state is.
 """
 
 from collections.abc import Iterable
@@ -32,7 +35,11 @@ from raftcore.vocabulary.messages import ClientRequest
 
 
 class Successor(NamedTuple):
-    """A step's result: the new state, and any server transition and violated invariant."""
+    """The result of a step.
+
+    `transition` is None if no server took part, as when a packet is lost. `broken` is the
+    invariant that the step violates, or None.
+    """
 
     state: ModelState
     transition: Transition | None
@@ -43,7 +50,8 @@ class RequiredChecks(NamedTuple):
     """The checks that a transition requires.
 
     `broken` is the invariant that the transition violates in any state, or None. Each other field
-    says whether that check is needed; its result depends on the rest of the state.
+    says whether the check of that name must run. Those checks also depend on the other servers or
+    on the ghost state, so their results can't be stored here.
     """
 
     broken: BrokenInvariant | None
@@ -89,12 +97,12 @@ class Model:
         While a disk syncs, packets to its server cannot be delivered, as if they were delayed.
         """
         budget = state.budget
-        servers = self.transitions.states
+        server_states = self.transitions.states
         max_term = self.bounds.terms
         choices: list[Choice] = []
         unavailable_servers = []
         for place, state_id in enumerate(state.servers):
-            server_state = servers[state_id]
+            server_state = server_states[state_id]
             if server_state.replay_key is None:  # the server is down
                 unavailable_servers.append(server_state.server)
                 choices.append((RESTART, place))
@@ -143,7 +151,7 @@ class Model:
             packet = self.transitions.packets[packet_id]
             server = self._places[packet.target]
             messages = messages[:place] + messages[place + 1 :]
-            if packet.round:
+            if packet.round:  # the ghost state remembers which heartbeat rounds were delivered
                 state = ModelState(
                     servers,
                     state.messages,
@@ -170,29 +178,19 @@ class Model:
     def _act(self, state: ModelState, kind: str, server: int) -> Successor:
         budget = state.budget
         state_id = state.servers[server]
-        transition = self.transitions.transition
         if kind == REQUEST:
             request = self.next_request(state)
-            return self._successor(
-                state,
-                server,
-                transition(state_id, request),
-                state.messages,
-                budget._replace(commands=budget.commands - 1),
-            )
+            transition = self.transitions.transition(state_id, request)
+            budget = budget._replace(commands=budget.commands - 1)
+            return self._successor(state, server, transition, state.messages, budget)
         if kind == SEND_HEARTBEATS:
             budget = budget._replace(heartbeats=budget.heartbeats - 1)
         elif kind == CRASH:
             budget = budget._replace(crashes=budget.crashes - 1)
-        return self._successor(
-            state,
-            server,
-            transition(
-                state_id, DeadlineReached() if kind in (SEND_HEARTBEATS, TIME_OUT) else kind
-            ),
-            state.messages,
-            budget,
-        )
+        # A server has one deadline: for heartbeats if it leads, and otherwise for an election.
+        stimulus = DeadlineReached() if kind in (SEND_HEARTBEATS, TIME_OUT) else kind
+        transition = self.transitions.transition(state_id, stimulus)
+        return self._successor(state, server, transition, state.messages, budget)
 
     def _successor(
         self,
@@ -241,6 +239,7 @@ class Model:
         before = transition.before
         after = transition.after
         commits = after.is_leader and after.commit_index > before.commit_index
+        # `answered` has a heartbeat round for the leader itself, and for each follower that replied
         counts_rounds = after.notes is not None and len(after.notes.answered) > 1
         broken = model_invariants.check_transition(transition)
         if broken is None:
@@ -284,13 +283,14 @@ class Model:
         return None
 
     def _check_match_indexes(self, server: int, servers: tuple[int, ...]) -> BrokenInvariant | None:
-        """Check matchIndex for each leader and follower of which this server is one."""
+        """Check matchIndex in each pair of a leader and a follower that includes this server."""
         states = self.transitions.states
         verdicts = self._match_indexes
         own_state_id = servers[server]
         for leader in servers:
             if states[leader].is_leader:
-                for follower in servers if leader == own_state_id else (own_state_id,):
+                followers = servers if leader == own_state_id else (own_state_id,)
+                for follower in followers:
                     pair = leader, follower
                     if pair not in verdicts:
                         verdicts[pair] = server_state_checks.check_match_index(

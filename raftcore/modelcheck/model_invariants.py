@@ -67,7 +67,7 @@ class GhostState(NamedTuple):
 
 def _first_missing(entries: tuple[Entry, ...], log: tuple[Entry, ...]) -> Index:
     """The first index at which a log does not have these entries; 0 if it begins with them."""
-    if log[: len(entries)] == entries:  # as nearly always, and faster
+    if log[: len(entries)] == entries:  # a fast path for the usual case
         return 0
     for index, entry in enumerate(entries, 1):
         if index > len(log) or not is_same_entry(entry, log[index - 1]):
@@ -97,12 +97,11 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
         )
     if before.replay_key is None:  # the server has just started
         return
-    log = before.entries
     log_length = len(after.entries)
     stays_leader = (
         before.is_leader and after.is_leader and before.current_term == after.current_term
     )
-    changed_index = _first_missing(log, after.entries) if stays_leader else 0
+    changed_index = _first_missing(before.entries, after.entries) if stays_leader else 0
     if changed_index:
         yield BrokenInvariant(
             "Leader Append-Only",
@@ -137,6 +136,7 @@ def _broken_by(transition: Transition) -> Iterator[BrokenInvariant]:
             servers,
         )
     log = after.entries
+    # the position, from 0, of the first entry whose term is lower than the one before; else 0
     drop_index = next(
         (index for index in range(1, log_length) if log[index].term < log[index - 1].term), 0
     )
@@ -224,7 +224,8 @@ def _record_leader(
                 (leader, new_leader),
             )
     for index, (entry, term) in enumerate(ghost_state.committed, 1):
-        if term < new_term and _first_missing((entry,), log[index - 1 : index]):
+        has_entry = not _first_missing((entry,), log[index - 1 : index])
+        if term < new_term and not has_entry:
             sentence = (
                 f"entry {index} of term {entry.term} was committed in term {term}, "
                 f"but {new_leader}, elected in term {new_term}, does not have it"
@@ -269,6 +270,7 @@ def check_log_matching(me: ModelServerState, other: ModelServerState) -> BrokenI
     """Log Matching (§5.3): logs with the same term at an index are identical up to there."""
     own_log = me.entries
     other_log = other.entries
+    # the highest index at which both logs have the same term; 0 for none
     last_match = next(
         (
             index

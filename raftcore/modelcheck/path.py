@@ -170,9 +170,7 @@ class ModelPath:
     @property
     def syncing(self) -> tuple[ServerId, ...]:
         """The servers whose disk is syncing: a crash would lose what they wrote last."""
-        servers = [
-            self._model.transitions.states[server_state] for server_state in self._state.servers
-        ]
+        servers = [self._model.transitions.states[state_id] for state_id in self._state.servers]
         return tuple(server_state.server for server_state in servers if server_state.is_syncing)
 
     @property
@@ -217,7 +215,8 @@ class ModelPath:
     def trace(self) -> Trace:
         """All events so far.
 
-        It is rebuilt after each step, since only a delivery determines when its message arrives.
+        The trace is rebuilt after each step, because a delivery changes an earlier event: it
+        fills in the arrival time of the MessageSent.
         """
         if self._trace is None:
             self._trace = Trace(

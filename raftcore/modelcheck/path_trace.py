@@ -1,7 +1,6 @@
 """Converts a path through a model to the events of a run, for views, checks and widgets."""
 
 from collections.abc import Callable, Mapping
-from itertools import takewhile
 
 from msgspec.structs import replace
 
@@ -86,7 +85,9 @@ class PathTrace:
                 self._restart(output)
             else:
                 self._emit(replace(output, at_ms=self.now_ms))
-        if transition.before.replay_key and not transition.after.replay_key:
+        # Only a running server has a replay key.
+        has_stopped = transition.before.replay_key and not transition.after.replay_key
+        if has_stopped:
             self._logs_at_stop[transition.before.server] = transition.before.entries
 
     def _emit(self, event: Event) -> None:
@@ -99,7 +100,11 @@ class PathTrace:
         """Add a Restarted event that lists only the entries after the unchanged part of the log."""
         self._start_machine(event.server)
         pairs = zip(self._logs_at_stop[event.server], event.entries, strict=False)
-        kept_index = sum(1 for _ in takewhile(lambda pair: pair[0] == pair[1], pairs))
+        kept_index = 0
+        for old_entry, recovered_entry in pairs:
+            if old_entry != recovered_entry:
+                break
+            kept_index += 1
         self._emit(
             replace(
                 event, at_ms=self.now_ms, kept_index=kept_index, entries=event.entries[kept_index:]
@@ -119,9 +124,8 @@ class PathTrace:
             )
             return
         del self._send_positions[place]
-        self.events[position] = replace(
-            send_event, deliver_at_ms=self.now_ms
-        )  # it was unknown until now
+        # The time at which the flight ends was unknown when the packet was sent.
+        self.events[position] = replace(send_event, deliver_at_ms=self.now_ms)
         if kind == DELIVER:
             self._emit(
                 ev.MessageDelivered(

@@ -18,7 +18,7 @@ Output: TypeAlias = Event | Packet
 
 
 class HarnessDisk:
-    """A Disk that loses everything in a crash that was not synced.
+    """A Disk on which a crash loses everything that was not synced.
 
     Attributes:
         synced: The files as a crash would leave them.
@@ -86,7 +86,8 @@ class ServerHarness:
         self._names = bounds.server_ids
         rulebook = bounds.rulebook
         voters = Configuration(voters=bounds.server_ids)
-        environment = self.disk, self, self._send, self._emit, self._halted
+        clock = self  # the harness has the `now_ms` and `call_at` of a Clock
+        environment = self.disk, clock, self._send, self._emit, self._halted
         self.server = rulebook.server(
             name, voters, bounds.config, _draw, rulebook.of_server(name), *environment
         )
@@ -97,7 +98,8 @@ class ServerHarness:
             self.disk.finish_sync()
         else:
             assert not isinstance(stimulus, str)
-            # no time passes here, and a rule that starts no new timeout must be noticed
+            # No time passes here, so make the deadline due. A rule that fails to start a new
+            # timeout then leaves an expired deadline, which the checks can notice.
             if isinstance(stimulus, DeadlineReached):
                 self.server.node.state.deadline_ms = self.now_ms
             self.server.receive(stimulus)

@@ -1,4 +1,8 @@
-"""The state invariants of raftcore.checks.state_invariants, applied to the states of a model."""
+"""The state invariants of raftcore.checks.state_invariants, applied to the states of a model.
+
+A server state's `notes` are the summary of its variables that these invariants read. They are None
+while the server is down. Its `flaw` is an invariant that the state violates by itself.
+"""
 
 from raftcore.checks.state_invariants.base import StateInvariant
 from raftcore.checks.state_invariants.cross_server import (
@@ -45,7 +49,7 @@ def check_match_index(
 ) -> BrokenInvariant | None:
     """Check a leader's match index against the follower's log.
 
-    A follower in a later term may have changed its log.
+    A follower in a later term is not checked, since a newer leader may have changed its log.
     """
     if leader.notes is None or follower.current_term > leader.current_term:
         return None
@@ -73,7 +77,7 @@ def record_delivery(ghost_state: GhostState, packet: Packet, me: ModelServerStat
     rounds = ghost_state.delivered_rounds
     for old_round in ghost_state.delivered_rounds:
         if old_round.follower == me.server and old_round.leader == request.leader_id:
-            if old_round >= new_round:
+            if (old_round.term, old_round.round) >= (new_round.term, new_round.round):
                 return ghost_state
             rounds -= {old_round}
     return ghost_state._replace(delivered_rounds=rounds | {new_round})

@@ -2,6 +2,9 @@
 
 The reduction is valid only if no rule depends on the name of a server. SymmetricTransitions checks
 that during the search.
+
+States and packets are passed as the numbers that the Interner gave to their canonical forms. So a
+stimulus that is an `int` is a packet.
 """
 
 from collections import Counter
@@ -75,6 +78,8 @@ class Symmetry:
     def __init__(self, interner: Interner, servers: Sequence[ServerId]) -> None:
         self._interner = interner
         self._servers = tuple(servers)
+        # A server's sort key is the number of its state, with every name turned into "me" or
+        # "other".
         self._sort_keys: list[Permutation] = [
             Permutation(interner, {name: "me" if name == me else "other" for name in servers})
             for me in servers
@@ -85,8 +90,9 @@ class Symmetry:
     def representative(
         self, servers: tuple[int, ...], messages: tuple[int, ...], ghost_state: int
     ) -> tuple[int, ...]:
-        """The numbers of a state, after its servers got the names of the representative."""
-        orders = self._orders(tuple(map(getitem, self._sort_keys, servers)))
+        """The representative of a state: its servers, ghost state and packets, as numbers."""
+        sort_keys = tuple(map(getitem, self._sort_keys, servers))
+        orders = self._orders(sort_keys)
         if len(orders) == 1:
             return self._permuted(orders[0], servers, messages, ghost_state)
         return min([self._permuted(order, servers, messages, ghost_state) for order in orders])
@@ -98,6 +104,7 @@ class Symmetry:
         messages: tuple[int, ...],
         ghost_state: int,
     ) -> tuple[int, ...]:
+        """Rename the servers: the one at position `order[0]` becomes S1, and so on."""
         rename = self._renamings.get(order) or self._renaming(order)
         return (
             *map(rename, map(servers.__getitem__, order)),
@@ -141,7 +148,7 @@ class SymmetricTransitions(TransitionTable):
         """
         first_transition = super()._compute(state_id, stimulus)
         worklist = [(state_id, stimulus, first_transition)]
-        for original_state, original_stimulus, original in worklist:
+        for original_state, original_stimulus, original in worklist:  # it grows in this loop
             for swap in self._transpositions:
                 swapped_state = swap[original_state]
                 swapped_stimulus = original_stimulus

@@ -1,7 +1,7 @@
 """The states of single servers, and the transitions between them.
 
-The real server computes each transition, with its rules, its log and a disk. Since it depends only
-on the server's state and the stimulus, it is computed once and then looked up.
+The real server computes each transition, with its rules, its log and a disk. A transition depends
+only on the server's state and the stimulus, so it is computed once and then looked up.
 """
 
 from collections.abc import Callable
@@ -73,16 +73,22 @@ class ModelServerState(NamedTuple):
 
     @property
     def synced_index(self) -> Index:
-        """The last index up to which the disk has the log as it is."""
+        """The last index up to which the log on disk equals the log in memory."""
         pairs = zip(self.entries, self.synced_entries, strict=False)
-        return next(
-            (index for index, (entry, synced_entry) in enumerate(pairs) if entry != synced_entry),
-            min(len(self.entries), len(self.synced_entries)),
-        )
+        for position, (entry, synced_entry) in enumerate(pairs):
+            if entry != synced_entry:
+                return position  # positions count from 0, so this is the previous entry's index
+        return min(len(self.entries), len(self.synced_entries))
 
 
 class Transition(NamedTuple):
-    """A server's response to a stimulus: its new state, its packets, and all outputs in order."""
+    """A server's response to a stimulus.
+
+    Attributes:
+        after_id: The number of `after` in the Interner.
+        sent: The numbers of the packets that the server sent.
+        outputs: Its events and packets, in order.
+    """
 
     id: int
     before: ModelServerState
@@ -143,6 +149,7 @@ class TransitionTable:
         except BaseException as error:
             if isinstance(error, RaftLabError):
                 self._bounds.rulebook.note_server_error(error)
+            # An unexpected error is reported as a mistake in the user's code, if there is any.
             if (
                 not self._custom_code
                 or isinstance(error, NondeterministicRule)

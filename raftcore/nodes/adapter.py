@@ -1,4 +1,4 @@
-"""Puts a node in the place of the built-in Raft: a server steps both in the same way.
+"""Puts a node, which is another Raft implementation, in the place of the built-in Raft.
 
 The adapter handles everything except consensus: it redirects clients, answers stale reads, and
 keeps the timers. All other reads go through the log.
@@ -58,7 +58,11 @@ from raftcore.vocabulary.reasons import Reason
 OutputFilter: TypeAlias = Callable[[Mirror, Input, Output], Output]
 
 MAX_OFFERS = 32
-"""How many of the store's latest snapshots are recognised if a node saves them in a later step."""
+"""How many offers the adapter remembers.
+
+An offer is a snapshot of the key-value store that the lab has given to the node. The node may save
+it in a later step, and must then not seem to have received it from the leader.
+"""
 
 
 class Attachment(NamedTuple):
@@ -115,7 +119,10 @@ class NodeAdapter:
         self._offers: deque[Snapshot] = deque(maxlen=MAX_OFFERS)
         """The store's snapshots that were offered to the node, oldest first."""
         self._reported_commit = self.state.commit_index
-        """The node's own commit index. The mirror's lags behind it during `_waits_for_own_disk`."""
+        """The commit index that the node reports.
+
+        The mirror's commit index is lower while `_waits_for_own_disk` is true.
+        """
         self._store_index = self.state.commit_index
         """The last index that a `Ready` has passed to the store, as an entry or in a snapshot."""
         self._names_leader = False
@@ -291,7 +298,7 @@ class NodeAdapter:
 
     def _may_explain(self, node_input: Input, error: RuleError) -> bool:
         """Whether the step's input may explain the error, so that the message should quote it."""
-        # The clock timer belongs to go/lockstep, and would mean nothing to the student.
+        # The clock timer belongs to the lab's Go library, and would mean nothing to the student.
         is_clock = type(node_input) is protocol.OnTimer and node_input.name == CLOCK
         return not is_clock and error.finding not in (RUNAWAY, EMPTY_SNAPSHOT)
 
@@ -386,6 +393,7 @@ class NodeAdapter:
                 f"target: {', '.join(me.peers)}"
             )
         me.send(target, message)
+        # Skip the most frequent messages, AppendEntries and its success, which reveal nothing.
         if type(message) is not lab.AppendEntries and not getattr(message, "success", False):
             self._note_sent(target, message, request)
 
@@ -401,6 +409,7 @@ class NodeAdapter:
                 me.emit(ev.VoteDenied(now_ms, me.id, target, term, unknown))
             case ext.PreVoteReply(vote_granted=False), ext.PreVote(term):
                 me.emit(ev.VoteDenied(now_ms, me.id, target, term, unknown, pre_vote=True))
+            # The PreVotes of one round are sent at the same time, and only the first starts it.
             case ext.PreVote(term), _ if me.asked_ms != now_ms or not me.pre_votes:
                 me.asked_ms = now_ms
                 me.pre_votes = set()

@@ -1,6 +1,8 @@
 """Stops a node whose timers are far too short, or whose messages multiply.
 
-It counts steps and not processor time, so a run ends at the same step on every machine.
+The budget counts steps and not processor time, so a run ends at the same step on every machine.
+
+A node is another Raft implementation that runs in the lab.
 """
 
 from collections import Counter, defaultdict
@@ -12,7 +14,10 @@ from raftcore.nodes.protocol import Input, OnMessage, OnTimer
 from raftcore.vocabulary.errors import RUNAWAY
 
 CLOCK = "clock"
-"""The timer of go/lockstep. It stands for every sleep of a Raft, so it always expires often."""
+"""The one timer that the lab's Go library (go/lockstep) uses for all the sleeps of a Raft.
+
+It expires often even in a correct Raft, so it is never blamed.
+"""
 
 
 class StepBudget:
@@ -58,6 +63,7 @@ class StepBudget:
             if type(node_input) is OnMessage:
                 label = getattr(node_input.message, "label", type(node_input.message).__name__)
                 messages[f"{label} from {node_input.source}"] += 1
-        for message, count in messages.most_common(1):
+        if messages:
+            [(message, count)] = messages.most_common(1)
             clauses.append(f"it got {message} {count:,} times")
         return ", and ".join(clauses) or "none of them was for a message"

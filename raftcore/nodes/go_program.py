@@ -1,5 +1,8 @@
 """Nodes in Go: builds them into the user's cache, with a runtime that can run in lock step.
 
+A node is another Raft implementation. In lock step, its goroutines run only during the lab's steps,
+in simulated time and in an order that the seed decides.
+
 An executable is named after a hash of its source, so a stale one is never started.
 docs/decisions/other_rafts.md explains the changes to the runtime.
 """
@@ -56,7 +59,11 @@ RUNTIME_CHANGES = (
     ("../sync/rwmutex.go", ") RLock() {", ") RLock() {" + _RECORD_LOCK.format("&rw.w")),
     ("../sync/rwmutex.go", ") RUnlock() {", ") RUnlock() { runtime.LabUnlocking(&rw.w)"),
 )
-"""Patches to Go: a path relative to its package runtime, a unique text there, and the new text."""
+"""Patches to Go's own source code.
+
+Each has a path relative to the package `runtime`, a text that occurs once in that file, and the
+text that replaces it.
+"""
 
 # All nodes have the same flags, so that Go compiles its standard library only once.
 _BUILD = (
@@ -79,7 +86,7 @@ _INSTALL_GO = (
 
 
 class GoProgram(Program):
-    """A node that the lab compiles. `main` is the folder of package main among its sources."""
+    """A node that the lab compiles. `main` is the source folder that has package main."""
 
     __all__: tuple[str, ...] = (*Program.__all__, "build", "why_missing")
 
@@ -122,7 +129,7 @@ class GoProgram(Program):
         return (
             f"{self.title} is not built for this version of the lab. {self._why_no_build()} "
             f"To build it, run `make go-nodes`, or `{self!r}.build()` in Python."
-        ).replace("  ", " ")
+        ).replace("  ", " ")  # `_why_no_build` may be empty
 
     def _why_no_build(self) -> str:
         return why_no_go()

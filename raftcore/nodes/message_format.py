@@ -1,6 +1,7 @@
 """Lists the fields of each message that a node sees, and formats messages with only those fields.
 
-The built-in Raft uses the same classes, but has additional fields.
+A node is another Raft implementation. It shares the message classes with the built-in Raft, which
+uses more of their fields.
 """
 
 from raftcore._support.reprs import short_repr
@@ -67,6 +68,7 @@ def quoted(message: Message) -> str:
         return f"{message.label}({', '.join(pairs)})"
     field_texts = []
     for name in NODE_FIELDS[type(message)]:
+        # A snapshot's data is too long to quote, and the caller names the sender.
         if name == "data" or name.endswith("_id"):
             continue
         value = getattr(message, name)

@@ -1,8 +1,8 @@
 """What the lab knows of a node: the state that it reports, what it has saved, and its timers.
 
-Each change becomes an event, so views and checks need not know that the node is another Raft. The
-mirror never guesses and never corrects. It raises RuleError if no event could describe the change
-truthfully.
+A node is another Raft implementation. Each change becomes an event, so views and checks can treat
+the node like the built-in Raft. The mirror never guesses and never corrects. It raises RuleError if
+no event could describe the change truthfully.
 """
 
 from math import inf
@@ -88,9 +88,10 @@ class Mirror(NodeState):
         """Record the role, term, vote and leader that the node reports."""
         role = state.role
         term = state.current_term
-        vote = state.voted_for or None
+        vote = state.voted_for or None  # a node may report "" for nobody
         if role is not self.role or term != self.current_term:
-            if role is LEADER and term > self.current_term and not (self.peers or self.is_opaque):
+            wins_alone = role is LEADER and term > self.current_term and not self.peers
+            if wins_alone and not self.is_opaque:  # an opaque node never shows as a candidate
                 self._enter(CANDIDATE, term)  # a sole server wins within one step
                 self._note_vote(vote)
             self._enter(role, term)
@@ -144,7 +145,7 @@ class Mirror(NodeState):
     def save_term_and_vote(self, record: protocol.SaveTermAndVote) -> None:
         saved = HardState(record.current_term, record.voted_for or None)
         if saved != self.hard_state:
-            self._check_name("voted_for", saved.voted_for or self.id)
+            self._check_name("voted_for", saved.voted_for or self.id)  # None needs no check
             self.hard_state = saved
             self.records.append(saved)
 
@@ -247,7 +248,7 @@ class Mirror(NodeState):
         """Record an applied entry. Raises RuleError unless it is the next one of the saved log."""
         if index != self.last_applied + 1:
             problem = f"applied index {index}; expected index {self.last_applied + 1} next"
-            if 0 < self.snapshot_index == self.last_applied:
+            if self.snapshot_index > 0 and self.snapshot_index == self.last_applied:
                 problem += f", since its snapshot ends at index {self.snapshot_index}"
         elif index > self.log.last_index:
             problem = f"applied index {index}, but its log ends at index {self.log.last_index}"
@@ -266,8 +267,10 @@ class Mirror(NodeState):
     ) -> list[protocol.Apply]:
         """Record the entries applied before this snapshot was saved, and return the rest."""
         for position, apply in enumerate(applies):
-            is_next = apply.index == self.last_applied + 1 <= snapshot.last_included_index
-            if not is_next or self.log.after(apply.index - 1, 1) != (entry_of_node(apply.entry),):
+            is_next = apply.index == self.last_applied + 1
+            if not is_next or apply.index > snapshot.last_included_index:
+                return applies[position:]
+            if self.log.after(apply.index - 1, 1) != (entry_of_node(apply.entry),):
                 return applies[position:]
             self.last_applied = apply.index
         return []
@@ -296,7 +299,7 @@ class Mirror(NodeState):
     def set_election_timer(self, remaining_ms: float, now_ms: float) -> None:
         self.now_ms = now_ms
         self.timers[ELECTION] = now_ms + remaining_ms
-        self.note_timers([])
+        self.note_timers([])  # updates the deadline and the views
 
     def set_clock_rate(self, rate: float, now_ms: float) -> None:
         self._last_rate_change = (now_ms, self.own_ms(now_ms))

@@ -31,7 +31,10 @@ RAFT_FOLDERS = ("", "raft1", "raft", "src/raft1", "src/raft")
 """Where raft.go may be, below the given folder."""
 
 OLDEST_GO = 21
-"""The oldest minor version of Go for the stand-ins. Its loop variables work as in older ones."""
+"""The stand-ins need Go 1.21 or later.
+
+Code for an older Go is built as 1.21, which is safe because loop variables changed only in 1.22.
+"""
 
 _PERSISTER = b'package raft\n\nimport "mit/tester1"\n\ntype Persister = tester.Persister\n'
 _NOT_IN_COURSE_PERSISTER = re.compile(
@@ -39,18 +42,25 @@ _NOT_IN_COURSE_PERSISTER = re.compile(
     rb"|(RaftState|Snapshot)Size|Save(RaftState|StateAndSnapshot)?)\()",
     re.MULTILINE,
 )
-"""Matches a branch, a loop or an added method. In no year does the course's persister have one."""
+"""Matches a branch, a loop or an added method, which show that a student changed the persister.
+
+The course's own persister has never had any of them.
+"""
 
 _SERVICE_PANICS = "applyCh has ", "the persister has "
 """The prefixes of the panics with which go/mit/node/main.go rejects the Raft's output."""
 
+# import ( … ) over several lines, or import "fmt"
 _IMPORTS = re.compile(rb"^import\s*\((?s:.*?)^\)|^import\b.*", re.MULTILINE)
+# raft/raft.go in a compiler message such as "raft/raft.go:12:5: undefined: x"
 _GO_FILE = re.compile(r"(?<!\S)\S+\.go(?=:)")
+# Go's advice to download a package. _UNAVAILABLE replaces it.
 _GO_GET = re.compile(r"no required module provides package (\S+); to add it:\s+go get \S+")
 _UNAVAILABLE = (
     r"remove the import of \1. The lab builds only with Go's standard library and your own "
     "packages, whatever go.mod lists"
 )
+# "6.824/labrpc" outside a comment. The group is the prefix, here 6.824/
 _LABRPC = re.compile(rb'^[^/\n]*"([^"\n]*)labrpc"', re.MULTILINE)
 
 
@@ -89,7 +99,7 @@ class MitRaft(GoProgram):
             self.build()
         except RuleError as error:
             report = _GO_GET.sub(_UNAVAILABLE, str(error))
-            raise RuleError(_with_own_paths(report, self)) from None
+            raise RuleError(_with_student_paths(report, self)) from None
         self.recognition = recognise(self)
         """Print it to see whether the lab can read this Raft's log and messages, or why not."""
 
@@ -105,7 +115,7 @@ class MitRaft(GoProgram):
         code = b"\n".join(file.read_bytes() for file in _go_files(self.package))
         if not (labrpc := _LABRPC.search(code)):
             raise ConfigError(f"{self.package} is not the course's Raft: it does not import labrpc")
-        if b'tester1"' in code:
+        if b'tester1"' in code:  # newer courses keep the persister in the package tester1
             tester_files = ["server.go", "test.go", "proxy.go"]
         else:
             tester_files = ["config.go", "persister.go"]
@@ -125,13 +135,15 @@ class MitRaft(GoProgram):
         files: dict[str, bytes] = {}
 
         def redirect(literal: re.Match[bytes]) -> bytes:
+            """Rewrite one quoted import path, and read the student's package that it names."""
             path = os.fsdecode(literal[1])
             package_name = path.removeprefix(prefix)
             if package_name not in STAND_INS:
                 helper = self.package.parent / package_name
                 if not path.startswith(prefix) or not helper.is_dir():
                     return literal[0]
-                if all(file.parent != helper for file in self.own_paths.values()):
+                is_read = any(file.parent == helper for file in self.own_paths.values())
+                if not is_read:
                     files.update(self._read_package(package_name, helper, prefix, []))
             return f'"mit/{package_name}"'.encode()
 
@@ -150,12 +162,12 @@ class _MitProcess(ProgramProcess):
     def __init__(self, raft: MitRaft) -> None:
         super().__init__(raft.command, raft.folder, raft.title, raft.timeout_s, is_opaque=True)
         self._raft = raft  # keeps the temporary folder alive for as long as the process
-        self._last_without_data: OnMessage | None = None
+        self._last_empty_message: OnMessage | None = None
         """The last message with an empty byte slice. A snapshot may be applied many steps later."""
 
     def step(self, node_input: Input) -> AnyOutput:
         if isinstance(node_input, OnMessage) and _has_empty_bytes(node_input.message):
-            self._last_without_data = node_input
+            self._last_empty_message = node_input
         return super().step(node_input)
 
     def describe(self, value: Input | AnyOutput) -> str:
@@ -193,7 +205,7 @@ class _MitProcess(ProgramProcess):
             stacks = self._stacks(printed[panic.start() :])
             problem = f"panicked: {panic[1]}"
             if panic[1].startswith("deadlock: "):
-                problem = f"is in a {_with_own_paths(panic[1], self._raft)}"
+                problem = f"is in a {_with_student_paths(panic[1], self._raft)}"
                 if stacks:
                     places = sorted({_innermost_calls(stack) for stack in stacks})
                     problem += f". Goroutines wait at {'; at '.join(places)}"
@@ -217,7 +229,7 @@ class _MitProcess(ProgramProcess):
         if not problem.startswith("applyCh has a snapshot of 0 bytes"):
             return node_error(f"{self.title}: {problem}")
         sentence = f"{self.title} put a snapshot of 0 bytes on applyCh"
-        if arrival := self._last_without_data:
+        if arrival := self._last_empty_message:
             sentence += f", after {arrival.source} had sent it {quoted(arrival.message)}"
         advice = "Check that Make calls ReadSnapshot, and that each Save includes the snapshot"
         return node_error(f"{sentence}. {advice}", EMPTY_SNAPSHOT)
@@ -247,15 +259,18 @@ class _MitProcess(ProgramProcess):
 
 def _innermost_calls(stack: list[str]) -> str:
     """The innermost line of a goroutine, and its caller."""
-    return ", called from ".join(stack[:2])
+    if len(stack) == 1:
+        return stack[0]
+    return f"{stack[0]}, called from {stack[1]}"
 
 
-def _with_own_paths(text: str, raft: MitRaft) -> str:
+def _with_student_paths(text: str, raft: MitRaft) -> str:
     """Replace the paths of the built copies in this text with those of the student's files."""
     return _GO_FILE.sub(lambda file: str(raft.own_paths.get(file[0], file[0])), text)
 
 
 def _has_empty_bytes(message: object) -> bool:
+    """Whether a field is an empty byte slice. The stand-ins show a byte slice as its length."""
     return isinstance(message, Opaque) and "0 bytes" in message.body.values()
 
 
@@ -298,6 +313,7 @@ def _go_mod(package: Path) -> bytes:
     """A go.mod with the student's Go version, which determines the scope of loop variables."""
     candidates = (folder / "go.mod" for folder in package.parents)
     go_mod = next((file for file in candidates if file.is_file()), None)
-    directive = go_mod and re.search(rb"(?m)^go 1\.(\d+)", go_mod.read_bytes())
-    version = max(int(directive[1]) if directive else 0, OLDEST_GO)
+    version = OLDEST_GO
+    if go_mod and (directive := re.search(rb"(?m)^go 1\.(\d+)", go_mod.read_bytes())):
+        version = max(int(directive[1]), OLDEST_GO)
     return f"module mit\ngo 1.{version}\nrequire lab v0.0.0\nreplace lab => ../lab\n".encode()

@@ -252,6 +252,6 @@ def step_node(node: Node, node_input: Input) -> AnyOutput:
             node.on_start(node_input.saved)
         case _:
             assert_never(node_input)
-    kind = OpaqueOutput if node.is_opaque else Output
+    output_type = OpaqueOutput if node.is_opaque else Output
     state: Any = node.report()
-    return kind(state, effects.save, effects.send, effects.apply, effects.timers)
+    return output_type(state, effects.save, effects.send, effects.apply, effects.timers)

@@ -1,7 +1,8 @@
 """The adapter of an opaque node, which has its own messages and its own format on disk.
 
-The lab does not know such a node's log. The mirror's log is what the node has applied since it
-started, so views, tables and the store work as they do for other Rafts.
+A node is another Raft implementation, and its mirror (`me`) is the lab's picture of its state. The
+lab can't read an opaque node's log. So the mirror's log holds what the node has applied since it
+started, which lets views, tables and the store work as they do for other Rafts.
 """
 
 from base64 import b64encode
@@ -42,10 +43,11 @@ class OpaqueAdapter(NodeAdapter):
         self._unsynced_applies: list[OpaqueApply] = []
         """What the node has applied, held back until the sync because a crash could undo it."""
         self._has_restarted = self._disk is not None
-        self._next_index = 1
+        self._next_apply_index = 1
         self._index_before_snapshot: Index | None = None
         """If the node last applied a snapshot, the index that it had reached before; else None."""
         self._stall_noted_ms = -inf
+        """When it was last reported that the node is blocked by its lock; -inf for never."""
         # Only a MitRaft has a recognition.
         recognition = getattr(self._attachment.launch, "recognition", None)
         self._observer = Observer(self.state, recognition) if recognition else None
@@ -147,24 +149,24 @@ class OpaqueAdapter(NodeAdapter):
         """Raise RuleError if a command or snapshot is applied out of order."""
         index = apply.index
         snapshot = apply.snapshot
-        if snapshot is None and index != self._next_index:
-            problem = f"applied index {index}; expected index {self._next_index} next"
+        if snapshot is None and index != self._next_apply_index:
+            problem = f"applied index {index}; expected index {self._next_apply_index} next"
             problem += self._what_came_before(index)
         elif snapshot and (index or apply.command):
             problem = "applied a snapshot and a command in one item; give each an item of its own"
         elif snapshot and not is_snapshot_data(snapshot.data):
             problem = "applied a snapshot whose data did not come from a store; don't change it"
         else:
-            self._index_before_snapshot = self._next_index - 1 if snapshot else None
-            self._next_index = (snapshot.last_included_index if snapshot else index) + 1
+            self._index_before_snapshot = self._next_apply_index - 1 if snapshot else None
+            self._next_apply_index = (snapshot.last_included_index if snapshot else index) + 1
             return
         raise node_error(f"{self.state.title} {problem}", WRONG_APPLY)
 
     def _what_came_before(self, index: Index) -> str:
         """Sentences to append if a snapshot or a restart preceded this wrong index, or ""."""
-        last_index = self._next_index - 1
+        last_index = self._next_apply_index - 1
         if self._index_before_snapshot is None:
-            if last_index or not self._has_restarted:
+            if last_index > 0 or not self._has_restarted:
                 return ""
             article = "a" if self._disk and self._disk.snapshot else "no"
             return (
@@ -179,7 +181,8 @@ class OpaqueAdapter(NodeAdapter):
         return f"{sentence}, which covers this entry" if index <= last_index else sentence
 
     def _may_explain(self, node_input: Input, error: RuleError) -> bool:
-        # an MIT Raft's entries wait on applyCh, so the step that delivers one is a matter of chance
+        # An MIT Raft's entries wait in its channel applyCh, so the input of the step that delivers
+        # one has nothing to do with that entry.
         is_from_channel = self._observer is not None and error.finding == WRONG_APPLY
         return not is_from_channel and super()._may_explain(node_input, error)
 

@@ -1,4 +1,7 @@
-"""Plugs Python nodes and programs into a cluster, as user_code/node_plugin.py specifies."""
+"""Plugs Python nodes and programs into a cluster, as user_code/node_plugin.py specifies.
+
+A node is another Raft implementation: a subclass of Node, or a Program in any language.
+"""
 
 from collections.abc import Callable
 from functools import partial

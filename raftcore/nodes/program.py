@@ -36,15 +36,19 @@ MAX_LINE_BYTES = 1 << 28
 """The longest answer. A program that prints endlessly must not fill the memory."""
 
 COLLECT_EVERY = 64
-"""Garbage is collected each time this many processes run, which ends those of unused clusters."""
+"""Garbage is collected whenever the number of running processes reaches a multiple of this.
+
+That frees the clusters that are no longer used, and so ends their processes.
+"""
 
 GRACE_S = 1.0
 """How long a process may take to exit after the end of its input."""
 
-_IGNORE_END_OF_INPUT: set[str] = set()
+_SLOW_TO_EXIT: set[str] = set()
 """The titles of programs that outlasted GRACE_S once. Later runs do not wait for them again."""
 
 _LAST_BYTES = 4_000
+"""How much of the end of a program's standard error is kept, however much it prints."""
 _NULL_LIST = re.compile(rb'("(?:save|send|apply|timers|entries)"\s*:\s*)null')
 """Matches null in place of a list, which is how Go encodes a nil slice."""
 _CHUNK_BYTES = 1 << 16
@@ -118,7 +122,9 @@ class Program:
 
     @timeout_s.setter
     def timeout_s(self, timeout_s: float) -> None:
-        if not 0 < (as_float(timeout_s) or 0) <= 1e6:
+        seconds = as_float(timeout_s)
+        is_valid = seconds is not None and 0 < seconds <= 1e6
+        if not is_valid:
             raise ConfigError(f"timeout_s={short_repr(timeout_s)} must be a number of seconds")
         self._timeout_s = timeout_s
 
@@ -151,7 +157,7 @@ class ProgramProcess:
         if len(self._running) % COLLECT_EVERY == COLLECT_EVERY - 1:
             gc.collect()  # a cluster has reference cycles, so only the collector frees it
         pipe = subprocess.PIPE
-        read_end, write_end = os.pipe()
+        read_end, write_end = os.pipe()  # carries no data; see _kill_when_pipe_closes
         try:
             # The program gets its own session, so that interrupting the kernel does not end it.
             process = subprocess.Popen(  # noqa: S603  the user has chosen this command
@@ -219,7 +225,9 @@ class ProgramProcess:
             if unsent:
                 with suppress(BlockingIOError, BrokenPipeError):
                     unsent = unsent[os.write(self._input, unsent) :]
-            for descriptor, _ in self._poll.poll(1 if unsent else remaining_s * 1_000):
+            # While some input is unsent, wake up soon to write more of it.
+            wait_ms = 1 if unsent else remaining_s * 1_000
+            for descriptor, _ in self._poll.poll(wait_ms):
                 if descriptor == self._errors:
                     self._read_printed()
                     continue
@@ -266,7 +274,9 @@ class ProgramProcess:
             ending = f"exited with code {code}"
         else:
             ending = f"was killed by signal {-code}"
-        last_output = f" and printed {_last_words(self._printed)}" if self._printed.strip() else ""
+        last_output = (
+            f" and printed {_quoted_last_output(self._printed)}" if self._printed.strip() else ""
+        )
         return node_error(
             f"{self.title} {ending}{last_output}, where one line was expected; it must run "
             "until its standard input ends",
@@ -351,15 +361,15 @@ def _end_process(process: "subprocess.Popen[bytes]", write_end: int, title: str)
     with process:  # closes the pipes
         try:
             process.stdin.close()
-            process.wait(0 if title in _IGNORE_END_OF_INPUT else GRACE_S)
+            process.wait(0 if title in _SLOW_TO_EXIT else GRACE_S)
         except subprocess.TimeoutExpired:
-            _IGNORE_END_OF_INPUT.add(title)
+            _SLOW_TO_EXIT.add(title)
         finally:
             _kill_group(process)
             os.close(write_end)
 
 
-def _last_words(printed: bytes) -> str:
+def _quoted_last_output(printed: bytes) -> str:
     """What a program printed before it died, on one line.
 
     Python prints the exception last, while Go and Java print it first, so the middle is left out.

@@ -1,6 +1,7 @@
 """The protocol between the lab and a node: the node answers each input with exactly one output.
 
-A Python node gets these values, and a program gets them as lines of JSON.
+A node is another Raft implementation; an opaque one has its own formats for messages and saved
+state. A Python node gets these values, and a program gets them as lines of JSON.
 See docs/your_raft/reference/protocol.md.
 
 Messages, entries and snapshots have the same classes as in rules and traces, but a node uses only
@@ -268,6 +269,8 @@ class LogChange(_Value, frozen=True):
     base: the last index and term of the saved snapshot.
     """
 
+    # "Items" are the elements of the Go slice in which an MIT Raft saves its log. `kept` counts the
+    # unchanged ones at its start, and `added` has the term and the command of each later one.
     kept: int
     added: list[tuple[int, CommandWithTerm | None]]
     base: tuple[int, int]
@@ -282,7 +285,7 @@ class MitReport(_Value, frozen=True):
     """
 
     is_locked: bool = False
-    is_unreadable: bool = False
+    is_unreadable: bool = False  # the stand-ins found no entries in what the Raft saved
     has_delayed: bool = False
     change: LogChange | None = None
     stall: str = ""

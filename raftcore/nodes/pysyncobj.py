@@ -38,7 +38,10 @@ _DEADLINES = {
 """The library's deadline for each timer. The lab keeps the time, so an idle node needs no ticks."""
 
 _NO_OP = b"\x01"
-"""The library's prefix for a no-op. It replicates the bytes after it without interpreting them."""
+"""The library's prefix for a no-op.
+
+The library replicates the bytes after it without interpreting them, so they carry our commands.
+"""
 
 _DECODER: msgspec.msgpack.Decoder[Any] = msgspec.msgpack.Decoder(ClientCommand)
 
@@ -77,6 +80,7 @@ def _library() -> Any:
 
 
 def _record(index: Index, entry: Entry) -> tuple[bytes, Index, Term]:
+    """Convert the lab's entry at this index to a record of the library's journal (its log)."""
     data = b"" if entry.command is None else msgspec.msgpack.encode(entry.command)
     return _NO_OP + data, index + 1, entry.term
 
@@ -155,8 +159,10 @@ class PySyncObj(Node):
     def on_command(self, command: Any) -> None:
         """Append the command. The library sends it with its next heartbeats."""
         self._lend_clock()
-        self._raft._applyCommand(_record(0, Entry(0, command))[0], None)  # noqa: SLF001
-        self._raft.doTick()  # it appends last, so a sole server commits in the next tick
+        data, _, _ = _record(0, Entry(0, command))
+        self._raft._applyCommand(data, None)  # noqa: SLF001
+        # A tick appends commands as its last action, so a sole server needs a second one to commit.
+        self._raft.doTick()
         self._tick()
 
     def report(self) -> State:
@@ -207,6 +213,8 @@ class PySyncObj(Node):
         for target, message in sorted(self._outbox, key=lambda envelope: envelope[0]):
             self.send(target, message)
         self._outbox.clear()
+        # Turn each new deadline into a timer of the lab. Infinity marks a deadline as handed over,
+        # and keeps it from expiring until `on_timer`. A deadline of 0 was never set.
         for name, field in _DEADLINES.items():
             if isfinite(at_ms := self._private[field]) and at_ms:
                 self.set_timer(name, at_ms - self.now_ms)
@@ -250,6 +258,7 @@ class PySyncObj(Node):
                 )
             case {"type": "next_node_idx", "next_node_idx": index}:
                 term = self._raft.raftCurrentTerm  # for the views: the library's reply has none
+                # `index` is the next index, counted from the dummy entry: 2 above the lab's match.
                 if payload["success"]:
                     return AppendEntriesReply(term, self.id, success=True, match_index=index - 2)
                 return AppendEntriesReply(term, self.id, success=False, conflict_index=index - 1)
@@ -268,6 +277,7 @@ def _library_message(message: Message) -> dict[str, Any] | None:
         case RequestVoteReply(term, vote_granted=True):
             return {"type": "response_vote", "term": term}
         case AppendEntries(term, _, index, prev_term, entries, commit_index):
+            # The term 0 at an index above 0 stands for the library's None; see `_lab_message`.
             return {
                 "type": "append_entries",
                 "term": term,

@@ -1,4 +1,8 @@
-"""Hides from a node the fields that only the built-in Raft uses, and fills them in afterwards."""
+"""Hides from a node the fields that only the built-in Raft uses, and fills them in afterwards.
+
+A node is another Raft implementation. Its entries have only a term and a command, so the client,
+the session and the time of an entry are packed into that command.
+"""
 
 from collections.abc import Iterable
 from typing import Any
@@ -35,7 +39,8 @@ def entries_for_node(entries: Iterable[Entry]) -> list[Entry]:
 
 
 def _packed_command(entry: Entry) -> Any:
-    if entry.command is None and not entry.at_ms:  # a no-op of the built-in Raft has a time
+    # A node's own no-op has nothing to pack, but a no-op of the built-in Raft has a time.
+    if entry.command is None and not entry.at_ms:
         return None
     return ClientCommand(
         entry.client_id, entry.sequence_num, entry.session_id, entry.at_ms, entry.command

@@ -44,7 +44,7 @@ def _layout(kind: Any) -> Any:
     """Return this type with a layout in place of each class that needs one."""
     origin = get_origin(kind)
     if origin is UnionType:
-        return reduce(or_, map(_layout, get_args(kind)))
+        return reduce(or_, map(_layout, get_args(kind)))  # A | B becomes _layout(A) | _layout(B)
     if origin in (list, tuple):
         return origin[tuple(map(_layout, get_args(kind)))]
     if not (isinstance(kind, type) and issubclass(kind, Struct)):
@@ -81,6 +81,7 @@ def _layout_field(kind: type, field: msgspec.structs.FieldInfo) -> tuple[str, An
 
 
 def _convert(value: Any, conversions: dict[type, _Conversion]) -> Any:
+    """Copy a value into its layout or back, as `conversions` says. Others are returned as is."""
     conversion = conversions.get(type(value))
     if conversion is None:
         return value
@@ -107,6 +108,7 @@ def _convert(value: Any, conversions: dict[type, _Conversion]) -> Any:
 
 
 def _int_if_whole(text: str) -> int | msgspec.Raw:
+    """Decode a JSON number such as 1.0 as an integer, and leave any other as it was written."""
     number = float(text)
     return int(number) if number.is_integer() else msgspec.Raw(text)
 

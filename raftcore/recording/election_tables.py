@@ -26,6 +26,7 @@ class _Election(Struct):
 
 
 def elections_frame(rows: EventRows) -> pd.DataFrame:
+    """One row for each term that had a candidate."""
     elections: dict[Term, _Election] = {}
     for _, event in rows.events(ev.RoleChanged, ev.VoteCounted):
         election = elections.get(event.term)
@@ -52,11 +53,14 @@ def _ends_of_candidacies(rows: EventRows) -> dict[Term, float]:
     candidates: dict[ServerId, Term] = {}
     for _, event in rows.events(ev.RoleChanged, ev.Crashed, ev.Halted):
         terms_before = set(candidates.values())
-        candidates.pop(event.server, None)
+        candidates.pop(event.server, None)  # any of these events ends the server's candidacy
         if type(event) is ev.RoleChanged and event.role is CANDIDATE:
+            # A new candidacy also ends the elections of all earlier terms.
             candidates = {server: term for server, term in candidates.items() if term >= event.term}
             candidates[event.server] = event.term
-        ends_ms |= dict.fromkeys(terms_before - set(candidates.values()), event.at_ms)
+        for ended_term in terms_before - set(candidates.values()):
+            ends_ms[ended_term] = event.at_ms
+    # An election that had ended is open again if a late candidate has joined it.
     return {term: at_ms for term, at_ms in ends_ms.items() if term not in candidates.values()}
 
 
@@ -159,6 +163,7 @@ def leaderships_frame(rows: EventRows) -> pd.DataFrame:
         leaderships.append(row)
     table = intervals_to_frame(LEADERSHIPS, leaderships, "from_ms", "to_ms", rows.now_ms)
     # A leader is stale from the moment at which any later term has a leader.
+    # With the latest term first, that moment is the earliest start in all the rows above.
     newest_first = table.sort_values(["term", "from_ms"], ascending=False)
     replaced_ms = newest_first["from_ms"].cummin().shift()
     stale_ms = (table["to_ms"].fillna(rows.now_ms) - replaced_ms).fillna(0.0)
@@ -186,10 +191,9 @@ class _Commits:
 
     def during(self, leadership: Leadership) -> Index | None:
         """The last index that the leader committed, or None."""
+        # Like `positions`, a leadership's `began` and `ended` are positions in the trace.
         positions = self._positions_by_server[leadership.leader]
         last_commit = bisect_left(positions, leadership.ended) - 1
-        return (
-            int(self._index[positions[last_commit]])
-            if last_commit >= 0 and positions[last_commit] > leadership.began
-            else None
-        )
+        if last_commit < 0 or positions[last_commit] <= leadership.began:
+            return None
+        return int(self._index[positions[last_commit]])

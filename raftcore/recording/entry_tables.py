@@ -1,4 +1,7 @@
-"""The table of entries: one row for each, however many servers had it."""
+"""The table of entries: one row for each, however many servers had it.
+
+It is made from the table `log`, which has a row for each copy of an entry on a server.
+"""
 
 from typing import Any
 
@@ -51,6 +54,7 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
         "pending",
     )
     removed_ms = table["removed_at_ms"].where(is_gone)
+    # An entry has failed once its last copy is gone or a rival commits, whichever comes first.
     failed_ms = pd.Series(np.fmin(removed_ms, rivals["committed_at_ms"]))
     # a deposed leader may create an entry at an index that is already committed
     ended_ms = table["committed_at_ms"].fillna(failed_ms.clip(lower=table["appended_at_ms"]))
@@ -72,12 +76,12 @@ def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
     writing_indexes = [event.index for event in applied_events if event.changed_key is not None]
     writing_indexes += [event.index for event in called_events if event.changes]
     changes = {event.index: changes_column(event.changes, rows.decode) for event in called_events}
-    # the reason for a failure is a sentence, and not the text of a value
+    # A successful call's result is stored as encoded text. A failed call has a plain sentence.
     results = {
         event.index: rows.decode(event.value) if event.ok else event.value
         for event in called_events
     }
-    # Only committed entries were applied. No entry has the index 0.
+    # Only committed entries were applied. The others get the index 0, which matches no event.
     index = table["index"].astype("int64").where(table["status"] == "committed", 0)
     return table.assign(
         repeated=index.isin([event.index for event in applied_events if event.repeated]),

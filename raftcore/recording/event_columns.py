@@ -3,7 +3,10 @@
 Recordings store these columns, and tables are made from them.
 
 Most fields of events have a column; the others are in `rest`, as MessagePack. A message is stored
-with its MessageSent only.
+with its MessageSent only; later events, such as its delivery, refer to it by its id.
+
+A string column is held as "codes": for each row, an index into the list of its distinct strings.
+An event's "position" is its row number, and its "kind" is its class.
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -24,7 +27,10 @@ from raftcore.vocabulary.events import AnyEvent, Event
 from raftcore.vocabulary.messages import Message
 
 CHUNK_EVENTS = 8_192
-"""How many events are converted at once. Each is read several times, so they must fit in cache."""
+"""How many events are converted at once.
+
+Each event is read several times, so a chunk should fit in the processor's cache.
+"""
 
 STRING_CODES = pa.dictionary(pa.int32(), pa.string())
 
@@ -99,9 +105,10 @@ Clients' messages have neither.
 
 _END_OF_FLIGHT = (ev.MessageDelivered, ev.MessageDropped)
 OF_SENT_MESSAGES = (ev.MessageRescheduled, *_END_OF_FLIGHT)
-_WITH_ENTRIES = (ev.Started, ev.EntriesAppended, ev.Restarted)
+"""The kinds of events that refer to a message from an earlier MessageSent."""
+_KINDS_WITH_ENTRIES = (ev.Started, ev.EntriesAppended, ev.Restarted)
 _ENCODE = msgspec.msgpack.Encoder().encode
-_MESSAGES = msgspec.msgpack.Decoder(Message)
+_MESSAGE_DECODER = msgspec.msgpack.Decoder(Message)
 
 Positions: TypeAlias = np.ndarray[Any, np.dtype[np.int64]]
 
@@ -131,12 +138,13 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
         for field in fields
         if isinstance(types[field], type) and issubclass(types[field], Enum)
     }
-    columns = {field: "what" if field in enums else COLUMN_OF.get(field, field) for field in fields}
-    columns = {
-        field: name
-        for field, name in columns.items()
-        if field in enums or _fits_column(types[field], name)
-    }
+    columns = {}
+    for field in fields:
+        column = COLUMN_OF.get(field, field)
+        if field in enums:
+            columns[field] = "what"
+        elif _fits_column(types[field], column):
+            columns[field] = column
     rest = tuple(field for field in fields if field not in columns)
     assert len(set(columns.values())) == len(columns), (
         f"two fields of {kind.__name__} have the same column"
@@ -166,10 +174,10 @@ def _columns_of(kind: type[Event]) -> list[str]:
     return columns
 
 
-def _fits_column(field: Any, column: str) -> bool:
+def _fits_column(field_type: Any, column: str) -> bool:
     """Whether this column exists, and can hold a field of this type."""
     if column in NUMERIC_COLUMNS:
-        return field is int or field is float
+        return field_type is int or field_type is float
     return column in STRING_COLUMNS and column not in ("kind", "what")
 
 
@@ -264,7 +272,7 @@ class EventEncoder:
             _put_fields(column_layout(kind), group, positions, columns)
             if kind is ev.MessageSent:
                 self._put_messages(group, positions, columns)
-            elif kind in _WITH_ENTRIES:
+            elif kind in _KINDS_WITH_ENTRIES:
                 columns["entries"].put(positions, map(len, map(attrgetter("entries"), group)))
             if self._with_rest and (encoded := self._rest(kind, group)) is not None:
                 rest[positions] = np.fromiter(encoded, object, len(positions))
@@ -280,8 +288,7 @@ class EventEncoder:
             self._in_flight.update(zip([event.id for event in events], messages, strict=True))
             return map(_ENCODE, messages)
         if kind in OF_SENT_MESSAGES:
-            find = self._in_flight.pop if kind in _END_OF_FLIGHT else self._in_flight.get
-            return self._encode_unless_stored(events, find)
+            return self._encode_unless_stored(events, ends_flight=kind in _END_OF_FLIGHT)
         values_by_field = [map(attrgetter(field), events) for field in column_layout(kind).rest]
         return map(_ENCODE, zip(*values_by_field, strict=True)) if values_by_field else None
 
@@ -297,20 +304,21 @@ class EventEncoder:
                 columns["term"].put(positions[rows], map(attrgetter(term), group))
             if index:
                 columns["index"].put(positions[rows], map(attrgetter(index), group))
-            if kind is msg.Opaque:
+            if kind is msg.Opaque:  # another Raft's own message, whose term is 0 if it has none
                 terms = np.array([message.term for message in group])
                 columns["term"].put(positions[rows][terms > 0], terms[terms > 0])
             if kind is msg.AppendEntries:
                 columns["entries"].put(positions[rows], map(len, map(attrgetter("entries"), group)))
 
-    def _encode_unless_stored(
-        self, events: list[Any], find: Callable[[int, None], Message | None]
-    ) -> list[bytes | None]:
+    def _encode_unless_stored(self, events: list[Any], ends_flight: bool) -> list[bytes | None]:
         """The encoded messages, with None for each that was stored with its MessageSent."""
-        return [
-            None if find(event.id, None) is event.message else _ENCODE(event.message)
-            for event in events
-        ]
+        encoded_messages = []
+        for event in events:
+            is_stored = self._in_flight.get(event.id) is event.message
+            encoded_messages.append(None if is_stored else _ENCODE(event.message))
+            if ends_flight:
+                self._in_flight.pop(event.id, None)
+        return encoded_messages
 
 
 def _by_kind(values: Sequence[Any]) -> Iterable[tuple[type, Positions, list[Any]]]:
@@ -340,10 +348,12 @@ def _put_fields(
     """Fill the columns of an event type."""
     for field, column in layout.columns.items():
         values: Iterable[Any] = map(attrgetter(field), events)
-        columns[column].put(positions, map(_VALUE, values) if field in layout.enums else values)
+        columns[column].put(
+            positions, map(_ENUM_VALUE, values) if field in layout.enums else values
+        )
 
 
-_VALUE = attrgetter("_value_")  # `value` is a property, and ten times as slow
+_ENUM_VALUE = attrgetter("_value_")  # `value` is a property, and ten times as slow
 
 
 # ---- from columns
@@ -391,15 +401,19 @@ def decode_events(
         values_by_field = zip(*values_by_event, strict=True)
         fields.update(zip(layout.rest, values_by_field, strict=True))
     if kind is ev.MessageSent:
-        fields["message"] = list(map(_MESSAGES.decode, columns["rest"]))
+        fields["message"] = list(map(_MESSAGE_DECODER.decode, columns["rest"]))
         in_flight.update(zip(columns["id"], fields["message"], strict=True))
     elif kind in OF_SENT_MESSAGES:
-        ids_and_messages = zip(columns["id"], columns["rest"], strict=True)
-        find = in_flight.pop if kind in _END_OF_FLIGHT else in_flight.__getitem__
-        fields["message"] = [
-            _MESSAGES.decode(rest) if rest is not None else find(message_id)
-            for message_id, rest in ids_and_messages
-        ]
+        ends_flight = kind in _END_OF_FLIGHT
+        messages = []
+        for message_id, rest in zip(columns["id"], columns["rest"], strict=True):
+            if rest is not None:  # this message was not stored with a MessageSent
+                messages.append(_MESSAGE_DECODER.decode(rest))
+            elif ends_flight:
+                messages.append(in_flight.pop(message_id))
+            else:
+                messages.append(in_flight[message_id])
+        fields["message"] = messages
     return map(kind, *(fields[field] for field in kind.__struct_fields__))
 
 
@@ -427,6 +441,7 @@ def fill_missing(numbers: pa.Array | pa.ChunkedArray, missing: int) -> np.ndarra
     elif missing == 0 and not (raw_values(numbers).astype(bool) & ~is_present(numbers)).any():
         values = raw_values(numbers)  # the encoder leaves zeros there, which saves a copy
     else:  # fill_null branches at each value, and takes three times as long
+        # This arithmetic leaves each present value as it is, and turns each null into `missing`.
         values = raw_values(numbers) - missing
         values *= is_present(numbers)
         values += missing

@@ -1,6 +1,9 @@
 """The columns of a recording as NumPy arrays.
 
 Tables are made from these, which is much faster than decoding every event.
+
+Most fields of an event have a column. The remaining fields are encoded together in the column
+`rest` (see event_columns.py).
 """
 
 from collections.abc import Iterable
@@ -39,7 +42,10 @@ class EventRows:
     def __init__(self, table: pa.Table, now_ms: float = 0.0, trace: Trace | None = None) -> None:
         self.table = table
         self.decode: Decode = cache(read_only_value)
-        """Decodes a stored value. Results are cached, so all rows and tables share one object."""
+        """Turns a value of the key-value store, which is kept as text, into a Python value.
+
+        Results are cached, so all rows and tables share one object.
+        """
         self._trace = trace
         self._numbers: dict[str, Array] = {}
         self._words: dict[str, tuple[Array, list[str]]] = {}
@@ -117,9 +123,8 @@ class EventRows:
             events = self.events_at(kind, positions)
             return zip(*(map(attrgetter(field), events) for field in layout.rest), strict=True)
         encoded_rests = column_to_list(self.table.column("rest").take(positions))
-        return map(
-            cache(layout.decode), encoded_rests
-        )  # all servers have the same entries and changes
+        # Caching pays off because all servers have the same entries and changes.
+        return map(cache(layout.decode), encoded_rests)
 
     def actions(self) -> tuple[Action, ...]:
         return tuple(event.action for _, event in self.events(Acted))

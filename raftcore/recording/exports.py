@@ -1,4 +1,9 @@
-"""Exports client histories in Jepsen's format."""
+"""Exports client histories in Jepsen's format.
+
+Jepsen's checkers read EDN, Clojure's data notation. Each call and each outcome is one map, such as
+`{:process 0, :type :invoke, :f :put, :key "x", :value "1", :time 0}`. The type `:info` means that
+the outcome is unknown. Values arrive here in the store's encoding, as text that shows their type.
+"""
 
 import json
 from collections.abc import Callable, Iterable, Iterator
@@ -35,9 +40,10 @@ NS_PER_MS = 1_000_000
 def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -> Iterator[str]:
     """One EDN map for each call and each outcome, in order. `server_ids` are the initial servers.
 
-    As in Jepsen, a process ends with an unknown outcome; its client continues as a new process,
-    whose number is higher by the number of clients. So does a second client of the same name in a
-    live run, since a process has one call at a time.
+    Jepsen calls a client a process, and numbers it. After an unknown outcome, the client continues
+    as a new process, whose number is higher by the number of clients. In a live run, a second
+    client of the same name also becomes a new process, since a process has one call at a time.
+
     Operations that `history` marks as stale are left out. `:result` is the value in the answer to
     an append, a failed compare-and-set or a custom command.
     """
@@ -95,6 +101,7 @@ def _without_stale_reads(rows: EventRows, operations: ClientHistory) -> list[Any
     events = [event for _, event in rows.events(*ClientHistory.EVENT_TYPES)]
     operations.absorb(events)
     history = operations.first(len(operations))
+    # An operation's `began` is the position of its call in `events`.
     stale_calls = [events[int(operation.began)] for operation in history if operation.stale]
     stale_ids = {(event.client, event.sequence_num) for event in stale_calls}
     client_events = [

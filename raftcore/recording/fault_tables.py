@@ -17,8 +17,9 @@ from raftcore.vocabulary.scenario import Scenario
 
 
 def fault_frames(rows: EventRows, scenario: Scenario) -> dict[str, pd.DataFrame]:
-    """The tables faults and outages."""
+    """Build the tables `faults` and `outages`."""
     numbered_faults = list(enumerate(find_faults(rows, scenario), 1))
+    # A fault's `began` is its position in the trace, and `names` are its servers and clients.
     leaders = _leaders_at(rows, [fault.began for _, fault in numbered_faults])
     commits = Commits(rows)
     outage_rows = find_outages(
@@ -54,7 +55,7 @@ def find_faults(rows: EventRows, scenario: Scenario) -> list[Fault]:
 def _leaders_at(rows: EventRows, positions: list[int]) -> dict[int, set[ServerId]]:
     """The leaders just before each of these sorted positions."""
     tracker = LeadershipTracker()
-    unread_events = deque(rows.events(*LEADERSHIP_EVENTS))
+    unread_events = deque(rows.events(*LEADERSHIP_EVENTS))  # pairs of a position and an event
     leaders = {}
     for position in positions:
         while unread_events and unread_events[0][0] < position:

@@ -71,7 +71,9 @@ def _decode(
     the MessageSent for each of them.
     """
     chunk = EventRows(table.slice(start, count))
-    places = np.searchsorted(ids, chunk.numbers("id")[chunk.where(*OF_SENT_MESSAGES)])
+    # Find the MessageSent of each message that this chunk delivers, drops or reschedules.
+    needed_ids = chunk.numbers("id")[chunk.where(*OF_SENT_MESSAGES)]
+    places = np.searchsorted(ids, needed_ids)
     needed_positions = np.unique(sent_positions[places[places < len(ids)]])
     # A message is stored only with its MessageSent, which may be in an earlier chunk.
     earlier_positions = needed_positions[needed_positions < start]
@@ -81,7 +83,10 @@ def _decode(
 
 
 class FileTrace(Trace):
-    """The trace in these columns, to which nothing can be added."""
+    """The trace in these columns, to which nothing can be added.
+
+    `has_fates` says whether the run starts with Raft's own rules, and the trace has all its events.
+    """
 
     def __init__(
         self,
@@ -92,14 +97,15 @@ class FileTrace(Trace):
         rules: tuple[CustomRule, ...] = (),
     ) -> None:
         super().__init__(server_ids, (), config, has_fates, rules)
-        del self.emit
+        del self.emit  # Trace sets this attribute, which appends an event
         self._events = DecodedEvents(table)
         self._times_ms = table.column("at_ms").to_numpy()
         if len(table) <= LONG_EVENTS:
             self._events = list(self._events)
         else:  # views take most of the memory then, and decoding a chunk takes most of the time
             self._keyframe_every = CHUNK_EVENTS // 2
-        # Compute all keyframes now, so that the first jump in time is as fast as later ones.
+        # A keyframe is a stored view of the cluster, from which later views are replayed. Compute
+        # them all now, so that the first jump in time is as fast as later ones.
         for position in range(0, len(table), CHUNK_EVENTS):
             self.view_after(position + CHUNK_EVENTS)
 

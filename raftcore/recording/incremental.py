@@ -17,12 +17,16 @@ from raftcore.vocabulary.events import Event
 EMPTY = pa.Table.from_batches([], SCHEMA)
 
 MAX_PARTS = 32
-"""The most parts before they are joined. The process does not give back their memory."""
+"""How many converted chunks ("parts") are kept before they are joined into one table.
+
+The process never gives back the memory of the parts, so there should be few at a time.
+"""
 
 PART_BYTES = 1 << 22
 """The size that a part of a file should not exceed. Only large values reach it."""
 
 FIRST_PART_EVENTS = 256
+"""The length of a file's first part. It is small, since the size of the events is still unknown."""
 
 
 class IncrementalColumns:
@@ -42,7 +46,7 @@ class IncrementalColumns:
 
     @property
     def trace(self) -> Trace | None:
-        """The run's events, which supply the fields of `rest`. None for a file, which has them."""
+        """The run's events, for the fields that have no column. None for a file, which has all."""
         return None if self._is_from_file else self._run.trace
 
     def table(self) -> pa.Table:
@@ -85,7 +89,7 @@ class IncrementalColumns:
 
 
 def _small_parts(trace: Trace) -> Iterator[pa.Table]:
-    """The columns of all events. The size of each part determines the length of the next.
+    """The columns of all events. Each part's bytes decide how many events the next gets.
 
     Events share a large value, but the columns have a copy for each of them.
     """

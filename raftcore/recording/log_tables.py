@@ -1,6 +1,9 @@
 """The tables `log`, with a row for each server's copy of an entry, and `removals`.
 
 The events are replayed on one `_Log` for each server, and all of those write to one `_Table`.
+
+A run of another Raft may report less than the built-in one. `known` says how much: below
+`Facts.FIGURE_2`, the lab sees an entry only when it is applied.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -19,7 +22,7 @@ from raftcore.vocabulary.facts import Facts
 from raftcore.vocabulary.messages import Entry
 
 NO_ROW = -1
-
+"""Stands for an entry that has no row in the table, because the server got it in a snapshot."""
 
 Kinds: TypeAlias = tuple[type[ev.ServerEvent], ...]
 
@@ -93,6 +96,8 @@ def _with_proposal_times(log: pd.DataFrame, rows: EventRows, known: Facts) -> pd
     """
     if known < Facts.FIGURE_2:  # copies appear only when they are applied, and no-ops have no time
         return log.assign(proposed_at_ms=log["proposed_at_ms"].where(log["command"].notna()))
+    # The first rows are the logs with which the servers started. Nobody proposed those entries in
+    # this run, so their time is missing, and `skipna=False` keeps it missing for later copies.
     initial_row_count = rows.numbers("entries")[rows.where(ev.Started)].sum()
     appended_ms = log["appended_at_ms"].mask(log.index < initial_row_count)
     copies = appended_ms.groupby([log["index"], log["term"]])
@@ -138,9 +143,16 @@ class _Table:
             name: [entry[field_number] for entry in self.entries]
             for field_number, name in enumerate(EntryFields._fields)
         }
-        return to_frame(
-            LOG, entry_columns | vars(self) | {"server": CategoryValues.of(self.server, servers)}
-        )
+        copy_columns = {
+            "server": CategoryValues.of(self.server, servers),
+            "index": self.index,
+            "appended_at_ms": self.appended_at_ms,
+            "committed_at_ms": self.committed_at_ms,
+            "applied_at_ms": self.applied_at_ms,
+            "removed_at_ms": self.removed_at_ms,
+            "removed_by": self.removed_by,
+        }
+        return to_frame(LOG, entry_columns | copy_columns)
 
 
 class _Log:
@@ -193,7 +205,7 @@ class _Log:
     def install(self, at_ms: float, event: ev.SnapshotInstalled) -> None:
         """Record that a leader's snapshot replaced the log, or its beginning."""
         snapshot_index = event.last_included_index
-        if not event.kept:
+        if not event.kept:  # the log did not match the snapshot, and was discarded
             self._remove(at_ms, "snapshot", [row for row in self.rows if self._is_uncommitted(row)])
             self.rows = [NO_ROW if self._is_uncommitted(row) else row for row in self.rows]
         self.compact(at_ms, snapshot_index)
@@ -220,22 +232,24 @@ class _Log:
                 self.rows += self.table.add(self.number, at_ms, kept_index + offset + 1, [entry])
         if self.known >= Facts.FIGURE_2:
             self._remove(at_ms, "crash", unrestored_rows)
-        self.commit_index = self.base = event.snapshot_index
+        self.commit_index = event.snapshot_index
+        self.base = event.snapshot_index
 
     def empty(self, at_ms: float) -> None:
-        """Record that a new server has this name now."""
+        """Record that a new server, with an empty disk, has taken this server's name."""
         self.term = 0
         self.leader = None
         self._remove(at_ms, "new disk", self.rows)
         self.rows = []
-        self.commit_index = self.base = 0
+        self.commit_index = 0
+        self.base = 0
 
     def _end_at(self, last_index: Index) -> None:
         """Truncate or extend the log to this length; entries in a snapshot have no row.
 
         Raises ValueError if the length is impossible.
         """
-        # each entry has a row, at least that of its leader
+        # Each entry has at least one row, its leader's copy, so no log is longer than the table.
         if last_index > len(self.table.entries):
             raise ValueError(
                 f"a log has {last_index:,} entries, but only "

@@ -1,4 +1,9 @@
-"""The tables of events and of messages."""
+"""The tables of events and of messages.
+
+A "position" is an event's row number in the trace. A string column is held as codes, which are
+indexes into its words; the code -1 is a missing value. The column `what` has the class of the
+message for a MessageSent, and the reason for a MessageDropped.
+"""
 
 from typing import Any
 
@@ -39,7 +44,7 @@ def events_frame(rows: EventRows) -> pd.DataFrame:
 
 
 def _ballots(rows: EventRows) -> CategoryValues:
-    """Whether each event is about a vote or a pre-vote. A file has this only in `rest`."""
+    """Whether each event is about a vote or a pre-vote. No stored column says this."""
     words = ("vote", "pre-vote")
     codes = np.full(len(rows), -1, dtype=np.int8)
     # Granting a pre-vote emits no VoteGranted.
@@ -53,9 +58,8 @@ def messages_frame(rows: EventRows) -> pd.DataFrame:
     """One row for each message, in the order of sending."""
     sent_positions = rows.where(ev.MessageSent)
     end_positions = ends_of(rows, sent_positions)
-    ends = np.maximum(
-        end_positions, 0
-    )  # valid positions, which mean something only where `has_ended`
+    # Replace -1, so that `ends` can index a column. It means something only where `has_ended`.
+    ends = np.maximum(end_positions, 0)
     has_ended = end_positions >= 0
     at_ms = rows.numbers("at_ms")
     what_codes = rows.codes("what")
@@ -97,7 +101,7 @@ def _is_kind(rows: EventRows, sent_positions: Array, kind: type[Message]) -> Arr
 
 
 def _append_answers(rows: EventRows, sent_positions: Array) -> CategoryValues:
-    """Whether each AppendEntriesReply accepts its request. A file has this only in `rest`."""
+    """Whether each AppendEntriesReply accepts its request. No stored column says this."""
     is_reply = _is_kind(rows, sent_positions, AppendEntriesReply)
     events = rows.events_at(ev.MessageSent, sent_positions[is_reply])
     codes = np.full(len(sent_positions), -1, dtype=np.int8)
@@ -130,6 +134,8 @@ def ends_of(rows: EventRows, sent_positions: Array) -> Array:
     ids = rows.numbers("id")
     end_positions = np.full(len(sent_positions), -1, dtype=np.int64)
     if len(sent_positions) and len(all_ends):
+        # Sort the deliveries and drops by message id, and look up each sent message among them.
+        # A message without an end finds the place of another id, which `has_end` detects.
         ends_by_id = all_ends[np.argsort(ids[all_ends], kind="stable")]
         places = np.minimum(
             np.searchsorted(ids[ends_by_id], ids[sent_positions]), len(ends_by_id) - 1

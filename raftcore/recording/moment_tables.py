@@ -16,6 +16,7 @@ def moments(at_ms: float | None, every_ms: float | None, now_ms: float) -> Array
     """The times that these arguments ask for. Raises ConfigError."""
     if every_ms is None:
         moment_ms = now_ms if at_ms is None else as_float(at_ms)
+        # `not … >= 0` also rejects NaN.
         if moment_ms is None or not moment_ms >= 0 or is_later(moment_ms, now_ms):
             raise ConfigError(
                 f"at_ms={short_repr(at_ms)} is not a time in this run; give a number from 0 to "
@@ -25,13 +26,13 @@ def moments(at_ms: float | None, every_ms: float | None, now_ms: float) -> Array
     if at_ms is not None:
         raise ConfigError("give either at_ms for one moment or every_ms for a grid, but not both")
     step_ms = as_float(every_ms)
-    if step_ms is None or not now_ms / MAX_MOMENTS < step_ms < np.inf:
+    if step_ms is None or not np.isfinite(step_ms) or step_ms <= now_ms / MAX_MOMENTS:
         raise ConfigError(
             f"every_ms={short_repr(every_ms)} must be a finite number of milliseconds above "
             f"{now_ms / MAX_MOMENTS:g}, such as 100"
         )
     steps = round(now_ms / step_ms)
-    if is_same_time(steps * step_ms, now_ms):
+    if is_same_time(steps * step_ms, now_ms):  # end exactly at `now_ms`, despite rounding errors
         return np.append(np.arange(steps) * step_ms, now_ms)
     return np.arange(now_ms // step_ms + 1) * step_ms
 

@@ -12,7 +12,8 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.commands import OUTCOMES, Call, Get
 
-_SAME_COMMAND = ["client", "sequence_num", "operation", "key", "command"]
+_COMMAND_IDENTITY = ["client", "sequence_num", "operation", "key", "command"]
+"""The columns by which an operation is matched with its log entries."""
 
 
 def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
@@ -31,10 +32,10 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
         OPERATIONS, list(row_by_command.values()), "submitted_at_ms", "returned_at_ms", rows.now_ms
     )
     committed_entries = _without_read_modes(entries[entries["status"] == "committed"])
-    effects_by_command = committed_entries.groupby(_SAME_COMMAND, as_index=False, dropna=False).agg(
-        {"index": "min", "took_effect": "any", "changes": "first"}
-    )
-    effects = _without_read_modes(table)[_SAME_COMMAND].merge(effects_by_command, how="left")
+    effects_by_command = committed_entries.groupby(
+        _COMMAND_IDENTITY, as_index=False, dropna=False
+    ).agg({"index": "min", "took_effect": "any", "changes": "first"})
+    effects = _without_read_modes(table)[_COMMAND_IDENTITY].merge(effects_by_command, how="left")
     # A session answers a retried read with the value that the read's first entry saw.
     retries = entries.loc[entries["repeated"], "index"]
     was_repeated = effects["index"].notna() & table["read_index"].isin(retries)
@@ -70,6 +71,7 @@ def _new_row(event: ev.Queued | ev.Invoked | ev.Completed, decode: Decode) -> di
 
 
 def _outcome_fields(event: ev.Completed, submitted_at_ms: float, decode: Decode) -> dict[str, Any]:
+    # A failed custom command answers with a sentence. Other results are values, encoded as text.
     is_sentence = not event.ok and type(event.command) is Call
     return {
         "returned_at_ms": event.at_ms,

@@ -4,6 +4,10 @@ Either no leader had a quorum (`quorum_periods.py`), or the leader stalled: it h
 commit, and nothing was committed for an election timeout, or it was deposed first.
 Each outage belongs to at most one fault. That is an estimate, so the outage's times never depend
 on it. docs/use/reference/tables.md states the limits.
+
+A "period" is a time in which one leader had a quorum. Its `elected` and `ended`, like a fault's
+`began` and `ended`, are positions in the trace. Its "suspects" are the servers whose faults could
+explain its end.
 """
 
 from collections.abc import Iterator, Sequence
@@ -23,7 +27,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 
-_GRADUAL = ("delay", "loss", "reordering", "disk")
+_GRADUAL_FAULT_KINDS = ("delay", "loss", "reordering", "disk")
 """The kinds of faults that can delay commits at any time, although the leader has a quorum."""
 
 
@@ -55,6 +59,7 @@ class Commits:
         has_risen = np.diff(highest_indexes, prepend=0) > 0
         self.times_ms = rows.numbers("at_ms")[positions[has_risen]]
         self._index_before = np.append(0, highest_indexes[has_risen])
+        """The highest commit index before each of `times_ms`, and finally after the last one."""
 
     def count_until(self, times_ms: Array) -> Array:
         """The number of commits up to each of these moments."""
@@ -66,7 +71,11 @@ class Commits:
         return float(self._next_append_ms(period, commit_index))
 
     def waits(self, period: QuorumPeriod) -> tuple[Array, Array]:
-        """The starts and ends of the times without a commit in which the leader waited for one."""
+        """The starts and ends of the leader's waits for a commit in this period.
+
+        The commits cut the period into gaps. In each gap, the leader waits from the moment at which
+        it has an uncommitted entry until the gap ends.
+        """
         to_ms = min(period.to_ms, self._rows.now_ms)
         first, last = self.times_ms.searchsorted([period.from_ms, to_ms], side="right")
         bounds_ms = np.concatenate([[period.from_ms], self.times_ms[first:last], [to_ms]])
@@ -119,9 +128,10 @@ def _stalls(
 ) -> Iterator[_Outage]:
     """The stalls in the periods of one leadership.
 
-    Its waits for the same commit add up, so that a brief interruption does not hide a stall.
+    The leader's waits for the same commit add up, so a brief interruption can't hide a stall.
     """
     waits = [(period, *commits.waits(period)) for period in periods]
+    # For each gap between two commits, how many election timeouts the leader has waited in it.
     timeouts_waited = np.zeros(len(commits.times_ms) + 1)
     for period, starts_ms, ends_ms in waits:
         timeouts_waited[commits.count_until(starts_ms)] += (ends_ms - starts_ms) / period.timeout_ms
@@ -156,7 +166,9 @@ def _between_periods(
         else:
             outage.fault = blame.for_timeout(period, period.trigger)
             appended_ms = commits.oldest_uncommitted_ms(period, outage.to_ms)
-            # An older entry was in a backlog that still moved, or else its wait is a stall.
+            # The outage begins when the deposed leader appended an entry that it never committed,
+            # but at most one timeout before the period's end. An older entry was either in a
+            # backlog that still moved, or its wait already counts as a stall.
             earliest_ms = period.to_ms - period.timeout_ms
             outage.from_ms = min(period.to_ms, max(earliest_ms, appended_ms))
         yield outage
@@ -179,6 +191,7 @@ def _join(parts: list[_Outage], commits: Commits) -> list[_Outage]:
 
 
 def _continues(part: _Outage, outage: _Outage, commits: Commits) -> bool:
+    """Whether the part overlaps the outage, or follows it at once and is not a new failure."""
     if part.from_ms != outage.to_ms:
         return part.from_ms < outage.to_ms
     is_next_failure = part.is_sudden and outage.cause != "commits stalled"
@@ -193,7 +206,8 @@ def _extend(outage: _Outage, part: _Outage) -> None:
     """
     outlasts_wait = part.to_ms - part.from_ms > part.from_ms - outage.from_ms
     if not part.is_sudden:
-        outage.fault = outage.fault or part.fault
+        if outage.fault is None:
+            outage.fault = part.fault
     elif outlasts_wait:
         outage.cause = part.cause
         outage.fault = part.fault
@@ -253,7 +267,8 @@ class _Blame:
 def _can_harm(fault: Fault, period: QuorumPeriod) -> bool:
     """Whether this fault could cause an outage at all.
 
-    Duplication can't, nor can a clock with which two heartbeats still fit into every timeout.
+    Duplicated messages can't. A clock that runs at the wrong rate (the fault's `setting`) can't
+    either, as long as two heartbeats still fit into every election timeout.
     """
     if fault.kind == "clock":
         if fault.setting < 1 and period.leader not in fault.names:
@@ -269,6 +284,6 @@ def _can_stall(fault: Fault, from_ms: float, to_ms: float) -> bool:
 
     A fault such as a crash does so only when it begins or ends, while servers catch up.
     """
-    if fault.kind in _GRADUAL:
+    if fault.kind in _GRADUAL_FAULT_KINDS:
         return True
     return from_ms <= fault.from_ms <= to_ms or from_ms <= fault.to_ms <= to_ms

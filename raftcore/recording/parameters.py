@@ -1,7 +1,8 @@
 """The parameters of a run, by which the tables of several runs are grouped.
 
-They come from the scenario alone, which has the start of a nemesis but none of its faults. Every
-run has the same entries and none is missing, because `groupby` drops rows with a missing value.
+They come from the scenario alone. A scenario records that a nemesis, which injects random faults,
+was started, but not the faults that it chose. Every run has the same parameters and none is
+missing, because pandas' `groupby` drops rows with a missing value.
 """
 
 from collections.abc import Iterable, Sequence
@@ -116,7 +117,7 @@ def _nemesis(start: act.StartNemesis) -> Parameters:
     return {
         "nemesis_kinds": _join_texts(sorted(start.kinds)),
         "nemesis_every_ms": start.every_ms,
-        "nemesis_duration_ms": start.duration_ms or start.every_ms / 2,
+        "nemesis_duration_ms": start.duration_ms or start.every_ms / 2,  # the default duration
         "nemesis_leader_share": start.leader_share,
     }
 
@@ -142,7 +143,8 @@ def _describe_rule(rule: CustomRule) -> str:
 def _remaining_actions(actions: Sequence[act.Action]) -> Parameters:
     """Changes of settings with their values, and only the kinds of the other actions.
 
-    After the start, times and servers often follow from the seed, as in `crash(leader)`.
+    After 0 ms, times and servers are left out. They often depend on the seed, as in
+    `crash(leader)`, and would put each run into a group of its own.
     """
     kinds: tuple[type[act.Action], ...] = _CHANGES_OF_SETTINGS
     if any(isinstance(action, act.SetLink) for action in actions):

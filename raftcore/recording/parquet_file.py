@@ -44,7 +44,8 @@ _READ_BY_0_3_0 = range(3, 8)
 PARQUET = b"PAR1"
 _HEADER = b"raftlab"
 _CHECKSUM = b"raftlab_checksum"
-_UNSEALED = b"0" * 8  # stands in for the checksum, a hexadecimal CRC-32, while that is computed
+_BLANK_CHECKSUM = b"0" * 8
+"""Stands in for the checksum, a hexadecimal CRC-32, while that is computed."""
 
 ROW_GROUP_EVENTS = 1 << 16
 """How many events are in memory as columns at one time while a file is written."""
@@ -53,21 +54,22 @@ ROW_GROUP_BYTES = 1 << 24
 """With large values, a row group ends at this size instead."""
 
 READ_AT_ONCE_EVENTS = 1_500_000
-"""The columns of a longer file are copied into the system's memory.
+"""A file with more events is read one row group at a time, and uses the system's allocator.
 
-That is slower, but Arrow's allocator keeps 40 % more than it needs.
+That is slower, but Arrow's own allocator keeps 40 % more memory than it needs.
 """
 
 SPOOLED_BYTES = 1 << 24
 """A file that is larger than this is written to a temporary file, and not to memory.
 
-That leaves room for the writer, which finally needs ten times the header's size in memory.
+That leaves memory for Parquet's writer, which needs ten times the header's size when it closes.
 """
 
 _ZSTD_LEVELS = dict.fromkeys(SCHEMA.names, 6) | {"at_ms": 2, "id": 2, "until_ms": 15}
-"""Higher levels gain nothing for ascending numbers.
+"""The compression level of each column.
 
-Only high ones find the three bytes that similar times in `until_ms` share.
+Ascending numbers (`at_ms` and `id`) gain nothing from a high level. Similar times in `until_ms`
+share only three bytes, and only a high level finds such short matches.
 """
 
 _PYARROW_ERRORS = (
@@ -161,7 +163,7 @@ def _write(file: IO[bytes], tables: Iterable[pa.Table], make_header: Callable[[]
         for table in tables:
             writer.write_table(table.cast(_SCHEMA_FOR_PANDAS))
         # metadata of the schema would be written twice
-        writer.add_key_value_metadata({_HEADER: make_header(), _CHECKSUM: _UNSEALED})
+        writer.add_key_value_metadata({_HEADER: make_header(), _CHECKSUM: _BLANK_CHECKSUM})
 
 
 def sealed(file: BytesIO) -> bytes:
@@ -181,11 +183,11 @@ def _checksum_offset(data: bytes) -> int:
 
 
 def _checksum(data: bytes, offset: int) -> bytes:
-    """The checksum of the whole file with _UNSEALED in place of the checksum."""
+    """The checksum of the whole file with _BLANK_CHECKSUM in place of the checksum."""
     view = memoryview(data)
     checksum = crc32(view[:offset])
-    checksum = crc32(_UNSEALED, checksum)
-    checksum = crc32(view[offset + len(_UNSEALED) :], checksum)
+    checksum = crc32(_BLANK_CHECKSUM, checksum)
+    checksum = crc32(view[offset + len(_BLANK_CHECKSUM) :], checksum)
     return b"%08x" % checksum
 
 
@@ -204,13 +206,16 @@ def from_parquet(data: bytes, name: str) -> tuple[pa.Table, Header]:
 def _read(data: bytes, name: str) -> tuple[pa.Table, Header]:
     if not data.startswith(PARQUET):
         raise FileError(f"{name} is not a recording from this lab; recordings are Parquet files")
-    if len(data) < 12 or not data.endswith(PARQUET):
+    shortest_file_bytes = 12  # PARQUET, the length of the footer, and PARQUET again
+    if len(data) < shortest_file_bytes or not data.endswith(PARQUET):
         raise FileError(
             f"{name} is truncated: it ends after {len(data):,} bytes without the "
             f"{PARQUET.decode()} at the end of a Parquet file"
         )
     offset = _checksum_offset(data)
-    is_intact = offset >= 0 and data[offset : offset + len(_UNSEALED)] == _checksum(data, offset)
+    is_intact = offset >= 0 and data[offset : offset + len(_BLANK_CHECKSUM)] == _checksum(
+        data, offset
+    )
     try:
         file = pq.ParquetFile(pa.BufferReader(data), thrift_string_size_limit=len(data))
         header = _read_header(file.metadata.metadata or {}, name, is_intact)

@@ -1,12 +1,14 @@
 """The periods in which a leader had a quorum that could append, sync and answer in time.
 
 By the paper's timing requirement (§5.6), a sync or a message that takes as long as an election
-timeout is too slow, although entries may still be committed late.
-That timeout lasts longer if all clocks are slow. A fast clock does not shorten it here: if it
-deposes the leader, that ends the period.
-`vocabulary/connection.py` decides which links are too slow, or lose too much.
-A follower that receives a snapshot can't append until it has all of it (§7).
-A full disk counts from the write that fails, since the trace does not say how much room is left.
+timeout is too slow, although entries may still be committed late. In detail:
+
+- The timeout lasts longer if all clocks are slow. A fast clock does not shorten it here; if that
+  clock makes its server depose the leader, the period ends anyway.
+- `vocabulary/connection.py` decides which links are too slow, or lose too much. A link "carries"
+  if messages can pass over it at all.
+- A follower that receives a snapshot can't append until it has the whole snapshot (§7).
+- A full disk counts from the write that fails, since the trace does not say how much room is left.
 """
 
 from collections.abc import Mapping
@@ -75,12 +77,12 @@ class Trigger(Struct, frozen=True):
 
 
 class QuorumPeriod(Struct):
-    """A leader had a quorum from `from_ms` to `to_ms`, which is infinite while it still has.
+    """A leader had a quorum from `from_ms` to `to_ms`, which is infinite while that lasts.
 
     Attributes:
         elected: The position in the trace at which the leader was elected.
-        timeout_ms: The longest election timeout on the fastest clock. If it changes, so does the
-            period.
+        timeout_ms: The longest election timeout on the fastest clock. If it changes, a new period
+            begins.
         config: The cluster's settings when the period ended, or else the latest ones.
         ended: The position at which the period ended; infinite while it lasts.
         cause: Why no leader had a quorum afterwards; None if another period follows at once.
@@ -138,11 +140,12 @@ def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
     if SNAPSHOT.value not in rows.words("what"):
         return []
     positions = rows.where(ev.ProgressChanged)
+    # Sort the events by leader and then by follower. Those of one pair stay in order of time.
     positions = positions[
         np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))
     ]
     is_sending = rows.codes("what")[positions] == rows.words("what").index(SNAPSHOT.value)
-    # The positions are grouped by leader and follower, so the event after a SNAPSHOT ends it.
+    # Keep each event with the state SNAPSHOT, and the event after it, which ends the sending.
     positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])
     return list(
         zip(
@@ -212,6 +215,7 @@ class _Cluster:
 
     def _has_slow_disk(self, server: _Server) -> bool:
         shortest_ms, longest_ms = self.config.election_timeout_ms
+        # With check-quorum, the limit is stricter, since a leader steps down without answers.
         limit_ms = shortest_ms if self.config.check_quorum else longest_ms
         disk = server.disk or DiskState(self.config.sync_ms)
         return disk.sync_fails or disk.sync_ms * self._fastest_clock_rate() >= limit_ms
@@ -225,6 +229,7 @@ class _Cluster:
             self.links[event.source, event.target] = event.link
             return
         if type(event) is ev.ConfigChanged:
+            # Forget the links without a fault, so that they follow the new Config.
             self.links = {
                 ends: link for ends, link in self.links.items() if link != self.config.healthy_link
             }
@@ -304,7 +309,8 @@ class _Cluster:
         if event.server == leader and event.term == self.servers[leader].led_term:
             return self._trigger_of_stepping_down(leader, event.at_ms)
         candidacies = self.candidacies[event.term]
-        # A candidate that is still cut off can't be the source of the term.
+        # Blame the latest candidate of this term, preferring those that can reach this server: one
+        # that is still cut off can't have told it of the term.
         candidate = max(
             candidacies, key=lambda name: (self._carries(name, event.server), candidacies[name])
         )
@@ -330,7 +336,9 @@ class _Cluster:
     def _trigger_of_stepping_down(self, leader: ServerId, at_ms: float) -> Trigger:
         """A leader steps down in its own term if it misses a quorum, or has been removed."""
         voters = set(self.servers[leader].configuration.all_voters)
-        return Trigger(at_ms, ({leader}, voters) if leader in voters else ())
+        if leader not in voters:  # it was removed, so no fault is to blame
+            return Trigger(at_ms, ())
+        return Trigger(at_ms, ({leader}, voters))
 
     def _carries(self, source: ServerId, target: ServerId) -> bool:
         return self.links.get((source, target), self.config.healthy_link).carries
@@ -345,11 +353,9 @@ class _Cluster:
             for name in configuration.all_voters
             if name == leader or self._is_connected(leader, name)
         }
-        return (
-            "majority's disks stuck"
-            if is_quorum(configuration, connected_voters)
-            else "links too slow"
-        )
+        if is_quorum(configuration, connected_voters):
+            return "majority's disks stuck"
+        return "links too slow"
 
     def _is_connected(self, leader: ServerId, follower: ServerId) -> bool:
         problem = link_problem(

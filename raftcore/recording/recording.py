@@ -1,4 +1,8 @@
-"""`Recording`, the data of a run as tables and files."""
+"""`Recording`, the data of a run as tables and files.
+
+A lab's `cluster` can be a handle that points at a different run after a reset. `fixed_run` returns
+the run that such a handle points at now, and returns any other run unchanged.
+"""
 
 import re
 import weakref
@@ -133,7 +137,7 @@ class Recording(RunHandle):
         self._columns = IncrementalColumns(self._run, table)
         self._rows = EventRows(EMPTY)
         # This is true inside `_one_moment`, where new events must not be picked up.
-        self._is_fixed = False
+        self._is_in_one_moment = False
         self._frames: dict[str, _Frame] = {}
         self._lock = RLock()  # a widget and a cell may ask at the same time
 
@@ -144,11 +148,13 @@ class Recording(RunHandle):
         """List the tables in a notebook, without computing them."""
         lines = [f"A recording of {self.now_ms:,.0f} ms, with these pandas tables:", ""]
         for name in (*TABLES, "servers_at", "stores_at"):
+            # The first sentence of the docstring, without its "in order of …".
             summary = re.split(r", in |\.\s", getattr(Recording, name).__doc__)[0]
             lines.append(f"- `{name}{'' if name in TABLES else '(…)'}`: {summary}.")
         return "\n".join(lines)
 
     def _fixed(self) -> "Recording":
+        """The recording of the run that the source points at now."""
         run: Any = fixed_run(self._source)
         recording: Recording = self if run is self._source else run.recording
         return recording
@@ -423,8 +429,9 @@ class Recording(RunHandle):
         return tables if isinstance(tables, dict) else {name: tables}
 
     def _all_rows(self) -> EventRows:
+        """The columns of all events so far. Cached tables are dropped if the run has gone on."""
         with self._lock:
-            if self._is_fixed:
+            if self._is_in_one_moment:
                 return self._rows
             self._follow_source()
             now_ms = self._run.now_ms
@@ -439,13 +446,13 @@ class Recording(RunHandle):
         """A context in which all tables end at the same moment, although the run may continue."""
         with self._lock:
             rows = self._all_rows()
-            was_fixed = self._is_fixed
+            was_fixed = self._is_in_one_moment
             try:
-                self._is_fixed = True
+                self._is_in_one_moment = True
                 yield rows
-                self._is_fixed = was_fixed
+                self._is_in_one_moment = was_fixed
             except BaseException:  # not `finally`, which an interrupt could break off
-                self._is_fixed = was_fixed
+                self._is_in_one_moment = was_fixed
                 raise
 
     def _violations(self, event_count: int) -> tuple[Violation, ...]:
@@ -492,7 +499,9 @@ class Recording(RunHandle):
                 yield part
 
         def header() -> Header:
-            # The run may have gone on, and the events also have what a workload or nemesis did.
+            # Keep only the scenario's actions that are among the saved events, since the run may
+            # have gone on. The events also have a workload's or nemesis's actions, which a scenario
+            # does not list.
             scenario = run.scenario
             # `in` consumes this iterator, so each saved action matches once, and in order.
             saved_actions = iter(actions)

@@ -3,6 +3,9 @@
 A run has millions of events, so this works on whole columns. Each event in STATE_EVENTS gets a row
 with the fields that it sets. The other fields are then copied from the server's previous row, and
 rows that change nothing are dropped.
+
+A "position" is an event's place in the trace. A server's "code" is its index in
+`rows.words("server")`.
 """
 
 from collections.abc import Iterator
@@ -61,14 +64,17 @@ STATE = (
     "snapshot_index",
     "member",
 )
+"""The fields of a server's state."""
+
 INITIAL_STATE = {"alive": 1, "member": 1}
+"""The fields that don't start at 0. All are integers: 1 is True, and a role indexes ROLES."""
 
 
 def _membership_changes(rows: EventRows) -> Iterator[tuple[int, int, bool]]:
     """Each change of `member`: the position of its event, the server's code, and the new value.
 
     The latest leader decides, since a removed server may never receive the entry that removes it.
-    Until there is a leader, each server's own configuration does.
+    Until there is a leader, each server's own configuration decides whether it is a member.
     """
     members_at: dict[ServerId, tuple[ServerId, ...]] = {}
     outsiders: set[ServerId] = set()
@@ -135,6 +141,8 @@ class _Changes:
             values = self.state[name][order]
             is_known = self.known[name][order]
             values[is_first & ~is_known] = INITIAL_STATE.get(name, 0)
+            # For each row, the latest row up to it that has a value: [0, 0, 2, 2] if rows 0 and 2
+            # have one.
             last_known_row = np.maximum.accumulate(
                 np.where(is_known | is_first, np.arange(count), 0)
             )
@@ -220,7 +228,8 @@ def _intervals_frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     shown_rows = changed_rows[has_duration]
     columns: dict[str, Any] = {name: values[shown_rows] for name, values in changes.state.items()}
     columns |= {name: columns[name].astype(bool) for name in ("alive", "paused", "member")}
-    # An opaque node does not report its log or commit index, and of its role only whether it leads.
+    # Another Raft with its own message format (an opaque node) reports neither its log nor its
+    # commit index. Of its role, it reports only whether it leads.
     opaque_servers = [
         rows.words("server").index(event.server)
         for _, event in rows.events(ev.NodeStarted)

@@ -14,7 +14,8 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.persistent_state import SnapshotData
 
-_DECODED = (
+# These events are rare enough to be decoded into objects. Applied is read from the columns.
+_DECODED_KINDS = (
     ev.Called,
     ev.SnapshotTaken,
     ev.SnapshotInstalled,
@@ -23,7 +24,7 @@ _DECODED = (
     ev.Halted,
     ev.Created,
 )
-_SNAPSHOTS = msgspec.msgpack.Decoder(SnapshotData)
+_SNAPSHOT_DECODER = msgspec.msgpack.Decoder(SnapshotData)
 
 
 def stores_frame(rows: EventRows) -> pd.DataFrame:
@@ -32,13 +33,13 @@ def stores_frame(rows: EventRows) -> pd.DataFrame:
         name: [] for name in ("server", "key", "value", "index", "from_ms", "to_ms")
     }
     stores = [_Store(server, columns) for server in rows.words("server")]
-    decoded_events = dict(rows.events(*_DECODED))
+    decoded_events = dict(rows.events(*_DECODED_KINDS))
     for position, server, at_ms, index, change in _changes(rows):
         if change is None:
             stores[server].absorb(decoded_events[position])
             continue
         key, value = change[:2]
-        if key is not None:
+        if key is not None:  # None means that the entry changed no key
             stores[server].set(at_ms, key, value, index)
     columns["value"] = list(map(rows.decode, columns["value"]))
     table = to_frame(
@@ -53,7 +54,7 @@ def _changes(rows: EventRows) -> Iterator[tuple[int, int, float, Index, Any]]:
     The change of an Applied begins with its key and new value. For other events it is None.
     """
     rests = iter(rows.rests(ev.Applied))
-    positions = rows.where(ev.Applied, *_DECODED)
+    positions = rows.where(ev.Applied, *_DECODED_KINDS)
     columns = (
         positions,
         rows.codes("server")[positions],
@@ -62,7 +63,7 @@ def _changes(rows: EventRows) -> Iterator[tuple[int, int, float, Index, Any]]:
     )
     changes = (
         None if is_decoded else next(rests)
-        for is_decoded in np.isin(positions, rows.where(*_DECODED))
+        for is_decoded in np.isin(positions, rows.where(*_DECODED_KINDS))
     )
     return zip(*(column.tolist() for column in columns), changes, strict=True)
 
@@ -95,16 +96,18 @@ class _Store:
 
     def _restore(self, at_ms: float, snapshot_index: Index, data: bytes | None) -> None:
         if data:
-            self.snapshots[snapshot_index] = _SNAPSHOTS.decode(data).kv_store
+            self.snapshots[snapshot_index] = _SNAPSHOT_DECODER.decode(data).kv_store
         snapshot_store = self.snapshots.get(snapshot_index, {})
         for key in {**self.values, **snapshot_store}:
             self.set(at_ms, key, snapshot_store.get(key), None)
 
     def set(self, at_ms: float, key: str, value: str | None, index: Index | None) -> None:
+        """End the row of the key's old value, and begin a new row unless `value` is None."""
         if self.values.get(key) == value:
             return
         columns = self.columns
-        if self.values.pop(key, None) is not None:
+        if key in self.values:
+            del self.values[key]
             columns["to_ms"][self.open_rows.pop(key)] = at_ms
         if value is not None:
             self.values[key] = value

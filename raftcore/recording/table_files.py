@@ -2,6 +2,9 @@
 
 A column's type and a cell's text never depend on other rows, so the files of several runs combine.
 The tables must hold their values as objects, since an inferred dtype turns 1 into 1.0 beside 0.5.
+
+A VALUE column holds values of the key-value store, of any type. An OBJECT column holds lists or
+dicts. Both are written as text: Oslo, 12, "12" or [1,2].
 """
 
 from typing import Any

@@ -562,7 +562,7 @@ def rows_to_frame(columns: Columns, rows: Sequence[Mapping[str, Any]]) -> pd.Dat
 
 
 def interval_columns(from_ms: Any, to_ms: Any, now_ms: float) -> dict[str, Array]:
-    """`from_ms`, `to_ms` and INTERVAL for these starts and ends. An open interval has no end."""
+    """The columns `from_ms`, `to_ms` and those of INTERVAL. An open interval's end is NaN."""
     starts = np.asarray(from_ms, dtype=np.float64)
     ends = np.asarray(to_ms, dtype=np.float64)
     is_open = np.isnan(ends)
@@ -579,6 +579,7 @@ def intervals_to_frame(
 
 
 def _series(values: Any, column: Column) -> Any:
+    """Convert a list, an array, CategoryValues or NullableIntegers to the column's dtype."""
     dtype = column.dtype
     if dtype == CATEGORY:
         return _category(
@@ -604,6 +605,7 @@ def _series(values: Any, column: Column) -> Any:
 
 
 def encode_categories(values: Iterable[str | None]) -> CategoryValues:
+    """Number the distinct strings from 0, in order of first occurrence. None gets the code -1."""
     numbers: dict[str | None, int] = {None: -1}
     codes = [numbers.setdefault(value, len(numbers) - 1) for value in values]
     # The first key is None, which is not a word.
@@ -618,9 +620,9 @@ def _category(column: CategoryValues, words: Sequence[str]) -> pd.Categorical:
             np.bincount(column.codes[column.codes >= 0], minlength=len(column.words))
         ).tolist()
         categories = list(dict.fromkeys([*words, *(column.words[number] for number in used_codes)]))
-    number_of = {category: number for number, category in enumerate(categories)}
+    code_of = {category: number for number, category in enumerate(categories)}
     # The code -1 (missing) selects the last element, which is -1 again.
-    new_codes = np.array([*(number_of.get(name, -1) for name in column.words), -1], dtype=np.int32)
+    new_codes = np.array([*(code_of.get(name, -1) for name in column.words), -1], dtype=np.int32)
     return pd.Categorical.from_codes(
         new_codes.take(column.codes), categories=pd.Index(categories, dtype="str")
     )

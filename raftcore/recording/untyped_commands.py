@@ -1,7 +1,8 @@
 """Warns of a recording of release 0.3.0 in which a command would now have another effect.
 
-That release joined and compared the texts of values, so appending 2 to 1 gave the number 12. The
-checks would report this as a violation, and a fork would not repeat the run.
+The store keeps each value encoded as text. That release joined and compared those texts without
+regard to type, so appending 2 to 1 gave the number 12, and not the string "12". The checks would
+report this as a violation, and a fork would not repeat the run.
 """
 
 import warnings
@@ -26,7 +27,7 @@ def check_untyped_commands(table: pa.Table, name: str) -> None:
             for index, entry in enumerate(event.entries, event.first_index):
                 commands[event.server, index] = entry.command
             continue
-        if event.index <= last_applied:
+        if event.index <= last_applied:  # another server has applied this entry already
             continue
         if isinstance(event, ev.Called):
             store.update(event.changes)
@@ -47,6 +48,7 @@ def check_untyped_commands(table: pa.Table, name: str) -> None:
 
 
 def _differs(command: Append | Cas, old_value: KeyState) -> bool:
+    """Whether the command's effect today differs from its effect in release 0.3.0."""
     effect = expected_effect(command, old_value)
     if isinstance(command, Cas):
         return effect.ok != (old_value == command.expected)

@@ -31,7 +31,7 @@ def _is_address(word: str) -> bool:
     return is_server_name(word) or is_client_name(word)
 
 
-_IS_VALID: Mapping[str, Callable[[str], bool]] = {
+_VALIDATOR_OF_COLUMN: Mapping[str, Callable[[str], bool]] = {
     "kind": EVENT_TYPES.__contains__,
     "server": is_server_name,
     "peer": is_server_name,
@@ -44,7 +44,7 @@ _IS_VALID: Mapping[str, Callable[[str], bool]] = {
 
 def check_names(table: pa.Table, name: str) -> None:
     """Raise FileError if a column contains an invalid name."""
-    for column, is_valid in _IS_VALID.items():
+    for column, is_valid in _VALIDATOR_OF_COLUMN.items():
         for chunk in table.column(column).chunks:
             if all(is_valid(word.as_py()) for word in chunk.dictionary):
                 continue  # much faster than finding the words that the rows use

@@ -7,7 +7,11 @@ in JSON, or '…' without escapes. Curly quotes, which word processors and phone
 work like '…'. In quotes, "ABSENT" is ordinary text.
 
 A value in quotes is a string, and one that begins with [ or { is JSON, which may contain spaces.
-Any other word is the text of its value, so 12 is a number and 007 a string.
+Any other word is a number, true, false or null if JSON would write it that way, and otherwise a
+string: 12 is a number, but 007 and Oslo are strings.
+
+A command holds each value encoded as text (vocabulary/values.py). The encoding is JSON, except that
+a string has no quotes unless it could be mistaken for something else: Oslo, 12, "12", [1,2].
 """
 
 import json
@@ -49,11 +53,12 @@ RESERVED_VERBS = frozenset({*VERBS, *_ABBREVIATIONS})
 
 # An apostrophe opens a quotation only if another one closes it at the end of a word: 'tis is a word
 # like any other.
-_JSON = r"""(?P<json> "(?:[^"\\]|\\.)*" )"""
-_SINGLE = r"""'(?P<single> .*? )'"""
+_JSON = r"""(?P<json> "(?:[^"\\]|\\.)*" )"""  # "New York", with escapes such as \n
+_SINGLE = r"""'(?P<single> .*? )'"""  # 'New York'
+# New York in curly quotes, double or single
 _CURLY = r"""[“„](?P<curly> [^“”„]* )[”“] | ‘(?P<single_curly> [^‘]*? )’"""
-_BARE = r"""(?P<bare> [^\s"“„]\S* )"""
-_END = r"(?!\S) \s*"
+_BARE = r"""(?P<bare> [^\s"“„]\S* )"""  # Oslo or 12: a word without quotes
+_END = r"(?!\S) \s*"  # the end of a word, and the spaces after it
 _FLAGS = re.DOTALL | re.VERBOSE
 _WORD = re.compile(f"(?: {_JSON} | {_SINGLE} | {_CURLY} | {_BARE} ) {_END}", _FLAGS)
 _WORD_WITHOUT_SINGLE_QUOTES = re.compile(f"(?: {_JSON} | {_CURLY} | {_BARE} ) {_END}", _FLAGS)
@@ -96,7 +101,7 @@ def parse_command(text: str, custom: Iterable[CustomCommand] = ()) -> Command:
 
 
 def parse_shell_value(argument: str) -> str:
-    """The text of a value on the command line, where spaces need no further quotes.
+    """Encode a value that was typed on the command line, where spaces need no further quotes.
 
     Raises CommandError.
 
@@ -149,6 +154,7 @@ def format_word(word: str) -> str:
 
 
 def _format_value(text: str) -> str:
+    """Write an encoded value as it would be typed in a command."""
     if not text.startswith(('"', *BRACKETS)):
         return format_word(text)
     return _TO_JSON(as_string(text)) if is_string(text) else text
@@ -182,6 +188,7 @@ def format_command(
             if content is not None:
                 words.append(content.name)
         elif field == "expected" and content in (None, ABSENT):
+            # The bare word means "no value", so the string ABSENT needs quotes.
             words.append(ABSENT if content is None else _TO_JSON(ABSENT))
         elif not isinstance(content, str):
             raise CommandError(f"{short_repr(content)} is not text; write {short_repr(content)!r}")
@@ -226,7 +233,8 @@ def _read_mode(word: str) -> ReadMode:
 class _Reader:
     """Reads the words of a command from left to right.
 
-    To take linear time, it stops looking for '…' once it has passed the last closing apostrophe.
+    After the last closing apostrophe, it stops looking for '…'. Otherwise each word such as 'tis
+    would start a search to the end of the text, which takes quadratic time.
     """
 
     def __init__(self, text: str) -> None:
@@ -250,13 +258,16 @@ class _Reader:
         return _unquoted(self._match_word())
 
     def read_values(self) -> Iterator[str]:
-        """The text of each remaining value."""
+        """Yield each remaining value, encoded."""
         while not self.is_at_end():
             if self._text.startswith(BRACKETS, self._position):
                 yield encode_value(self._read_list_or_dict())
             else:
                 match = self._match_word()
-                yield match["bare"] or encode_value(_unquoted(match))
+                if match["bare"] is not None:  # a word without quotes is its own encoding
+                    yield match["bare"]
+                else:
+                    yield encode_value(_unquoted(match))
 
     def _match_word(self) -> re.Match[str]:
         can_close_quote = self._position < self._last_closing_quote
@@ -284,7 +295,8 @@ class _Reader:
 
 
 def _unquoted(match: re.Match[str]) -> str:
-    word = match[match.lastgroup or 0]
+    assert match.lastgroup, "each kind of word has a named group"
+    word = match[match.lastgroup]
     return _read_json(word) if match.lastgroup == "json" else word
 
 

@@ -2,6 +2,9 @@
 
 A value is written as you would type it. Whatever a browser would hide, merge or reorder becomes a
 JSON escape, so a view only has to escape its own markup. Traces and tables don't use these texts.
+
+Values arrive encoded as the store keeps them: as JSON, except that a string has no quotes unless it
+could be mistaken for something else.
 """
 
 import json
@@ -25,6 +28,8 @@ _HEAD_LENGTH = 8
 _CONTEXT_LENGTH = 8
 
 _WORDS_FOR_NO_VALUE = (ABSENT, "absent", "nothing")
+"""Views write these words for a missing value, so a string that equals one gets quotes."""
+
 _BLANK = re.compile(
     r"[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u2800\u3164\ufe00-\ufe0f\uffa0\ufffc"
     r"\U000e0100-\U000e01ef]"
@@ -34,8 +39,8 @@ _BLANK = re.compile(
 _VIEW_MARK = re.compile(r"[\N{HORIZONTAL ELLIPSIS}\N{RIGHTWARDS ARROW}]")
 """The views write these marks themselves, so a word that contains one gets quotes."""
 
-_REPEATED_SPACE = re.compile(r" (?<=  )")
-_NOT_PLAIN_ASCII = re.compile(r"[^ -~]")
+_REPEATED_SPACE = re.compile(r" (?<=  )")  # a space that follows another space
+_NOT_PLAIN_ASCII = re.compile(r"[^ -~]")  # any character that is not printable ASCII
 _RIGHT_TO_LEFT = re.compile(
     r"[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\U00010800-\U00010fff\U0001e800-\U0001efff]"
     r'(?:[^"\\]|\\.)*+"?'
@@ -92,7 +97,8 @@ def first_differences(text: str, others: Sequence[str]) -> list[int]:
 
 
 def _first_difference(text: str, other: str) -> int:
-    # A value may have a million characters, which are too many for a loop in Python.
+    # A value may have a million characters, which are too many for a loop in Python. So use binary
+    # search to find the shortest beginning of `text` that `other` does not share.
     lengths = range(1, len(text) + 1)
     return bisect_left(lengths, True, key=lambda length: not other.startswith(text[:length]))
 
@@ -142,6 +148,7 @@ def _escape_unless_canonical(match: re.Match[str]) -> str:
 
 
 def _escape(character: str) -> str:
+    """The character's JSON escape, without the quotes around it."""
     return json.dumps(character)[1:-1]
 
 

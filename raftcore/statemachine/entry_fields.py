@@ -1,4 +1,8 @@
-"""The fields of a log entry, which the tables and a server's `log` both show."""
+"""The fields of a log entry, which the tables and a server's `log` both show.
+
+Commands and the store hold each value encoded as text, such as `12` or `[1,2]`. The fields have the
+decoded Python values.
+"""
 
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypeAlias
@@ -16,7 +20,7 @@ Decode: TypeAlias = Callable[[str | None], Any]
 
 
 def read_only_value(text: str | None) -> Any:
-    """The value that has this text, with read-only lists and dicts; None if there is no text."""
+    """Decode a stored value, with read-only lists and dicts. None stays None."""
     return None if text is None else read_only(decode_value(text))
 
 

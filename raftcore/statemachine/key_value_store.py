@@ -1,6 +1,9 @@
 """The effect and the result of each command on the key-value store.
 
 All functions are deterministic, so every server gets the same state and the same results.
+
+The store holds each value encoded as text. A Result has, in order: whether the command succeeded,
+the value for the client, the key that changed, and that key's new value.
 """
 
 from typing import assert_never
@@ -51,7 +54,8 @@ def _delete(store: dict[str, str], command: Delete) -> Result:
 def _append(store: dict[str, str], command: Append) -> Result:
     """Append to a value, which becomes a string.
 
-    Its new length can only be checked here, with the same result on every server.
+    The new length depends on the stored value, so it can't be checked when the command is
+    submitted. The check here gives the same result on every server.
     """
     key = command.key
     value = encode_string(as_string(store.get(key, "")) + as_string(command.value))

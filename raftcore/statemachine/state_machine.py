@@ -1,6 +1,8 @@
 """The state machine: the key-value store and the client sessions.
 
-Sessions prevent a retried command from being applied twice.
+Sessions prevent a retried command from being applied twice. A session's id is the index of the
+entry that opened it. A custom command is a user's function, which a `Call` runs on the store.
+
 Every server applies the same committed entries and gets the same state and results. Time comes only
 from the entries (thesis 6.3).
 """
@@ -50,7 +52,7 @@ It takes the store, and an entry's index, time and changed keys.
 class StateMachine:
     """The key-value store, and the sessions by id, the least recently active first.
 
-    session_timeout_ms: inactivity, in log time, after which a session expires.
+    session_timeout_ms: how long a session may be inactive, by the timestamps in the entries.
     answer_repeated: the rule that recognises repeated commands.
     commands: the custom commands.
     check_store: checks the user's invariants; None if there are none.
@@ -75,7 +77,8 @@ class StateMachine:
     def __init__(self, session_timeout_ms: float) -> None:
         self.kv_store: dict[str, str] = {}
         self.sessions: OrderedDict[Index, Session] = OrderedDict()
-        # The sessions whose latest command failed for Reason.RAISED. A retry gets the same reason.
+        # The sessions whose latest command raised an exception, or does not exist on this server.
+        # A retry of that command must fail with the same reason, Reason.RAISED.
         self._raised: set[Index] = set()
         self.answer_repeated: Callable[[Session | None, Entry], Result | None] = (
             answer_repeated_command
@@ -88,7 +91,7 @@ class StateMachine:
         # No session expires before this time, so the sessions are not checked earlier.
         self._none_expires_before_ms = inf
         # The latest time at which any session was active. A new leader's clock may be behind it.
-        # A session is never stamped with an earlier time, so they stay in chronological order.
+        # No session is stamped with an earlier time, so the sessions stay in chronological order.
         self._latest_ms = -inf
 
     def apply_all(self, first_index: Index, entries: Iterable[Entry]) -> list[Result]:
@@ -102,7 +105,7 @@ class StateMachine:
             command = entry.command
             if type(command) is OpenSession:
                 result = self._open_session(index, entry)
-            elif entry.session_id:
+            elif entry.session_id:  # 0 means that the entry has no session
                 result = self._apply_once(index, entry, command)
             else:
                 result = self._execute(index, entry, command)
@@ -138,9 +141,9 @@ class StateMachine:
         session_id = entry.session_id
         sessions = self.sessions
         session = sessions.get(session_id)
-        result = self.answer_repeated(session, entry)
+        result = self.answer_repeated(session, entry)  # None means that the command must run
         if session is None:  # it has expired; only a custom rule lets the command through
-            return result or self._execute(index, entry, command)
+            return self._execute(index, entry, command) if result is None else result
         if entry.at_ms > self._latest_ms:  # noqa: PLR1730  max() is slower
             self._latest_ms = entry.at_ms
         if result is None:

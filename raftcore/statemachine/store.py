@@ -1,6 +1,7 @@
 """The store as custom commands and invariants see it: Python values instead of text.
 
-Nothing here changes the key-value store. Writes are collected, so that a command is atomic.
+The key-value store holds each value encoded as text, and a Store decodes it on first use. Nothing
+here changes the key-value store. Writes are collected, so that a command is atomic.
 """
 
 from collections.abc import Iterator, Mapping, MutableMapping
@@ -99,7 +100,7 @@ class Store(MutableMapping[str, Any]):
         return sorted(self._values)
 
     def changes(self) -> Changes:
-        """Each changed key with its new text, or with None if it was removed.
+        """Each changed key with its new value encoded as text, or with None if it was removed.
 
         Raises:
             CommandError: A value can't be stored.
@@ -120,5 +121,6 @@ class MissingKeyError(KeyError):
 
 
 def _check_key(key: object) -> None:
-    if not 0 < size_bytes(text_key(key)) <= MAX_KEY_BYTES:
+    key_bytes = size_bytes(text_key(key))
+    if key_bytes == 0 or key_bytes > MAX_KEY_BYTES:
         raise CommandError(f"the key {short_repr(key)} must be 1 to {MAX_KEY_BYTES} bytes long")

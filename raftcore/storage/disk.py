@@ -3,7 +3,7 @@
 A process crash loses nothing that was written, since the operating system still has it. A power
 failure is guaranteed to keep only what a sync has confirmed. Of the rest it may keep all, nothing,
 or any sectors of any file. Only directory changes survive in order, as with the journals of ext4,
-XFS and APFS.
+XFS and APFS: if the creation or removal of a file survives, so do all earlier ones.
 """
 
 from collections.abc import Callable

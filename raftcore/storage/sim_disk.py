@@ -2,8 +2,8 @@
 
 A process crash loses nothing that was written. A power failure keeps everything that a sync has
 confirmed. Of the rest, a random part survives, sector by sector; directory changes survive in
-order. Data that a failed or lying sync has lost can be read until the next power failure, as from
-the page cache.
+order. A lying sync reports success without storing the data. Data that a failed or lying sync has
+lost can still be read until the next power failure, as from the page cache.
 """
 
 from collections import deque
@@ -90,9 +90,16 @@ class _File:
         while self.unsynced and self.unsynced[0].change <= last_change:
             self.synced_end = self.unsynced.popleft().end
         if not is_stored and self.synced_end > begin:
-            if self.lost and self.lost[-1][1] == begin:
+            if self._has_lost_range_ending_at(begin):  # merge the two ranges
                 begin, _ = self.lost.pop()
             self.lost.append((begin, self.synced_end))
+
+    def _has_lost_range_ending_at(self, offset: int) -> bool:
+        """Whether the last lost range ends exactly at this offset."""
+        if not self.lost:
+            return False
+        _, end = self.lost[-1]
+        return end == offset
 
     def _forget_lost_from(self, offset: int) -> None:
         self.lost = [(begin, min(end, offset)) for begin, end in self.lost if begin < offset]
@@ -111,7 +118,8 @@ class _File:
         for begin, end in self.lost:
             self.content[begin:end] = bytes(end - begin)
         new_length = self._tear_unsynced(random) if self.unsynced else self.synced_end
-        if new_length == self.synced_end and self.lost and self.lost[-1][1] == self.synced_end:
+        # A lost write at the very end shortens the file, instead of leaving zeros.
+        if new_length == self.synced_end and self._has_lost_range_ending_at(self.synced_end):
             new_length, _ = self.lost[-1]
         del self.content[new_length:]
         self.synced_end = new_length
@@ -132,6 +140,7 @@ class _File:
                 new_length = sector_end
             else:
                 self.content[begin:sector_end] = bytes(sector_end - begin)
+        # The file ends after its last surviving sector, or keeps its length and ends in zeros.
         return random.choice([new_length, end])
 
     def durable_ranges(self) -> Iterator[range]:
@@ -272,7 +281,7 @@ class SimDisk:
 
     def _change_names(self, name: str, removed: _File | None) -> None:
         self.unsynced_names.append(_NameChange(self.changes, name, removed))
-        del self.unsynced_names[:-MAX_UNSYNCED_NAMES]
+        del self.unsynced_names[:-MAX_UNSYNCED_NAMES]  # older changes can no longer be undone
 
     def sync(self, done: Callable[[bool], None]) -> None:
         """Call `done` with whether the data was kept, unless the server crashes first."""

@@ -6,6 +6,9 @@ have granted. A "remedy" is a later event which shows that it followed the rule 
 Correct Rafts depart from Figure 2 too. So a departure is blamed only if it fits the kind of the
 failure, concerns the servers that were stuck, and was never remedied. Without such a departure, the
 report says only what was observed.
+
+A node is another Raft implementation that runs in the lab. It is "opaque" if its messages have a
+format of their own. The "group" is the largest set of servers that can reach each other.
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -134,14 +137,14 @@ KEEPING_LEADER: Mapping[Rule, Remedy] = {
     Rule.SEND_HEARTBEATS: FOLLOWING[Rule.SEND_HEARTBEATS],
     Rule.RESET_ELECTION_TIMER: _emits(ev.TimerSet),
 }
-RECOGNISED: Mapping[Rule, Remedy] = {
+OPAQUE_REMEDIES: Mapping[Rule, Remedy] = {
     Rule.LEAD: lambda _, event: type(event) is ev.RoleChanged and event.role is LEADER,
     Rule.ACCEPT_ENTRIES: _emits(ev.Applied),
     Rule.INSTALL_SNAPSHOT: _emits(ev.LogSaved),
 }
 """The remedies for an opaque node in which the lab has recognised Figure 2."""
 
-LASTING = (
+LASTING_RULES = (
     Rule.KEEP_ELECTION_TIMER,
     Rule.START_ELECTION,
     Rule.SEND_HEARTBEATS,
@@ -172,7 +175,9 @@ def likely_cause(trace: Trace, failure: Violation) -> Cause | None:
         traffic = _opaque_traffic(trace, events, view, group, kind)
         departure = None
         if kind in STUCK:
-            departure = _held_lock(view, group) or _first_departure(events, view, RECOGNISED, group)
+            departure = _held_lock(view, group) or _first_departure(
+                events, view, OPAQUE_REMEDIES, group
+            )
     elif kind in STUCK:
         departure = _why_stuck(events, view, group)
         traffic = _recent_stall(trace, events, view, group)
@@ -209,7 +214,7 @@ def _opaque_traffic(
         return f"lately {opaque_tally(recent, group)}"
     servers = _leader_and_behind(view, group) if kind == NOT_APPLIED else view.servers
     exchange = repeated_exchange(recent, servers)
-    return exchange and f"lately {exchange}"
+    return f"lately {exchange}" if exchange else ""
 
 
 def _held_lock(view: ClusterView, group: list[ServerId]) -> ev.Departed | None:
@@ -223,8 +228,10 @@ def _held_lock(view: ClusterView, group: list[ServerId]) -> ev.Departed | None:
 
 def _first_to_leave(events: Sequence[ev.Event]) -> Cause | None:
     """Say which server first ended the last leader's reign, and what it had last received."""
-    changes = [(at, event) for at, event in enumerate(events) if type(event) is ev.RoleChanged]
-    wins = [(at, change) for at, change in changes if change.role is LEADER]
+    changes = [
+        (position, event) for position, event in enumerate(events) if type(event) is ev.RoleChanged
+    ]
+    wins = [(position, change) for position, change in changes if change.role is LEADER]
     if not wins:
         return None
     win_position, win = wins[-1]
@@ -341,14 +348,15 @@ def _first_departure(
     grace_ms: float = GRACE_MS,
 ) -> ev.Departed | None:
     """The first departure of these servers from these rules that is still in effect."""
-    calm_ms = _last_fault_or_repair_ms(events)
-    recent_ms = max(calm_ms, view.at_ms - RECENT_MS)
+    calm_since_ms = _last_fault_or_repair_ms(events)
+    recent_since_ms = max(calm_since_ms, view.at_ms - RECENT_MS)
     open_departures = []
     for name in servers:
         server = view.servers[name]
         for latest in server.departures:
-            is_lasting = latest.rule in LASTING
-            is_recent = is_lasting or latest.at_ms >= recent_ms
+            is_lasting = latest.rule in LASTING_RULES
+            is_recent = is_lasting or latest.at_ms >= recent_since_ms
+            # each election has a new term, so a departure in an earlier election still counts
             fits_term = latest.rule in ELECTING or latest.term == server.current_term
             # a deposed leader's heartbeats come from outside the group
             fits_group = latest.peer in (None, *servers) or latest.rule is Rule.LEAVE_ELECTION_TIMER
@@ -358,7 +366,7 @@ def _first_departure(
                 events, latest, remedies[latest.rule], view.config.sync_ms
             ):
                 is_remedy_overdue = departure.at_ms <= view.at_ms - grace_ms
-                if is_remedy_overdue and (is_lasting or departure.at_ms >= calm_ms):
+                if is_remedy_overdue and (is_lasting or departure.at_ms >= calm_since_ms):
                     open_departures.append(departure)
     return min(
         open_departures, key=lambda departure: (departure.at_ms, departure.server), default=None
@@ -368,7 +376,7 @@ def _first_departure(
 def _stale_match_index(refusal: ev.Departed, view: ClusterView) -> ev.Departed | None:
     """Find the step that kept an old term's matchIndex, if that stops nextIndex from falling."""
     leader = view.servers[refusal.server]
-    progress = leader.progress.get(refusal.peer or "")
+    progress = leader.progress.get(refusal.peer) if refusal.peer else None
     is_at_match = progress and progress.next_index == progress.match_index + 1
     if refusal.rule is not Rule.LOWER_NEXT_INDEX or not is_at_match:
         return None
@@ -383,11 +391,13 @@ def _unremedied(
 ) -> Iterator[ev.Departed]:
     """Yield the departures of the same kind as `latest` since the server last remedied one.
 
-    A step's own events are not a remedy, and neither are its messages, which wait for the disk.
+    The search goes backwards, and stops at `cutoff_ms`, the time of the latest remedy. A step can't
+    remedy its own departure, so departures at that very time still count. A message is sent up to
+    two syncs after its step, so for a message the cutoff is that much earlier.
     """
-    remedy_ms = None
+    cutoff_ms = None
     for event in reversed(events):
-        if remedy_ms is not None and event.at_ms < remedy_ms:
+        if cutoff_ms is not None and event.at_ms < cutoff_ms:
             return
         if type(event) is ev.Departed:
             has_same_servers = event.server == latest.server and event.peer == latest.peer
@@ -396,8 +406,8 @@ def _unremedied(
                 yield event
         elif type(event) is ev.Restarted and event.server == latest.server:
             return
-        elif remedy_ms is None and remedy(latest, event):
-            remedy_ms = event.at_ms - (2 * sync_ms if type(event) is ev.MessageSent else 0)
+        elif cutoff_ms is None and remedy(latest, event):
+            cutoff_ms = event.at_ms - (2 * sync_ms if type(event) is ev.MessageSent else 0)
 
 
 def _last_fault_or_repair_ms(events: Sequence[ev.Event]) -> float:

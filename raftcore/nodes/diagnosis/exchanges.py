@@ -1,4 +1,8 @@
-"""Summarises the messages of a run that is stuck or sends too much, as sentences for a report."""
+"""Summarises the messages of a run that is stuck or sends too much, as sentences for a report.
+
+An opaque message comes from a Raft with its own message format. The lab knows only its label and
+the fields that its author gave it.
+"""
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -40,7 +44,9 @@ def repeated_exchange(events: Iterable[Event], servers: Collection[ServerId]) ->
     )
     clauses: dict[tuple[Address, Address], str] = {}
     for (source, target, message), count in counts.most_common():
-        if not clauses or (target, source) in clauses:
+        is_most_frequent = not clauses
+        is_opposite = (target, source) in clauses
+        if is_most_frequent or is_opposite:
             text = f"{source} sent {target} {message} {counted(count, 'time')}"
             clauses.setdefault((source, target), text)
     return ", and ".join(clauses.values())
@@ -132,6 +138,7 @@ def who_stalls(
         group: The servers that can reach each other.
         leader: The group's leader, if it has one.
     """
+    # Both `requests` and `replies` are keyed by the requester and the server that it asked.
     requests: dict[tuple[Address, Address], list[Message]] = defaultdict(list)
     for event in events:
         if type(event) is MessageDelivered and isinstance(event.message, REQUESTS):
@@ -167,7 +174,7 @@ def who_stalls(
 def _stall(
     requester: ServerId, server: ServerView, requests: list[Message], replies: list[Message]
 ) -> str:
-    """Say that the server has accepted none of the asker's many requests; "" if that is not so."""
+    """Say that the server has accepted none of many requests; "" if that is not so."""
     success_fields = "vote_granted", "success", "installed"
     has_accepted = any(
         getattr(reply, field, False) for reply in replies for field in success_fields

@@ -1,6 +1,8 @@
-"""Checks the steps of an MIT Raft, using only its messages, its saved log and what it applies.
+"""Checks the steps of a Raft written for MIT's course 6.5840, from the outside.
 
-These classes adapt the checks in nodes/steps, which also need a node's private variables.
+The lab sees only its messages, its saved log and what it applies. The checks in nodes/steps also
+need private variables such as commitIndex, so these classes adapt them. Throughout, `may_commit` is
+the highest index that the server could rightly have committed.
 """
 
 from typing import cast
@@ -54,6 +56,7 @@ class ObservedFindings(Findings):
     """Leaves out the rules that need the Raft's variables, or a field that is not recognised."""
 
     unknown = Fields.NONE
+    """The fields of Figure 2 that the lab has not recognised in this Raft."""
     has_delayed = False
     """Whether the lab has delayed a goroutine, which may still do what the step has left undone."""
 
@@ -72,10 +75,11 @@ class ObservedFollowerCheck(FollowerCheck):
     def check_request(
         self, request: AppendEntries | InstallSnapshot, reply: Message | None
     ) -> None:
-        if is_unknown_snapshot(request):  # such a snapshot may commit or contradict any entry
+        # If the lab can't tell where a snapshot ends, it may commit or contradict any entry.
+        if is_unknown_snapshot(request):
             self.may_commit = max(self.may_commit, self.me.log.last_index)
             self.conflict = self.me.log.base_index + 1
-            self.step.before.kept = 0, 0
+            self.step.before.kept = 0, 0  # so no entry has to survive this step
         else:
             super().check_request(request, reply)
 
@@ -136,6 +140,7 @@ class ObservedStepCheck(StepCheck):
     def _saved_by_majority(self) -> Index:
         """The highest index on a majority, which need not include the leader (thesis 10.2.1)."""
         last_indexes = sorted([self.me.log.last_index, *self.leader.acknowledged.values()])
+        # The lower median: a majority of the indexes are at least this high.
         return last_indexes[(len(last_indexes) - 1) // 2]
 
     def _check_duties(self) -> None:

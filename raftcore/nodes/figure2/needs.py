@@ -1,4 +1,8 @@
-"""What the lab must recognise in a Raft in order to check each rule."""
+"""What the lab must recognise in a Raft in order to check each rule.
+
+A Raft written for MIT's course 6.5840 names its fields as its author likes. The lab works out which
+of them are the fields of Figure 2; those that it can't find are "unknown".
+"""
 
 from collections.abc import Mapping
 from enum import Flag, auto
@@ -26,7 +30,8 @@ class Fields(Flag):
 
 
 _REPLICATION = Fields.LOG | Fields.ENTRIES
-# a server may apply in one role what it has committed in the other
+# A server may apply as a follower what it committed as a leader, and the reverse. So both rules
+# about commits need the fields of both roles.
 _COMMITMENT = _REPLICATION | Fields.LEADER_COMMIT | Fields.SUCCESS
 
 NEEDS: Mapping[str, Fields] = {

@@ -1,6 +1,11 @@
 """Watches the steps of an MIT Raft that trial.py has recognised, and checks them against Figure 2.
 
-The observer keeps a second Mirror, whose log holds the terms of the saved entries.
+A Mirror is the lab's picture of a server's state. `_server` is the one that views show. The
+observer keeps a second one, `_me`, whose log holds the terms of the saved entries.
+
+The Raft saves its log as a Go slice, whose "elements" are pairs of a term and a command. The slice
+may begin with a placeholder that is not an entry. A LogChange says how many elements were `kept`,
+which were `added` after them, and the last index and term of the saved snapshot (`base`).
 
 A Raft must never fail because of a guess. So once a step can't be interpreted with certainty, the
 observer stops checking that server until it restarts. If the saved log contradicts what the trial
@@ -80,7 +85,7 @@ class Observer:
             self._confirm_log(node_input, report)
         if not self._reads_log and not self._may_check:
             return
-        if self._check is None:
+        if self._check is None:  # the checks begin after the first step that shows the saved log
             if report.change:
                 self._save(report.change)
                 may_commit = me.log.last_index if self._recognition.saves_commit else 0
@@ -130,8 +135,12 @@ class Observer:
         return None
 
     def _read(self, message: Opaque, sender: ServerId) -> RecognisedRpc | None:
-        read = read_reply if message.is_reply else rpcs.read_request
-        rpc = read(message, sender)
+        """Interpret a message. The checks stop if it lacks a field that the trial had found."""
+        rpc: RecognisedRpc | None
+        if message.is_reply:
+            rpc = read_reply(message, sender)
+        else:
+            rpc = rpcs.read_request(message, sender)
         if rpcs.unknown_fields(message, rpc) not in self._recognition.unknown:
             self._stop_checks(f"{message.label} of {sender} is not recognised")
         return rpc
@@ -145,6 +154,7 @@ class Observer:
         self, output: OpaqueOutput, incoming: RecognisedRpc | None
     ) -> list[tuple[ServerId, RecognisedRpc]]:
         """The recognised messages in the output, except replies whose errors are harmless."""
+        # The server may have given this vote before it restarted.
         may_repeat_vote = type(incoming) is RequestVote and incoming.term == self._first_term
         sends = []
         for send in output.send or ():
@@ -158,8 +168,9 @@ class Observer:
     # ---- role, term and vote
 
     def _note_adopted_term(self, message: Opaque, output: OpaqueOutput) -> None:
-        if message.term == output.state.current_term > self._me.current_term:
-            self._adopted_term = output.state.current_term
+        term = output.state.current_term
+        if message.term == term and term > self._me.current_term:
+            self._adopted_term = term
 
     def _has_left_term_of(self, incoming: RecognisedRpc | None, output: OpaqueOutput) -> bool:
         """Whether the Raft may have followed a leader's request, and then started an election."""
@@ -233,14 +244,19 @@ class Observer:
         """Whether the Raft dropped the entries of the offered snapshot without saving it."""
         log = self._me.log
         placeholders = log.base_index + 1 - self._first_index
-        is_pending = change.base[0] == log.base_index < self._offered_index <= log.last_index
-        if not is_pending or change.kept > placeholders:
+        saved_snapshot_index, _ = change.base
+        has_same_snapshot = saved_snapshot_index == log.base_index
+        is_offer_in_log = log.base_index < self._offered_index <= log.last_index
+        keeps_first_entry = change.kept > placeholders
+        if not has_same_snapshot or not is_offer_in_log or keeps_first_entry:
             return False
         elements = [*self._saved_slice[: change.kept], *change.added]
+        # The key True gives the number of placeholders in a log that follows a snapshot.
         entries = elements[self._recognition.placeholders.get(True, placeholders) :]
         entries_after_offer = self._saved_slice[self._offered_index + 1 - self._first_index :]
+        old_first_entry = self._saved_slice[placeholders]
         return (
-            self._saved_slice[placeholders] not in entries
+            old_first_entry not in entries
             and entries[: len(entries_after_offer)] == entries_after_offer
         )
 
@@ -264,7 +280,8 @@ class Observer:
         index, term = change.base
         if index < self._me.log.base_index:
             return "its saved snapshot was deleted, or replaced by an older one"
-        if (index > 0) not in self._recognition.placeholders or (index and not term):
+        has_snapshot = index > 0
+        if has_snapshot not in self._recognition.placeholders or (has_snapshot and not term):
             return "the lab can't tell where its log continues after the snapshot"
         first_index = self._first_index_after(index)
         kept_count = change.kept if first_index == self._first_index else 0
@@ -281,16 +298,16 @@ class Observer:
             for at, element in enumerate(elements, first_index + kept_count)
             if at > index
         }
-        if any(
-            not element[0] or old_indexes.get(element, at) != at
-            for element, at in new_indexes.items()
-        ):
-            return "its saved entries have moved to other indexes"
+        for element, at in new_indexes.items():
+            entry_term, _ = element
+            if not entry_term or old_indexes.get(element, at) != at:
+                return "its saved entries have moved to other indexes"
         return ""
 
     def _first_index_after(self, base_index: Index) -> Index:
         """The log index at which the saved slice begins, after a snapshot up to `base_index`."""
-        return base_index + 1 - self._recognition.placeholders[base_index > 0]
+        has_snapshot = base_index > 0
+        return base_index + 1 - self._recognition.placeholders[has_snapshot]
 
     def _save(self, change: LogChange | None) -> Saves:
         """Copy a change of the saved log into the mirror, and return it as a node's records."""

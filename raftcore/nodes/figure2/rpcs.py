@@ -1,8 +1,9 @@
 """Reads opaque messages as the RPCs of Figures 2 and 13, by the names of their fields.
 
-The lab's stand-ins for the course's packages (go/mit) add the keys `_terms` and `_commands` to a
-message with entries. The course's replies do not say which request they answer, so `note_reply`
-adds that under the key `_reply`.
+An opaque message has the fields that a student chose, in a Raft for MIT's course 6.5840. The lab's
+stand-ins for the course's packages (go/mit) add the keys `_terms` and `_commands` to a message with
+entries. The course's replies do not say which request they answer, so `note_reply` adds that under
+the key `_reply`.
 """
 
 import re
@@ -26,17 +27,23 @@ UNKNOWN = -1
 """Stands for an index or a term whose field is not recognised."""
 
 # Patterns for the names that students give these fields. A pair is for an index and a term.
+# Term, LeaderTerm
 _TERM = "(leader|candidate|current|cur)?term"
+# PrevLogIndex and PrevLogTerm, PreIdx and PreTerm
 _APPEND = "prev?(ious)?(log)?(index|idx)|indexbefore.*", "prev?(ious)?(log)?term|termbefore.*"
+# LastLogIndex and LastLogTerm, CandidateLastIdx and CandidateLastTerm
 _VOTE = ".*last(log)?(index|idx)", ".*last(log)?term"
+# LastIncludedIndex and LastIncludedTerm, SnapshotIndex and SnapshotTerm
 _SNAPSHOT = ".*(included?|snapshot)(index|idx)", ".*(included?|snapshot)term"
+# Success, Ok, VoteGranted
 _SUCCESS = "(is)?(success|succeeded|ok|accepted|(vote)?grant(ed)?)"
 
 
 def read_request(message: Opaque, sender: ServerId) -> Request | None:
     """Interpret a message as a request; None if it is not recognised.
 
-    Its entries have only their terms. A field that only some checks need may be UNKNOWN.
+    Its entries have only their terms. A field that only some checks need may be UNKNOWN. Index 0
+    always gets the term 0, whatever the message says.
     """
     label = message.label.lower()
     fields = _flat_fields(message)

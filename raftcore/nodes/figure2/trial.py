@@ -2,6 +2,9 @@
 
 The applied commands serve as the reference: each must have the same index when it is applied, in
 the messages that carry it, and in the saved log.
+
+Many Rafts begin the saved log with a dummy element, here called a placeholder. The trial finds out
+whether this Raft does, both with and without a snapshot.
 """
 
 from collections import deque
@@ -86,7 +89,8 @@ def recognise(launch: Callable[[], RunningNode]) -> Recognition:
             trial.replicate()
             # In case the second part fails, assume saves_commit, with which the checks forbid less.
             recognition = _without_snapshots(trial.result(saves_commit=True))
-            recognition = trial.result(trial.compact_and_restart())
+            saves_commit = trial.compact_and_restart()
+            recognition = trial.result(saves_commit)
         return replace(recognition, course_notes=tuple(trial.course_notes()))
 
 
@@ -158,7 +162,10 @@ class _Trial:
         self._commit()
 
     def compact_and_restart(self) -> bool:
-        """Compact, let a follower catch up, and restart it. Returns `saves_commit`."""
+        """Compact the logs while a follower is down, let it catch up, and restart it alone.
+
+        Returns whether it then applies entries without a leader, having saved its commit index.
+        """
         follower = next(name for name in SERVERS if name != self._leader())
         disk = self._servers.pop(follower).disk
         index = self._commit()
@@ -181,7 +188,9 @@ class _Trial:
         placeholders = dict(self._placeholders)
         if not placeholders:
             self._give_up(Fields.LOG, "its entries were not found in what it saves with labgob")
-        if len(placeholders) < len(self._placeholders) or set(placeholders.values()) - {0, 1}:
+        is_consistent = len(placeholders) == len(self._placeholders)  # one count for each key
+        is_plausible = set(placeholders.values()) <= {0, 1}
+        if not is_consistent or not is_plausible:
             self._give_up(Fields.LOG, "its saved entries are not at the indexes that it applies")
         if any(
             self._applied_indexes.get(command, index) != index
@@ -236,24 +245,26 @@ class _Trial:
         raise RuleError("no command was applied")
 
     def _submit(self, leader: ServerId) -> Index:
+        """Submit a command, and wait for all servers. Returns its index; 0 if it wasn't applied."""
         term = self._servers[leader].state.current_term
         servers = self._servers.values()
         command = CommandWithTerm("C1", len(self._applied_indexes), 0, self._now_ms, None, term)
         self._step(leader, protocol.OnCommand(self._now_ms, command))
-        self._run_until(
-            lambda: (
-                min(server.last_applied for server in servers)
-                >= self._applied_indexes.get(command, inf)
-            )
-        )
+
+        def is_applied_everywhere() -> bool:
+            index = self._applied_indexes.get(command)
+            return index is not None and all(server.last_applied >= index for server in servers)
+
+        self._run_until(is_applied_everywhere)
         return self._applied_indexes.get(command, 0)
 
     def _run_until(self, is_done: Callable[[], object]) -> bool:
+        """Deliver messages and fire timers for up to PATIENCE_MS. Returns whether `is_done`."""
         end_ms = self._now_ms + PATIENCE_MS
         while not is_done() and self._steps_left:
             self._steps_left -= 1
             due_ms, name = min((server.deadline_ms, name) for name, server in self._servers.items())
-            if self._in_flight and self._in_flight[0][1].now_ms <= min(due_ms, end_ms):
+            if self._next_arrival_ms() <= min(due_ms, end_ms):
                 target, arrival = self._in_flight.popleft()
                 if target in self._servers:
                     self._step(target, arrival)
@@ -264,12 +275,20 @@ class _Trial:
                 break
         return bool(is_done())
 
+    def _next_arrival_ms(self) -> float:
+        """When the next message arrives; infinity if none is in flight."""
+        if not self._in_flight:
+            return inf
+        _, arrival = self._in_flight[0]
+        return arrival.now_ms
+
     def _step(self, name: ServerId, node_input: protocol.Input) -> None:
         server = self._servers[name]
         self._now_ms = node_input.now_ms
         output = server.step(node_input)
         for send in output.send or ():
-            self._has_sent_no_op |= None in first_commands(send.message)
+            if None in first_commands(send.message):  # an entry without a command
+                self._has_sent_no_op = True
             arrival = protocol.OnMessage(self._now_ms + LATENCY_MS, name, send.message)
             self._in_flight.append((send.target, arrival))
             self._read(send.message, name)

@@ -1,4 +1,9 @@
-"""Checks the rules for all servers, and passes each step on to the checks of each role."""
+"""Checks the rules for all servers, and passes each step on to the checks of each role.
+
+A node is another Raft implementation, and its mirror (`me`) is the lab's picture of its state. A
+check reports an unsafe step with `findings.violate`, and a safe step that differs from Figure 2
+with `findings.depart`.
+"""
 
 from raftcore.nodes import protocol
 from raftcore.nodes.message_format import quoted
@@ -70,6 +75,7 @@ class StepCheck:
             matches = log.has(message.last_included_index, message.last_included_term)
             if not matches:
                 self.follower.conflict = log.base_index + 1
+        # The node may delete entries only from the first one that a leader has contradicted.
         kept_index = log.last_index
         if self.follower.conflict:
             kept_index = max(min(self.follower.conflict - 1, kept_index), log.base_index)
@@ -171,6 +177,7 @@ class StepCheck:
             self.follower.waiting.append(request)
         match request, reply:
             case RequestVote(), RequestVoteReply(vote_granted=True):
+                # The node may only be repeating a vote that it gave in its current term.
                 has_accepted = (
                     before.voted_for != self.step.source or request.term > me.current_term
                 )
@@ -181,7 +188,8 @@ class StepCheck:
                 )
                 has_accepted = index == end_of(request)[0] and not may_be_late
             case InstallSnapshot(), InstallSnapshotReply(last_included_index=index):
-                has_accepted = index > 0 and me.log.base_index == index > before.commit_index
+                has_saved_it = index > 0 and me.log.base_index == index
+                has_accepted = has_saved_it and index > before.commit_index
             case _:
                 has_accepted = False
         if has_accepted or self.step.has_appended(request):
@@ -248,6 +256,7 @@ class StepCheck:
             index = message.prev_log_index
             term = message.prev_log_term
             commit_index = message.leader_commit
+            # Skip the entries that the leader's own snapshot covers, which can't be compared.
             entries = message.entries[max(log.base_index - index, 0) :]
         if not log.has(index, term):
             return self.step.entry_text(index)

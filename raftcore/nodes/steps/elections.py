@@ -1,4 +1,8 @@
-"""Checks how a node grants and counts votes (§5.2, §5.4.1)."""
+"""Checks how a node grants and counts votes (§5.2, §5.4.1).
+
+A node is another Raft implementation. `findings.violate` reports an unsafe step, and
+`findings.depart` a safe step that differs from Figure 2.
+"""
 
 from raftcore.nodes.message_format import quoted
 from raftcore.nodes.steps.findings import Findings
@@ -133,14 +137,16 @@ class ElectionCheck:
             advice: What `_record_reply` returned for the reply that made the node leader.
                 It is "" if that reply was valid.
         """
-        votes = len(self._votes)
-        if advice and self._is_majority(votes + len(self._invalid_votes[advice])):
+        vote_count = len(self._votes)
+        if advice and self._is_majority(vote_count + len(self._invalid_votes[advice])):
             return f"It had just received {self._invalid_votes[advice][-1]}. {advice}"
         # refusals are common, so an earlier one is no evidence that it was counted
         invalid_grants = [
-            texts for kind, texts in self._invalid_votes.items() if kind != ONLY_GRANTED
+            texts
+            for their_advice, texts in self._invalid_votes.items()
+            if their_advice != ONLY_GRANTED
         ]
-        if not self._is_majority(votes + sum(map(len, invalid_grants))):
+        if not self._is_majority(vote_count + sum(map(len, invalid_grants))):
             return ""
         return f"It had also received {', and '.join(texts[-1] for texts in invalid_grants)}"
 

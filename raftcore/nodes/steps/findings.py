@@ -1,4 +1,7 @@
-"""Turns what the checks of a step find into events, without repeating them too often."""
+"""Turns what the checks of a step find into events, without repeating them too often.
+
+A node is another Raft implementation, whose steps the lab compares with Figures 2 and 13.
+"""
 
 from raftcore.nodes.steps.step import CheckedStep
 from raftcore.vocabulary import events as ev
@@ -26,7 +29,9 @@ class Findings:
     def violate(self, rule: SafetyRule, text: str) -> None:
         """Report an unsafe step. Only its first violation counts, as the others follow from it."""
         me = self.me
-        if ev.UnsafeStep not in map(type, self._step_findings) and self._claim_report(rule, None):
+        if any(type(finding) is ev.UnsafeStep for finding in self._step_findings):
+            return
+        if self._claim_report(rule, None):
             self._step_findings.append(ev.UnsafeStep(me.now_ms, me.id, rule, f"{me.id} {text}"))
 
     def depart(self, rule: ProgressRule, text: str, about_source: bool = True) -> None:
@@ -52,7 +57,8 @@ class Findings:
     def _claim_report(self, rule: SafetyRule | ProgressRule, peer: ServerId | None) -> bool:
         """Record that this finding is reported now; return False if it is too soon to repeat it."""
         now_ms = self.me.now_ms
-        if now_ms < self._reported_ms.get((rule, peer), -REPEAT_MS) + REPEAT_MS:
+        reported_ms = self._reported_ms.get((rule, peer))
+        if reported_ms is not None and now_ms < reported_ms + REPEAT_MS:
             return False
         self._reported_ms[rule, peer] = now_ms
         return True

@@ -1,6 +1,10 @@
 """Checks how a follower handles entries and snapshots (§5.3, §7).
 
 A number in a comment is the receiver's step in Figure 2 or 13.
+
+The follower is a node: another Raft implementation. `findings.violate` reports an unsafe step, and
+`findings.depart` a safe step that differs from the figures. `end_of(request)` is the index and the
+term of the last entry that a request covers.
 """
 
 from collections import deque
@@ -47,7 +51,10 @@ class FollowerCheck:
         """The index up to which the node's log is known to equal that of this term's leader."""
 
     def note_conflict(self, request: AppendEntries, matches: bool) -> None:
-        """Note the first entry of the log that this request contradicts, if there is one."""
+        """Note the first entry of the log that this request contradicts, if there is one.
+
+        `matches` says whether the log has the entry at the request's prevLogIndex and prevLogTerm.
+        """
         log = self.me.log
         index = request.prev_log_index
         if matches:
@@ -65,15 +72,15 @@ class FollowerCheck:
         """Check how the node handled a request from the leader of its term."""
         me = self.me
         log = self.me.log
-        end = end_of(request)
+        end_index, end_term = end_of(request)
         if isinstance(request, AppendEntries):
             self.leader_commit = max(self.leader_commit, request.leader_commit)
             self._check_append_entries(request, reply)
         else:
-            self.leader_commit = max(self.leader_commit, end[0])
+            self.leader_commit = max(self.leader_commit, end_index)
             self._check_install_snapshot(request)
-        if log.has(*end):
-            self.matched = max(self.matched, end[0])
+        if log.has(end_index, end_term):
+            self.matched = max(self.matched, end_index)
         else:
             self.waiting.append(request)
         self.may_commit = max(self.may_commit, min(self.leader_commit, self.matched))
@@ -124,7 +131,7 @@ class FollowerCheck:
                 ProgressRule.ACCEPT_ENTRIES,
                 f"refused {self.step.input_text}, although {self.step.entry_text(index)}",
             )
-        elif index < acknowledged_index == self.step.before.commit_index:
+        elif acknowledged_index > index and acknowledged_index == self.step.before.commit_index:
             return  # etcd answers entries that it has committed with its commitIndex
         elif acknowledged_index < end:
             self.findings.depart(
@@ -163,14 +170,15 @@ class FollowerCheck:
         log = self.me.log
         before = self.step.before
         if log.base_index <= before.last_index and log.has(before.last_index, before.last_term):
-            return
+            return  # nothing was deleted
         self.conflict = None
-        if log.has(*before.kept):
+        kept_index, kept_term = before.kept  # the last entry that no leader has contradicted
+        if log.has(kept_index, kept_term):
             return
-        is_replaced = log.last_index >= before.kept[0] or log.last_term > before.last_term
+        is_replaced = log.last_index >= kept_index or log.last_term > before.last_term
         if is_replaced and (log.last_index, log.last_term) in map(end_of, self.waiting):
             return  # the conflict arose while the request was waiting
-        lost_entry = f"its entry at index {before.kept[0]}, from term {before.kept[1]}"
+        lost_entry = f"its entry at index {kept_index}, from term {kept_term}"
         if self.step.has_saved_snapshot:  # Figure 13, 6
             self.findings.violate(
                 SafetyRule.LOG_AFTER_SNAPSHOT,
@@ -185,7 +193,7 @@ class FollowerCheck:
             )
 
     def _deletion_advice(self) -> str:
-        """Sentences to append that fit the step's request; "" if it has none from a leader."""
+        """Advice to append to the finding; "" unless the step's message is a leader's request."""
         request = self.step.message
         if type(request) is AppendEntries:
             return ". Delete entries only from the first one whose term differs from the leader's"
@@ -199,7 +207,7 @@ class FollowerCheck:
     def known_match(self) -> Index:
         """The highest index up to which the node can know that its log matches its leader's."""
         log = self.me.log
-        if log.last_term == self.me.current_term:
+        if log.last_term == self.me.current_term:  # only this term's leader makes such entries
             return log.last_index
         term = self.me.current_term
         arrived_indexes = (

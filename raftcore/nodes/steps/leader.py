@@ -1,4 +1,8 @@
-"""Checks how a leader handles replies and commits entries (§5.3, §5.4)."""
+"""Checks how a leader handles replies and commits entries (§5.3, §5.4).
+
+The leader is a node: another Raft implementation. `findings.violate` reports an unsafe step, and
+`findings.depart` a safe step that differs from Figure 2.
+"""
 
 from collections.abc import Iterable
 
@@ -59,7 +63,7 @@ class LeaderCheck:
         self._next_index = dict(state.next_index or ())
         has_committed = me.commit_index > self.step.before.commit_index
         if not has_committed and self.acknowledged.get(self.step.source, 0) <= me.commit_index:
-            return
+            return  # nothing was committed, and this step's sender gives no reason to commit
         index = self._on_majority(self.acknowledged.values())
         if has_committed and me.commit_index > self._on_majority(map(self._may_match, self.peers)):
             self.findings.violate(
@@ -103,10 +107,14 @@ class LeaderCheck:
         """The highest index on a majority, if the followers have reached these indexes."""
         last_index = self.me.log.last_index
         last_indexes = sorted([last_index, *followers])
-        return min(last_indexes[(len(last_indexes) - 1) // 2], last_index)
+        lower_median = last_indexes[(len(last_indexes) - 1) // 2]
+        return min(lower_median, last_index)
 
     def _may_match(self, peer: ServerId) -> Index:
-        """The highest matchIndex that the follower's replies justify."""
+        """The highest matchIndex that the follower's replies justify.
+
+        If no reply has named an index, a success may cover everything that had been sent by then.
+        """
         return self.acknowledged[peer] or self._answered_up_to[peer]
 
     def check_reply(
@@ -137,14 +145,14 @@ class LeaderCheck:
         peer = self.step.source
         base_index = self.me.log.base_index
         # Only a refusal of the current nextIndex, beyond what is acknowledged, needs a reaction.
-        needs_reaction = (
-            self.acknowledged[peer] < refused_index == self._next_index.get(peer, 0) - 1
-        )
+        is_current = refused_index == self._next_index.get(peer, 0) - 1
+        needs_reaction = is_current and refused_index > self.acknowledged[peer]
         probes = (
             message
             for target, message in self.step.sent
             if target == peer and isinstance(message, LEADER_REQUESTS)
         )
+        # An InstallSnapshot has no prev_log_index, and counts as going back to index 0.
         goes_back = any(getattr(probe, "prev_log_index", 0) < refused_index for probe in probes)
         if not needs_reaction or goes_back or next_index is None or next_index <= refused_index:
             return

@@ -1,4 +1,8 @@
-"""What a node did in one step, and the phrases with which findings describe it."""
+"""What a node did in one step, and the phrases with which findings describe it.
+
+A node is another Raft implementation, and its mirror (`me`) is the lab's picture of its state. A
+finding is a report that a step was unsafe, or differed from Figure 2.
+"""
 
 from msgspec import Struct
 

@@ -1,4 +1,8 @@
-"""Checks that a node keeps its timers running, and acts when they expire (§5.2)."""
+"""Checks that a node keeps its timers running, and acts when they expire (§5.2).
+
+A node is another Raft implementation. It may name its timers as it likes, but only those called
+"election" and "heartbeat" can be checked.
+"""
 
 from raftcore.nodes.protocol import ELECTION, HEARTBEAT
 from raftcore.nodes.steps.findings import Findings
@@ -48,18 +52,15 @@ class TimerCheck:
             timer.after_ms for timer in self.step.output.timers if timer.name == ELECTION
         ]
         shortest, longest = me.config.election_timeout_ms
-        if (
-            timeouts_ms
-            and timeouts_ms[-1]
-            and timeouts_ms[-1] == self._timeout_ms
-            and shortest < longest
-        ):
+        timeout_ms = timeouts_ms[-1] if timeouts_ms else None
+        should_vary = shortest < longest
+        if timeout_ms and timeout_ms == self._timeout_ms and should_vary:
             self.findings.depart(
                 ProgressRule.RANDOM_TIMEOUT,
-                f"set an election timeout of {timeouts_ms[-1]:g} ms twice in a row. Draw a "
+                f"set an election timeout of {timeout_ms:g} ms twice in a row. Draw a "
                 "new random one each time",
             )
-        self._timeout_ms = timeouts_ms[-1] if timeouts_ms else None
+        self._timeout_ms = timeout_ms
 
     def check_running(self) -> None:
         """Check that the timer of the node's role is running, unless it uses other names."""
@@ -68,7 +69,7 @@ class TimerCheck:
         if timer in me.timers:
             self._timer_names.add(timer)
         elif not self.peers or (me.timers and timer not in self._timer_names):
-            return
+            return  # a sole server needs no timer, and one with another name may do the job
         elif me.role is LEADER:
             text = f"leads term {me.current_term} without a timer for its next heartbeats"
             self.findings.depart(ProgressRule.SEND_HEARTBEATS, text, about_source=False)

@@ -282,10 +282,12 @@ interface RequestState {
 /** The faults and commands on offer, and the latest request.
 
 Attributes:
+    available_commands: The names of the actions to offer, such as "Crash"; None for all.
     leader: The running leader of the latest term, which gets a command "to leader".
+    sides: The groups of servers that can reach each other now.
     verbs: All verbs, those of custom commands first.
     usages: Each custom command with its parameters, such as "INCR key".
-    waiting_client: The client that "Why?" asks about. It need not be that of `request`.
+    waiting_client: The client that "Why?" asks about. `request` may be another client's.
     mistake: Why the latest invalid text is not a command.
     mistake_count: How many invalid texts have been submitted. */
 interface CommandBarState {
@@ -468,8 +470,10 @@ interface LinksState {
 /** A log entry. It is sent once, however many servers have it.
 
 Attributes:
-    cell, line: Its command in a cell and in the list, each in two parts.
-    text: Its full description, for tooltips. */
+    cell, line: Its command in a cell and in the list. Each has two parts, of which the second
+        is bold: for example ("x=", "1") and ("SET x ", "1").
+    text: Its full description, for tooltips.
+    kind: "filler" means a no-op or a made-up command, of which only the term matters. */
 interface EntryState {
   term: number;
   cell: [string, string];
@@ -556,11 +560,12 @@ Attributes:
     first, last: The indexes of the window.
     cells: For each server and each index of the window, a position in `entries`, or None.
     discontinuity: Counts the jumps in time and between runs.
-    returns: Counts how often the logs have returned to the newest entry by themselves.
+    returns: Counts how often the kernel has scrolled the view back to the newest entry, as it
+        does when the user submits a command.
     can_ask: Whether a click on an uncommitted entry asks why it is not committed.
     violated: The servers that are involved in a violation.
     violated_index: The index of the latest violation that has one, or 0.
-    evidence: The violated properties that each entry shows, by server and then by index. */
+    evidence: For each server and index, the properties whose violation involves that entry. */
 interface LogState {
   begin: number;
   end: number;
@@ -651,10 +656,13 @@ interface RecipeState {
 
 Attributes:
     frame: The frame's number.
+    past: Whether the moment shown is before the end of the run.
+    can_continue: Whether the run can advance beyond its end, which a recording can't.
     is_real_time: Whether the present of a live cluster is shown, where `speed` has no effect.
-    workload_rate, nemesis_every_ms: 0 while none is running.
+    workload_rate: Automatic commands per simulated second; 0 without a workload.
+    nemesis_every_ms: The interval between automatic faults; 0 if they are off.
     has_programs: Whether the workload consists of client programs, which have no rate.
-    seed: In decimal digits, or "" if it is not shown.
+    seed: The run's seed in decimal digits, or "" if it is not shown.
     recipe: The name of the recipe that the run began with, or "". */
 interface PlaybackState {
   frame: number;
@@ -673,13 +681,13 @@ interface PlaybackState {
   clipboard: ClipboardState;
 }
 
-/** A whole run.
+/** A summary of a whole run, for the scrubber.
 
 Attributes:
-    terms: (begin_ms, term).
+    terms: (begin_ms, term) for each term.
     periods: (begin_ms, end_ms or None, leader, term) while a leader can commit.
     omitted: (begin_ms, end_ms) of each span in which periods were left out.
-    marks: (at_ms, kind, text). */
+    marks: (at_ms, kind, text) for each fault and violation. */
 interface OverviewState {
   terms: [number, number][];
   periods: ([number, number | null, string, number])[];
@@ -713,7 +721,9 @@ interface DiskFaultsState {
 /** A server of the ring.
 
 Attributes:
-    node: The name of its Raft; "" for the built-in one.
+    node: The name of its Raft implementation; "" for the built-in one.
+    halted: Why it has stopped itself, or "".
+    groups: In a joint configuration, the groups in which it votes: "old", "new" or both.
     timer, lease: [begin, end]. A timer begins the longest election timeout before its end, so
         that the server with the least time left has the shortest arc.
     asking: Whether it is collecting pre-votes.
@@ -721,7 +731,8 @@ Attributes:
         for none.
     lacks_majority: Whether it leads but can't commit.
     progress: The leader's replication progress for it.
-    uncompacted: Whether its log has applied entries. */
+    transfer: The server to which it is transferring its leadership.
+    uncompacted: Whether its log has applied entries that a new snapshot could replace. */
 interface ServerState {
   id: string;
   node: string;
@@ -782,7 +793,7 @@ Attributes:
     kind: None if it is unknown.
     ok: Whether a reply is positive; None for a request, and if it is unknown.
     hollow: Whether it is a heartbeat, which is drawn hollow.
-    held_ms: Since when it is held. */
+    held_ms: When the user held it back. Absent unless it is held. */
 interface FlightState {
   id: number;
   source: string;
@@ -837,7 +848,9 @@ interface ClientState {
 Attributes:
     reports_figure_2: Whether roles, votes and the meaning of messages are known.
     sides: The groups of servers that can reach each other; one unless there is a partition.
-    chances: Pairs of a server and whether it can win the next election, where that is shown. */
+    chances: Pairs of a server and whether it can win the next election. A server without a
+        pair gets no such note.
+    links: Only the directions that are not healthy. */
 interface ClusterState {
   healthy_delay_ms: number[];
   healthy_loss: number;
@@ -935,7 +948,8 @@ interface SessionsState {
 /** A message as a line from sent_ms to end_ms.
 
 Attributes:
-    sent_at, ended_at: Positions in the trace, None if unknown or in the future.
+    sent_at, ended_at: The positions in the trace of its sending, and of its delivery or loss.
+        Each is None if that event is outside the window.
     way: The share of the distance that it covers until end_ms.
     lost: Why it never arrives, or "". */
 interface SentMessageState {
@@ -954,7 +968,8 @@ interface SentMessageState {
 /** Events of one server at one time.
 
 Attributes:
-    position: The first event's position in the trace. */
+    position: The first event's position in the trace.
+    place: The server or client in whose lane the events are drawn. */
 interface EventPointState {
   position: number;
   at_ms: number;
@@ -1008,9 +1023,9 @@ Attributes:
     label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
         A long beginning that it shares with another value of the key is left out.
     detail: What a click shows, or None if the key is absent.
-    condition: "current" for the reference's value, or else what is true of every store that
-        has it. Any other than "current" is written before the value. "different" means that
-        stores have diverged, and does not say which value is right. */
+    condition: "current" for the reference's value. Otherwise it describes the stores that have
+        this value, and is written before it, as in "stale: 3". "different" means that stores
+        have diverged, and does not say which value is right. */
 interface StoreValue {
   label: string;
   detail: string | null;
@@ -1044,7 +1059,7 @@ Attributes:
     text, only_differing: The filter.
     around: The place in the list that the user has scrolled to, or None to follow the key that
         changed last.
-    reach: How many keys are wanted on each side of that one.
+    reach: How many keys are wanted on each side of that place.
     opened: The key whose values the user is reading in full, if any. */
 interface KeysRequest {
   number: number;
@@ -1059,7 +1074,7 @@ interface KeysRequest {
 
 Attributes:
     latest: The key that changed last. While a lab plays, it is up to a second old.
-    remark: Which stores are in trouble, or "". */
+    remark: A sentence on the stores that have a problem, or "". */
 interface StoresSummary {
   servers: StoreHeading[];
   latest: string | null;

@@ -2,6 +2,9 @@
 
 The kernel sends two things. `state` has the moment shown, and is small. `drawing` has the shapes of
 a window, which is the part of the run around that moment.
+
+The live plot is separate from the drawing: it is a plotly figure, which appears below the timeline
+on request. The browser calls it the figure (`has_figure`, `OpenFigure`).
 """
 
 from importlib.util import find_spec
@@ -48,13 +51,14 @@ class Timeline(View):
         """What `drawing` was computed from. While it stays equal, nothing is drawn again."""
         self._next_drawing_frame = 0
         """While the run plays, the number of the first frame that may send new shapes."""
-        self._figure: UpdatableOutput | None = None
+        self._plot_output: UpdatableOutput | None = None
         """The output that is reserved for the live plot."""
         self._plot: LivePlot | None = None
         super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:
         """Send the moment and any new shapes. While the run plays, skip every second frame."""
+        # `turn` picks which of the frames are used, so that views don't all send with the same one.
         if not self.is_due(frame, FRAMES_PER_MOMENT, turn=1):
             return
         with self._lock, self.hold_sync():  # send both changes in one message
@@ -73,16 +77,17 @@ class Timeline(View):
             "at_ms": frame.view.at_ms,
             "end_ms": frame.end_ms,
             "span_ms": next((span for span in SPANS_MS if frame.end_ms <= span), SPANS_MS[-1]),
-            # This number changes with each new drawing, so the browser gets an update.
+            # Not the shapes, but a version number for them. It changes with each new drawing, so
+            # `state` changes too, and the browser gets an update.
             "drawing": self._next_drawing_frame,
-            "has_figure": self._figure is not None,
+            "has_figure": self._plot_output is not None,
         }
 
     def handle_locally(self, command: UiCommand) -> bool:
         player = self._player
         if command["type"] != "OpenFigure" or player is None:
             return False
-        player.guard(lambda: self._show_figure(player))
+        player.guard(lambda: self._show_plot(player))
         return True
 
     def reserve_figure(self) -> None:
@@ -93,18 +98,19 @@ class Timeline(View):
         if not (find_spec("pandas") and find_spec("plotly")):
             return
         with self._lock:
-            self._figure = UpdatableOutput()
-            self._figure.display({"text/html": ""})
-            if self._latest_frame is not None:
+            self._plot_output = UpdatableOutput()
+            self._plot_output.display({"text/html": ""})
+            if self._latest_frame is not None:  # tell the browser that `has_figure` is now true
                 self.state = dict(self.view_state(self._latest_frame))
 
-    def _show_figure(self, player: Player) -> None:
-        if self._figure is None:
+    def _show_plot(self, player: Player) -> None:
+        """Put a new live plot into the reserved output, in place of any earlier plot."""
+        if self._plot_output is None:
             return
-        self._figure.update({"text/plain": "Loading plotly …"})
+        self._plot_output.update({"text/plain": "Loading plotly …"})
         previous_plot = self._plot
         self._plot = LivePlot(player.playhead.run)
-        self._figure.update(self._plot.output_data())
+        self._plot_output.update(self._plot.output_data())
         if previous_plot is not None:
             previous_plot.close()
         player.confirmation = "The plot is in the notebook, below the cell of this lab."

@@ -142,8 +142,9 @@ def with_fastest_clock(view: ClusterView, config: Config) -> Config | None:
 def may_lead_badly(view: ClusterView, config: Config, server: ServerView) -> bool:
     """Whether a server reaches a quorum, but only by way of a faulty disk, clock or link.
 
-    As a leader it may take a long time over a command, and it may be deposed at any time, long
-    after the fault began.
+    That is, the server is running and is not cut off from a quorum, but either it has a fault
+    itself, or every such quorum includes a faulty peer or link. As a leader, such a server may be
+    slow to commit a command, and may be deposed at any time, even long after the fault began.
     """
     cut_off_peers: set[Address] = set()
     for ends, link in view.links.items():
@@ -186,8 +187,9 @@ def _would_follow(view: ClusterView, config: Config, server: ServerView) -> Iter
         if name == server.id:
             yield name
         elif voter and _can_rely_on(view, config, server, voter):
-            is_up_to_date = voter.log.end <= server.log.end
-            if leads or is_up_to_date:
+            # `end` is the term and index of the last entry, compared in that order (§5.4.1).
+            is_server_up_to_date = server.log.end >= voter.log.end
+            if leads or is_server_up_to_date:
                 yield name
 
 

@@ -102,7 +102,8 @@ def _message_text(event: MessageSent) -> str:
 
 def _command_texts(command: SentCommand) -> Iterator[tuple[int, str]]:
     request = f"{command.invoked.client}: {short_command(command.invoked.command)}"
-    # A command that was never executed is listed at the position where it was sent.
+    # The main execution is the one that the answer refers to, or else the first. A command that was
+    # never executed gets a stand-in, so that it is listed at the position where it was sent.
     main_execution = command.execution or Execution(command.position)
     yield main_execution.position, f"{request} -> {_outcome(command)}"
     for execution in command.executions.values():
@@ -111,7 +112,11 @@ def _command_texts(command: SentCommand) -> Iterator[tuple[int, str]]:
 
 
 def _outcome(sent_command: SentCommand) -> str:
-    """How a command ended, such as "ok: 3", "no answer yet" or "ok (the client gave up)"."""
+    """How a command ended, such as "ok: 3", "no answer yet" or "ok (the client gave up)".
+
+    `answer` is the event that ended the client's wait, even if the client only gave up. `result` is
+    what the client was told, or else what a custom command's function returned on a server.
+    """
     result = sent_command.result
     no_answer_text = "the client gave up" if sent_command.answer else "no answer yet"
     if sent_command.answer and sent_command.lost_answer:
@@ -120,9 +125,12 @@ def _outcome(sent_command: SentCommand) -> str:
         return no_answer_text
     command = sent_command.invoked.command
     if result.ok:
-        text = "absent" if isinstance(command, Get) and result.value is None else "ok"
+        is_read_of_absent_key = isinstance(command, Get) and result.value is None
+        text = "absent" if is_read_of_absent_key else "ok"
     else:
-        text = "refused" if isinstance(command, Call) and not sent_command.has_raised else "failed"
+        # A custom command (a Call) may refuse on purpose. Any other exception is a failure.
+        is_refusal = isinstance(command, Call) and not sent_command.has_raised
+        text = "refused" if is_refusal else "failed"
     if isinstance(command, Cas) and not result.ok:
         if result.value is None:
             text += ": the key was absent"
@@ -130,8 +138,9 @@ def _outcome(sent_command: SentCommand) -> str:
             text += f": the value was {value_text(result.value, LONGEST_VALUE)}"
     elif result.ok and result.value is not None:
         text += f": {value_text(result.value, LONGEST_VALUE)}"
-    elif result.value is not None:
+    elif result.value is not None:  # the reason for the refusal or failure, as plain text
         text += f": {_shorten(result.value)}"
+    # A result that is not the answer comes from a server, and never reached the client.
     is_known_to_client = result is sent_command.answer
     return text if is_known_to_client else f"{text} ({no_answer_text})"
 

@@ -224,7 +224,8 @@ def new_node(kind: type[Node]) -> Node:
 def step_node(node: Node, node_input: Input) -> AnyOutput:
     """Pass one input to a node, and collect its output, which is not validated."""
     effects = _Effects()
-    node._effects = effects  # noqa: SLF001  a subclass might override a setter by accident
+    # Assigned directly: if Node had a method for this, a subclass might override it by accident.
+    node._effects = effects  # noqa: SLF001
     node.now_ms = node_input.now_ms
     match node_input:
         case OnMessage():

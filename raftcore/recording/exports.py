@@ -44,12 +44,13 @@ def edn_lines(rows: EventRows, server_ids: Iterable[ServerId], config: Config) -
     as a new process, whose number is higher by the number of clients. In a live run, a second
     client of the same name also becomes a new process, since a process has one call at a time.
 
-    Operations that `history` marks as stale are left out. `:result` is the value in the answer to
+    Reads that `ClientHistory` marks as stale are left out. `:result` is the value in the answer to
     an append, a failed compare-and-set or a custom command.
     """
     events = _without_stale_reads(rows, ClientHistory(server_ids, config))
     clients = sorted({event.client for event in events}, key=natural_sort_key)
     processes = {client: number for number, client in enumerate(clients)}
+    # Other checkers append by joining strings, so the values of these keys lose their types.
     appended_keys = {event.command.key for event in events if isinstance(event.command, Append)}
     events = _without_type_mismatches(events, appended_keys)
     # Maps each call that has no outcome yet to its process.
@@ -96,13 +97,17 @@ def _is_answer(event: ev.Invoked | ev.Completed) -> bool:
     return type(event) is ev.Completed and event.ok is not None
 
 
-def _without_stale_reads(rows: EventRows, operations: ClientHistory) -> list[Any]:
-    """The calls and outcomes of all operations that are not stale, in order."""
+def _without_stale_reads(rows: EventRows, history: ClientHistory) -> list[Any]:
+    """The calls and outcomes of all operations that are not stale, in order.
+
+    `history` starts empty, and is filled here. It turns the events into operations, each of which
+    is a call with its outcome. Commands that were in the logs before the run began come first.
+    """
     events = [event for _, event in rows.events(*ClientHistory.EVENT_TYPES)]
-    operations.absorb(events)
-    history = operations.first(len(operations))
+    history.absorb(events)
+    operations = history.first(len(history))  # all of them
     # An operation's `began` is the position of its call in `events`.
-    stale_calls = [events[int(operation.began)] for operation in history if operation.stale]
+    stale_calls = [events[int(operation.began)] for operation in operations if operation.stale]
     stale_ids = {(event.client, event.sequence_num) for event in stale_calls}
     client_events = [
         event
@@ -110,10 +115,10 @@ def _without_stale_reads(rows: EventRows, operations: ClientHistory) -> list[Any
         if isinstance(event, ev.Invoked | ev.Completed)
         and (event.client, event.sequence_num) not in stale_ids
     ]
-    return [*_earlier_commands(history), *client_events]
+    return [*_earlier_commands(operations), *client_events]
 
 
-def _without_type_mismatches(events: list[Any], untyped_keys: set[str]) -> list[Any]:
+def _without_type_mismatches(events: list[Any], appended_keys: set[str]) -> list[Any]:
     """Leave out each compare-and-set on these keys that failed only because of a value's type.
 
     It changed nothing, and a checker that sees no types would expect it to succeed.
@@ -121,7 +126,7 @@ def _without_type_mismatches(events: list[Any], untyped_keys: set[str]) -> list[
     mismatch_ids = set()
     for event in filter(_is_answer, events):
         command = event.command
-        if event.ok or not isinstance(command, Cas) or command.key not in untyped_keys:
+        if event.ok or not isinstance(command, Cas) or command.key not in appended_keys:
             continue
         looks_equal = _edn_joinable(command.expected) == _edn_joinable(event.value)
         if looks_equal and command.expected != event.value:
@@ -129,12 +134,24 @@ def _without_type_mismatches(events: list[Any], untyped_keys: set[str]) -> list[
     return [event for event in events if (event.client, event.sequence_num) not in mismatch_ids]
 
 
-def _earlier_commands(history: Iterable[Operation]) -> Iterator[Any]:
+def _earlier_commands(operations: Iterable[Operation]) -> Iterator[Any]:
     """The commands in the logs with which the run started, each with an unknown outcome."""
-    for operation in history:
+    for operation in operations:
         if operation.client == EARLIER_CLIENTS:
-            yield ev.Invoked(0.0, operation.client, 0, operation.command)
-            yield ev.Completed(0.0, operation.client, 0, operation.command, None, None, 0, 1, 0.0)
+            yield ev.Invoked(
+                at_ms=0.0, client=operation.client, sequence_num=0, command=operation.command
+            )
+            yield ev.Completed(
+                at_ms=0.0,
+                client=operation.client,
+                sequence_num=0,
+                command=operation.command,
+                ok=None,
+                value=None,
+                index=0,
+                attempts=1,
+                latency_ms=0.0,
+            )
 
 
 def _function_name(command: KeyCommand) -> str:

@@ -69,7 +69,8 @@ class Trigger(Struct, frozen=True):
 
     Attributes:
         at_ms: When the timer ran out.
-        suspects: Groups of servers whose faults could explain that, the most likely first.
+        suspects: Groups of servers whose faults could explain the timeout, the most likely group
+            first; empty if no fault is to blame. (`QuorumPeriod.suspects` is a single group.)
     """
 
     at_ms: float
@@ -137,16 +138,22 @@ def _snapshot_progress(rows: EventRows) -> list[tuple[int, Any]]:
 
     There are too many others to decode them all.
     """
-    if SNAPSHOT.value not in rows.words("what"):
+    # A column of strings is encoded: `words` lists its distinct strings, and `codes` has each row's
+    # index into that list. The column "what" has the follower's new state.
+    states = rows.words("what")
+    if SNAPSHOT.value not in states:
         return []
     positions = rows.where(ev.ProgressChanged)
     # Sort the events by leader and then by follower. Those of one pair stay in order of time.
     positions = positions[
         np.lexsort((rows.codes("peer")[positions], rows.codes("server")[positions]))
     ]
-    is_sending = rows.codes("what")[positions] == rows.words("what").index(SNAPSHOT.value)
+    is_sending = rows.codes("what")[positions] == states.index(SNAPSHOT.value)
     # Keep each event with the state SNAPSHOT, and the event after it, which ends the sending.
-    positions = np.sort(positions[is_sending | np.roll(is_sending, 1)])
+    # np.roll shifts the flags by one place, also from one pair to the next, and from the last event
+    # to the first. That may also keep a pair's first event, which is harmless.
+    follows_sending = np.roll(is_sending, 1)
+    positions = np.sort(positions[is_sending | follows_sending])
     return list(
         zip(
             positions.tolist(),
@@ -270,8 +277,10 @@ class _Cluster:
         if event.role is LEADER:
             server.elected = position
             server.led_term = event.term
-        # Some other Rafts don't report candidates, only terms.
-        if event.role is Role.CANDIDATE or event.term not in self.candidacies:
+        # Some other Raft implementations report only terms, not candidates. So the first server
+        # that is seen in a term also counts as a candidate of that term.
+        is_first_in_term = event.term not in self.candidacies
+        if event.role is Role.CANDIDATE or is_first_in_term:
             self.candidacies.setdefault(event.term, {})[event.server] = event.at_ms
 
     def leader_that_can_commit(self) -> ServerId | None:
@@ -321,8 +330,10 @@ class _Cluster:
             and transfer.server == leader
             and transfer.at_ms <= at_ms <= transfer.deadline_ms
         ):
-            return Trigger(at_ms, ())  # the leader asked for this election
-        return Trigger(at_ms, ({candidate}, {leader}))
+            return Trigger(at_ms, suspects=())  # the leader asked for this election
+        # The candidate timed out because of a fault of its own, or else one of the leader.
+        suspect_groups = ({candidate}, {leader})
+        return Trigger(at_ms, suspects=suspect_groups)
 
     def suspects_of(self, event: ev.Event, leader: ServerId) -> set[ServerId]:
         """The servers whose faults could explain that the leader has no quorum after this event."""
@@ -337,8 +348,9 @@ class _Cluster:
         """A leader steps down in its own term if it misses a quorum, or has been removed."""
         voters = set(self.servers[leader].configuration.all_voters)
         if leader not in voters:  # it was removed, so no fault is to blame
-            return Trigger(at_ms, ())
-        return Trigger(at_ms, ({leader}, voters))
+            return Trigger(at_ms, suspects=())
+        suspect_groups = ({leader}, voters)
+        return Trigger(at_ms, suspects=suspect_groups)
 
     def _carries(self, source: ServerId, target: ServerId) -> bool:
         return self.links.get((source, target), self.config.healthy_link).carries

@@ -45,8 +45,10 @@ class FileSource:
             self._initial_ids,
             self._table,
             self.scenario.config,
-            self.scenario.has_fates,
-            self.scenario.rules,
+            # An entry's fate is whether it will survive. The lab can tell that only if the run
+            # starts with Raft's own rules, and the trace has all its events.
+            has_fates=self.scenario.has_fates,
+            rules=self.scenario.rules,
         )
 
     @cached_property

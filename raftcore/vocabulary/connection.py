@@ -65,7 +65,11 @@ def _is_late(config: Config, delay_ms: float, receiver_clock_rate: float) -> boo
 
 
 def _median_delay_ms(config: Config, link: Link) -> float:
-    """The link's typical delay. Its shortest delay is rare, as messages wait for earlier ones."""
+    """The link's typical delay.
+
+    The shortest delay would be a poor measure. Messages wait for earlier ones on the same link, so
+    few arrive that quickly.
+    """
     shortest_ms, longest_ms = link.delay_ms
     share = median(config.delay_quantiles or (0.0, 1.0))  # without quantiles, delays are uniform
     return shortest_ms + (longest_ms - shortest_ms) * share
@@ -75,7 +79,9 @@ def _reply_delay_ms(config: Config, link: Link) -> float:
     """The typical delay of a reply. The settings may give replies delays of their own."""
     # Only the shortest extra delay counts: a later reply overtakes a late one, and replaces it.
     lateness_ms = min(config.late_replies_ms, default=0.0)
-    if config.reply_delays_ms and link.delay_ms == config.delay_ms:
+    # `reply_delays_ms` does not apply to a link that was given a delay of its own.
+    has_configured_delay = link.delay_ms == config.delay_ms
+    if config.reply_delays_ms and has_configured_delay:
         return median(config.reply_delays_ms) + lateness_ms
     return _median_delay_ms(config, link) + lateness_ms
 

@@ -68,7 +68,7 @@ def test_a_live_plot_is_shown_on_request_and_closes_with_the_timeline():
     cluster.run_for(1_000)
     timeline = Timeline(cluster)
     shown = []
-    timeline._figure = SimpleNamespace(update=lambda bundle, **_: shown.append(bundle))
+    timeline._plot_output = SimpleNamespace(update=lambda bundle, **_: shown.append(bundle))
     timeline._on_message(timeline, {"type": "OpenFigure"}, [])
     assert len(shown) == 2  # a sentence, while plotly is loaded
     assert shown[1] == timeline._plot.output_data()

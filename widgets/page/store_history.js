@@ -1,15 +1,21 @@
 // The stores of a recorded run at any moment (store_history.py). It answers the table's requests,
 // as views/stores/kv_table.py does in the lab.
+//
+// The table has a row for each key, and a column for each server. A key's row changes over time.
+// The versions of all rows are in one list, and so are the values; both are referred to by index.
 
 import { countUpTo, sums } from "./replay_data.js";
 
 /**
  * @typedef {object} PackedStores
- * @property {{ key: string, label: string, at: number[], rows: number[] }[]} keys Sorted. Each has
- *   the times of its changes as differences, and for each an index into `rows`.
- * @property {([number[], KeyRow["cells"]] | null)[]} rows Indexes into `values`, and the cells.
+ * @property {{ key: string, label: string, at: number[], rows: number[] }[]} keys Sorted by key.
+ *   `at` has the times at which the key's row changed, each as the difference from the time before:
+ *   [10, 5] means at 10 and at 15. The key's `rows` has an index into the shared `rows` per change.
+ * @property {([number[], KeyRow["cells"]] | null)[]} rows The versions of rows. Each has the
+ *   servers' distinct values for the key, as indexes into `values`, and the servers' cells. It is
+ *   null for a key that no running server has.
  * @property {StoreValue[]} values
- * @property {number} left_out
+ * @property {number} left_out How many keys were not recorded, because there were too many.
  * @property {KeysRequest} request The table's initial request.
  */
 
@@ -30,16 +36,18 @@ export class StoreHistory {
    */
   stateAt(now, summary, request) {
     const allRows = this.rowsAt(now, request.text.toLowerCase());
+    // The servers differ on a key if its row has more than one distinct value.
     const differing = allRows.filter(({ values }) => values.length > 1);
     const listedRows = request.only_differing ? differing : allRows;
     // The table asks for `reach` rows on each side of the row `around`, which by default is that of
     // the key that changed last.
     const around = request.around ?? listedRows.findIndex(({ key }) => key === summary.latest);
     const count = 2 * request.reach + 1;
+    // Near either end of the list, the range is shifted so that it still has `count` rows.
     const first = Math.max(0, Math.min(around - request.reach, listedRows.length - count));
     const keys = listedRows.slice(first, first + count).map((row) => ({
       ...row,
-      values: row.values.map((number) => this.packed.values[number]),
+      values: row.values.map((valueIndex) => this.packed.values[valueIndex]),
     }));
     const counts = { total: allRows.length, differing: differing.length };
     return { ...summary, ...counts, request, keys, first, left_out: this.packed.left_out };
@@ -52,10 +60,12 @@ export class StoreHistory {
   rowsAt(now, text) {
     const matchingRows = [];
     for (const { key, label, lowerKey, at, rows } of this.keys) {
-      // The row from the key's latest change. There is none if the key does not exist at this time.
-      const row = this.packed.rows[rows[countUpTo(at, now) - 1]];
-      if (row && lowerKey.includes(text))
-        matchingRows.push({ key, label, values: row[0], cells: row[1] });
+      const changeCount = countUpTo(at, now);
+      if (changeCount === 0) continue; // The key has not been written yet.
+      const latestRow = this.packed.rows[rows[changeCount - 1]];
+      if (!latestRow || !lowerKey.includes(text)) continue;
+      const [valueIndexes, cells] = latestRow;
+      matchingRows.push({ key, label, values: valueIndexes, cells });
     }
     return matchingRows;
   }

@@ -33,6 +33,9 @@ from widgets.text.commands import command_text, commands_text
 from widgets.text.format import clip, printable
 from widgets.text.reasons import reason_suffix, reason_text
 
+_LONGEST_OPAQUE_VALUE = 12
+"""How many characters of each value are shown in the commands of an opaque message."""
+
 LONGEST_VALUE = 120
 MAX_LISTED_ENTRIES = 3
 MAX_FIELDS = 12
@@ -156,7 +159,7 @@ def _opaque_commands(message: Opaque) -> str:
         first_command.operation if first_command else None
         for first_command in first_commands(message)
     ]
-    texts = [command_text(command, 12) for command in commands]
+    texts = [command_text(command, limit=_LONGEST_OPAQUE_VALUE) for command in commands]
     if not texts:
         return ""
     # "_terms" has the term of each entry in the message, so its length is the number of entries.

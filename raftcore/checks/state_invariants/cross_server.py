@@ -123,7 +123,12 @@ class LeaseExcludesElection(StateInvariant):
         """
         leader_state = holder.leader_state
         term, new_leader = latest_election
-        if leader_state is None or leader_state.transferred or not holder.config.leader_guard:
+        if leader_state is None:  # only a leader has a lease
+            return ""
+        # A lease relies on `leader_guard`: servers refuse votes while they hear from a leader. An
+        # election that the leader asked for in a leadership transfer is exempt from that rule.
+        is_lease_void = leader_state.transferred or not holder.config.leader_guard
+        if is_lease_void:
             return ""
         is_replaced = term > holder.current_term and new_leader != holder.id
         if not is_replaced:

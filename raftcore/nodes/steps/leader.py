@@ -40,10 +40,12 @@ class LeaderCheck:
         self._answered_up_to = dict.fromkeys(self.peers, 0)
         """The value of `sent_up_to` at each follower's latest successful reply.
 
-        If replies have no match_index, a leader may still tell from `round` what they acknowledge.
+        Some nodes' replies name no match_index. Their leader may still know which request a reply
+        answers, from the reply's `round`. So a success may acknowledge all that was sent by then.
         """
         self._stale_replies: dict[ServerId, tuple[Index, str]] = {}
-        """The highest index that each follower has acknowledged in another term, and that reply."""
+        """For each follower, the highest index that it has acknowledged in a reply of another term,
+        and the description of that reply."""
         self._next_index: dict[ServerId, Index] = {}
         """The nextIndex that the leader reported in its previous step."""
         self._match_index: dict[ServerId, Index] = {}
@@ -62,20 +64,24 @@ class LeaderCheck:
             self._match_index = dict(state.match_index)
         self._next_index = dict(state.next_index or ())
         has_committed = me.commit_index > self.step.before.commit_index
-        if not has_committed and self.acknowledged.get(self.step.source, 0) <= me.commit_index:
+        sender_has_uncommitted = self.acknowledged.get(self.step.source, 0) > me.commit_index
+        if not has_committed and not sender_has_uncommitted:
             return  # nothing was committed, and this step's sender gives no reason to commit
-        index = self._on_majority(self.acknowledged.values())
+        # The leader should commit what a majority has certainly acknowledged. It must not commit
+        # more than a majority may have acknowledged, on the most generous reading of the replies.
+        majority_index = self._on_majority(self.acknowledged.values())
         if has_committed and me.commit_index > self._on_majority(map(self._may_match, self.peers)):
             self.findings.violate(
                 SafetyRule.LEADER_COMMIT,
                 f"raised its commitIndex to {me.commit_index} after {self.step.input_text}, but "
                 f"{self.why_no_majority(me.commit_index)}",
             )
-        elif index > me.commit_index and me.log.term_at(index) == me.current_term:
+        elif majority_index > me.commit_index and me.log.term_at(majority_index) == me.current_term:
             self.findings.depart(
                 ProgressRule.LEADER_COMMIT,
                 f"has commitIndex {me.commit_index}, although {self._acknowledgements_text}. So "
-                f"a majority that includes the leader has index {index}, which is from this term",
+                f"a majority that includes the leader has index {majority_index}, which is from "
+                "this term",
                 about_source=False,
             )
 
@@ -122,6 +128,7 @@ class LeaderCheck:
     ) -> None:
         """Check how a leader handled a reply from its own term."""
         peer = self.step.source
+        # A node need not report these indexes. One that is missing is None, and is not checked.
         next_index = (state.next_index or {}).get(peer)
         match_index = (state.match_index or {}).get(peer)
         if isinstance(reply, AppendEntriesReply) and not reply.success:
@@ -154,7 +161,11 @@ class LeaderCheck:
         )
         # An InstallSnapshot has no prev_log_index, and counts as going back to index 0.
         goes_back = any(getattr(probe, "prev_log_index", 0) < refused_index for probe in probes)
-        if not needs_reaction or goes_back or next_index is None or next_index <= refused_index:
+        if not needs_reaction or goes_back:
+            return
+        # A node that reports no nextIndex gets the benefit of the doubt.
+        may_have_lowered_next_index = next_index is None or next_index <= refused_index
+        if may_have_lowered_next_index:
             return
         text = f"has nextIndex {next_index} for {peer} after {self.step.input_text}"
         if refused_index <= base_index:

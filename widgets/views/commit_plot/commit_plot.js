@@ -134,7 +134,8 @@ class CommitPlot {
     const { time } = this;
     time.span = Math.min(roomFor(Math.max(state.end_ms, SHORTEST_MS)), this.drawing.span_ms);
     if (state.end_ms <= time.span) time.begin = 0;
-    time.follow(state.at_ms, FOLLOW_SHARE, 0);
+    const earliestMs = 0; // The window never begins before the run does.
+    time.follow(state.at_ms, FOLLOW_SHARE, earliestMs);
     setAttributes(this.track, { "aria-description": commitsText(Object.entries(state.commits)) });
     this.draw();
   }
@@ -224,7 +225,11 @@ class CommitPlot {
     if (key === this.axesKey) return;
     this.axesKey = key;
     const last = time.begin + time.span;
-    const labelPx = DIGIT_PX * (secondsText(Math.ceil(last / 1000) * 1000).length + 3);
+    // A time label needs room for the last whole second, such as "12 s", and for decimals or a gap.
+    const lastSecondText = secondsText(Math.ceil(last / 1000) * 1000);
+    const spareCharacters = 3;
+    const labelPx = DIGIT_PX * (lastSecondText.length + spareCharacters);
+    // Ticks are at least 100 ms, an eighth of the window, and one label's width apart.
     const minStep = Math.max(100, time.span / 8, (time.span * labelPx) / time.width);
     // Labels are centred, so leave out any that would reach beyond the left edge.
     const moments = timeTicks(time.begin, last, minStep).filter(
@@ -290,18 +295,23 @@ class CommitPlot {
   drawMoment(labels, bottom) {
     const { at_ms, end_ms } = this.state;
     const x = this.x(at_ms);
+    // The cursor, and the shade over what comes later, are shown only while looking at the past.
+    const showsPast = at_ms < end_ms;
     setAttributes(this.futureShade, {
       x,
-      width: at_ms < end_ms ? Math.max(0, this.right - x) : 0,
+      width: showsPast ? Math.max(0, this.right - x) : 0,
       height: Math.max(0, bottom - 3),
     });
-    setAttributes(this.cursor, { x1: x, x2: x, y2: at_ms < end_ms ? bottom : 0 });
-    const numberPx = BOLD_DIGIT_PX * String(labels[0]?.index ?? 0).length;
+    setAttributes(this.cursor, { x1: x, x2: x, y2: showsPast ? bottom : 0 });
+    const highestIndex = labels[0]?.index ?? 0; // The labels are sorted, highest index first.
+    const numberPx = BOLD_DIGIT_PX * String(highestIndex).length;
     setAttributes(this.labels, { transform: `translate(${(x + 8 + numberPx).toFixed(1)} 0)` });
-    const leadersIndex = this.state.commits[this.leader ?? ""];
+    // Without a leader this is undefined, since no server has the name "".
+    const leaderCommitIndex = this.state.commits[this.leader ?? ""];
     const makeNumber = () => svg("tspan", { class: "rl-commit-number", x: -5 });
+    // A row's first name starts at x = 0. The others have no x, so each follows the one before.
     const makeName = (/** @type {string} */ server, /** @type {number} */ place) =>
-      svg("tspan", { "data-line": server, x: place ? null : 0 }, `${server} `);
+      svg("tspan", { "data-line": server, x: place === 0 ? 0 : null }, `${server} `);
     reconcile(
       this.labels,
       labels,
@@ -309,8 +319,8 @@ class CommitPlot {
       ({ servers }) => svg("text", {}, makeNumber(), ...servers.map(makeName)),
       (node, { index, servers, row, y }) => {
         const [numberNode, ...nameNodes] = node.children;
-        setAttributes(numberNode, { text: row ? "" : String(index) });
-        setAttributes(node, { y: y + 4, "data-leads": index === leadersIndex });
+        setAttributes(numberNode, { text: row === 0 ? String(index) : "" });
+        setAttributes(node, { y: y + 4, "data-leads": index === leaderCommitIndex });
         for (const [place, server] of servers.entries())
           setAttributes(nameNodes[place], { "data-pointed": server === this.hoveredServer });
       },

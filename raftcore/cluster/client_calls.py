@@ -102,6 +102,11 @@ def short_command(command: Command) -> str:
 
 
 def _unknown_outcome(answer: Completed) -> UnknownOutcomeError:
+    if answer.attempts == 0:
+        return UnknownOutcomeError(
+            f"{answer.client} could not open a session in {answer.latency_ms:,.0f} ms, so it gave "
+            f"up, and never sent {short_command(answer.command)}"
+        )
     if isinstance(answer.command, Get):
         consequence = "the value is unknown"
     else:

@@ -77,13 +77,21 @@ def test_only_one_client_gets_a_lock(node: type[Node] | None):
         ("run", ["SET x 1"]),
     ],
 )
-def test_every_call_without_an_answer_raises(method: str, arguments: list[object]):
+@pytest.mark.parametrize("has_session", [True, False])
+def test_every_call_without_an_answer_raises(
+    method: str, arguments: list[object], has_session: bool
+):
     cluster = Cluster(size=1, commands=[divide])
+    if has_session:
+        cluster.client().set("y", 1)
     cluster.crash("S1")
     with pytest.raises(UnknownOutcomeError) as caught:
         getattr(cluster.client(), method)(*arguments)
     assert isinstance(caught.value, TimeoutError)
-    assert ("effect" in str(caught.value)) == (method != "get")
+    # A write is sent only once its client has a session.
+    is_write = method != "get"
+    assert ("may have taken effect" in str(caught.value)) == (is_write and has_session)
+    assert ("never sent" in str(caught.value)) == (is_write and not has_session)
     event = cluster.view.completed[-1]
     assert event, "an event is plain data"
     assert event != "text"

@@ -247,8 +247,8 @@ ENTRIES: Columns = {
         TIME, "from its creation to its commit; none unless it was committed"
     ),
     "status": category(
-        "committed, overwritten (a later leader's log took its place), lost (with the crash or "
-        "the disk of each server that had it), or pending",
+        "committed, overwritten (another entry was committed at its index, or replaced its last "
+        "copy), lost (with the crash or the disk of each server that had it), or pending",
         ("committed", "overwritten", "lost", "pending"),
     ),
     "overwritten_by": Column(
@@ -279,14 +279,14 @@ OPERATIONS: Columns = {
     "submitted_at_ms": Column(TIME, "when the client was given the command"),
     "called_at_ms": Column(
         TIME,
-        "when the client first sent it, after its earlier commands had ended; linearizability is "
+        "when the client began it, after its earlier commands had ended; linearizability is "
         "judged from this time",
     ),
     "returned_at_ms": Column(TIME, "when the client received the outcome, or gave up"),
     "outcome": category(
         (
             "ok, failed (refused by the state machine), unknown (no usable answer), "
-            "pending (sent, and without an outcome yet), or unsent (it has not left its client)"
+            "pending (begun, and without an outcome yet), or unsent (queued at its client)"
         ),
         ("ok", "failed", "unknown", "pending", "unsent"),
     ),

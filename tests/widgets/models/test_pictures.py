@@ -140,14 +140,15 @@ def check_rows(layout: LogLayout, view: ClusterView) -> None:
 def check_list(layout: LogLayout, view: ClusterView) -> None:
     text = written(layout.picture.texts)
     listed = {line.index for line in layout.listed}
-    assert bool(listed) == (bool(layout.indexes) and not layout.has_commands)
+    # An index that all servers have compacted has no command to list.
+    held = [it for it in layout.indexes if any(holds(s.log, it) for s in view.servers.values())]
+    assert bool(listed) == (bool(held) and not layout.has_commands)
     for server in view.servers.values():
         for index in listed:
             if holds(server.log, index) and isinstance(server.log[index].command, Set):
                 entry = server.log[index]
                 start = f"{index}term{entry.term}SET{entry.command.key}"
                 assert start + entry.command.value[:20] in text
-    held = [it for it in layout.indexes if any(holds(s.log, it) for s in view.servers.values())]
     has_all_commands = layout.has_commands or listed == set(held)
     if layout.indexes:
         assert ("Notshown" not in text) == (layout.indexes == extent(view) and has_all_commands)

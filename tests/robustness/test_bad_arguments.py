@@ -49,7 +49,7 @@ QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [
     (lambda _: format_command(Set("x", 1)), "1 is not text"),
     (lambda c: why_not_committed(c.view, 1, {}), "there is no server {}"),
     (lambda c: why_not_committed(c.view, "1"), "is not a log index"),
-    (lambda c: why_pending(c.view, "x" * 10_000), "is not a pending operation"),
+    (lambda c: why_pending(c.view, "x" * 10_000), "is not an operation"),
     (lambda _: why_no_leader(5), "is not a view"),
     (lambda _: Cluster(size=3, checks="all"), "must be True, False"),
     (lambda c: c._simulation.act_now("crash"), "'crash' is not an action"),

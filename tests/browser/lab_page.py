@@ -63,6 +63,23 @@ def wait_until(page: Page, holds: Callable[[], bool]) -> None:
     raise AssertionError("it did not come true in time")
 
 
+def scroll_to_plot(page: Page) -> Locator:
+    """Scrolls to the live plot, which is drawn only in sight, and waits until it is drawn.
+
+    The plot's node can be replaced meanwhile, because the kernel sends an output again if the page
+    reported an older version. Playwright's `scroll_into_view_if_needed` would fail then.
+    """
+    plot = page.locator(".rl-live-plot")
+    plot.wait_for(timeout=3 * LIMIT_MS)
+
+    def is_drawn() -> bool:
+        plot.evaluate("(plot) => plot.scrollIntoView({ block: 'nearest' })")
+        return plot.locator(".main-svg, .rl-live-plot-picture").count() > 0
+
+    wait_until(page, is_drawn)
+    return plot
+
+
 def step_until(page: Page, node: Locator) -> None:
     """Goes on by one event at a time until there is such a node: a message, say, since at some
     moments none is on its way.

@@ -11,7 +11,7 @@ from helpers.needs import needs_posix
 from playwright.sync_api import Page, expect
 
 from browser.jupyter_server import Jupyter
-from browser.lab_page import LIMIT_MS, button, clock_ms, wait_until
+from browser.lab_page import LIMIT_MS, button, clock_ms, scroll_to_plot, wait_until
 from browser.notebook_page import EXECUTE, put
 from widgets.views.presence import MAX_SILENCE_S
 
@@ -98,11 +98,9 @@ def expect_all_to_work(page: Page) -> None:
     lab, story, challenge = page.locator(".rl-lab").all()
     button(lab, "pause").click()
     button(lab, "play").wait_for(timeout=LIMIT_MS)
-    plot = page.locator(".rl-live-plot")
-    plot.scroll_into_view_if_needed()
+    plot = scroll_to_plot(page)
     moment = plot.locator(".rl-live-plot-moment")
     wait_until(page, lambda: moment.inner_text() == f"{clock_ms(lab):,} ms")
-    plot.locator(".main-svg").first.wait_for(timeout=LIMIT_MS)
     button(story, "story-next").click()
     expect(story.locator("p[data-current]")).to_contain_text("second step", timeout=LIMIT_MS)
     button(challenge, "goal").click()

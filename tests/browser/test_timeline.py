@@ -4,7 +4,15 @@ button opens a live plot.
 
 from playwright.sync_api import Locator, Page, expect
 
-from browser.lab_page import LIMIT_MS, button, clock_ms, open_tab, opened, wait_until
+from browser.lab_page import (
+    LIMIT_MS,
+    button,
+    clock_ms,
+    open_tab,
+    opened,
+    scroll_to_plot,
+    wait_until,
+)
 
 PAUSED = """from raftcore import Cluster
 from widgets import Lab, figures
@@ -62,6 +70,4 @@ def test_a_click_goes_to_its_moment_and_a_chosen_window_stays_while_time_passes(
     button(lab, "pause").click()
     assert lab.locator(".rl-live-plot").count() == 0
     button(lab, "figure").click()
-    # it is drawn only in sight
-    lab.locator(".rl-live-plot").scroll_into_view_if_needed(timeout=3 * LIMIT_MS)
-    expect(lab.locator(".rl-live-plot")).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
+    expect(scroll_to_plot(lab)).to_contain_text("Commit index", timeout=3 * LIMIT_MS)

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Callable
 
-from browser.lab_page import button
+from browser.lab_page import button, scroll_to_plot
 from browser.notebook_page import READ_FAST
 from helpers.notebooks import code_cells
 from playwright.sync_api import Locator, Page, expect
@@ -73,7 +73,7 @@ def test_the_tour_docks_its_lab_and_plots_without_plotly(
     expect(page.locator("#filebrowser")).to_be_hidden()
 
     run_in_first_cell(page, OWN_PLOT)
-    page.locator(".rl-live-plot").scroll_into_view_if_needed()
+    scroll_to_plot(page)
     page.get_by_alt_text("a line for each number").wait_for()
     lab = page.locator(".jupyterlab-sidecar")
     shows(lab, "S4 is crashed")

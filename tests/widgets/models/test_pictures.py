@@ -209,7 +209,9 @@ def test_the_shapes_of_the_stores_agree_with_the_run_and_are_legible(seed):
         check_legible(layout.picture, space)
         check_stores(layout, view)
         assert layout.picture == StoreLayout(followed(view), space, chosen).picture
-        if chosen:
+        if all(server.role is None for server in view.servers.values()):
+            assert layout.keys == []
+        elif chosen:
             assert set(layout.keys) <= set(chosen)
             assert space.height_px or len(layout.keys) == len(chosen)
         elif stores.latest:

@@ -382,3 +382,17 @@ def test_sentences_fit_none_one_and_many(scenario):
             ranges = re.findall(r"entries (\d+)–(\d+)", text)
             assert all(int(first) < int(last) for first, last in ranges), text
             assert not re.search(r"entry 0|\b1 entries|are (now )?S\d[.;]", text), text
+
+
+@pytest.mark.parametrize("has_session", [True, False])
+def test_a_client_that_gives_up_is_in_doubt_only_if_it_sent_its_command(has_session: bool):
+    cluster = led_by_s1(3, Config())
+    if has_session:
+        cluster.client().set("y", 1)
+    cluster.crash("S2", "S3")
+    operation = cluster.submit("SET x 1")
+    cluster.run_until(lambda: operation.attempts is not None)
+    text = narrate(cluster.trace, len(cluster.trace)).text
+    assert "gives up" in text
+    assert ("whether" in text) == has_session
+    assert ("never sent" in text) == (not has_session)

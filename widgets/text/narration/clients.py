@@ -22,10 +22,11 @@ def completed(event: events.Completed, context: EventContext) -> Narration:
     """A client knows the outcome of its command, or has given up."""
     command = command_text(event.command, 18)
     if event.ok is None:
-        text = (
-            f"{event.client} gives up after {event.latency_ms:,.0f} ms: "
-            f"nobody told it whether “{command}” was carried out. §8"
-        )
+        if event.attempts == 0:
+            reason = f"it could not open a session, and never sent “{command}”"
+        else:
+            reason = f"nobody told it whether “{command}” was carried out"
+        text = f"{event.client} gives up after {event.latency_ms:,.0f} ms: {reason}. §8"
     elif isinstance(event.command, Get):
         value = "has no value" if event.value is None else f"is {value_text(event.value, 30)}"
         text = f"{event.client} is told that {key_text(event.command.key)} {value}. §8"

@@ -18,7 +18,7 @@ from raftcore.vocabulary.config import FIGURE_2, PRODUCTION, Config, takes_setti
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.initial_logs import count_servers
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.validation import as_list
+from raftcore.vocabulary.validation import as_ordered_list
 
 RECIPE_SEED = 22
 """The seed of most recipes.
@@ -155,7 +155,7 @@ def by_hand(
         ServerNotFound: A name is not in this cluster.
     """
     size = count_servers(logs)
-    names = as_list(senders)
+    names = as_ordered_list(senders)
     if names is None:
         raise ConfigError(
             f"senders={short_repr(senders)} must be a list of servers, for example ['S1']"

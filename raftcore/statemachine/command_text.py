@@ -39,7 +39,7 @@ from raftcore.vocabulary.commands import (
 )
 from raftcore.vocabulary.custom_rule import CustomCommand
 from raftcore.vocabulary.errors import CommandError, ConfigError
-from raftcore.vocabulary.validation import as_list, check_command
+from raftcore.vocabulary.validation import as_ordered_list, check_command
 from raftcore.vocabulary.values import BRACKETS, as_string, encode_value, is_string
 
 ABSENT = "ABSENT"
@@ -126,7 +126,7 @@ def parse_commands(
 
     Raises ConfigError, which mentions `parameter_name`, or CommandError.
     """
-    members = as_list(commands)
+    members = as_ordered_list(commands)
     if members is None:
         raise ConfigError(
             f"{parameter_name}={short_repr(commands)} must be a list of commands, "

@@ -12,7 +12,7 @@ from raftcore.user_code.node_plugin import is_node_type, plugin_of
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count
-from raftcore.vocabulary.validation import as_list
+from raftcore.vocabulary.validation import as_ordered_list
 
 Value: TypeAlias = bool | int | float | str | None
 """What one cell of a campaign's table can hold."""
@@ -56,7 +56,7 @@ def _choices(name: str, options: object) -> list[Any]:
 
     Raises ConfigError for a set too: its order may vary.
     """
-    values = None if isinstance(options, set | frozenset) else as_list(options)
+    values = as_ordered_list(options)
     if values is None:
         raise ConfigError(
             f"{name}={short_repr(options)} must be a list of values, "

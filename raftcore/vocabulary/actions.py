@@ -54,6 +54,7 @@ from raftcore.vocabulary.validation import (
     NameKind,
     as_group,
     as_list,
+    as_ordered_list,
     check_command,
     check_time,
     is_valid_name,
@@ -350,11 +351,11 @@ class Partition(TimedAction, frozen=True, tag=True):
     groups: tuple[tuple[Address, ...], ...]
 
     def checked_fields(self) -> dict[str, Any]:
-        given_groups = as_list(self.groups)
+        given_groups = as_ordered_list(self.groups)
         if given_groups is None:
             raise ConfigError(
-                f'groups={short_repr(self.groups)} must be groups of servers, for example (("S1", '
-                '"S2"), ("S3",))'
+                f"groups={short_repr(self.groups)} must be a list of groups of servers, for "
+                'example [{"S1", "S2"}, {"S3"}]'
             )
         groups = tuple(map(as_group, given_groups))
         names = Counter(name for name in chain(*groups) if is_valid_name("address", name))
@@ -785,7 +786,7 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
         }
 
     def _check_programs(self) -> tuple[str, ...]:
-        names = as_list(self.programs)
+        names = as_ordered_list(self.programs)
         if not names or not all(isinstance(name, str) and name.isidentifier() for name in names):
             raise ConfigError(
                 f"programs={short_repr(self.programs)} must be a list of names of client programs"
@@ -827,7 +828,7 @@ def client_names(workload: StartWorkload) -> list[ClientId]:
 
 
 def _check_requests(value: object) -> tuple[Command, ...]:
-    requests = as_list(value)
+    requests = as_ordered_list(value)
     if not requests:
         raise ConfigError(f"requests={short_repr(value)} must be a list of at least one command")
     return tuple(map(check_command, requests))

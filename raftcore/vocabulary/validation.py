@@ -206,6 +206,19 @@ def as_list(values: object) -> list[Any] | None:
     return list(values)
 
 
+def as_ordered_list(values: object) -> list[Any] | None:
+    """Like `as_list`, but None for a set too, since its order differs from process to process.
+
+    Use it wherever the order changes a run.
+
+    >>> as_ordered_list(("S2", "S1")), as_ordered_list({"S2", "S1"})
+    (['S2', 'S1'], None)
+    """
+    if isinstance(values, set | frozenset):
+        return None
+    return as_list(values)
+
+
 NameKind: TypeAlias = Literal["server", "client", "address"]
 """What a name in an action refers to. An address is either a server or a client."""
 

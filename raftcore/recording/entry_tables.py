@@ -32,7 +32,7 @@ def entries_frame(rows: EventRows, log: pd.DataFrame) -> pd.DataFrame:
     leader_of_term = {
         event.term: event.server for _, event in rows.events(ev.RoleChanged) if event.role is LEADER
     }
-    table["leader"] = table["term"].map(leader_of_term)
+    table["leader"] = [leader_of_term.get(term) for term in table["term"]]
     table["commit_latency_ms"] = table["committed_at_ms"] - table["proposed_at_ms"]
     table = _with_status(table, rows.now_ms)
     table = _with_effects(table, rows)

@@ -1,6 +1,8 @@
 """Plain sums, pivots and joins give the numbers that the views of the trace give."""
 
 import re
+from collections.abc import Callable
+from functools import partial
 from itertools import pairwise
 from pathlib import Path
 
@@ -28,10 +30,27 @@ def test_keys_identify_rows_and_every_interval_has_a_duration(seed: int) -> None
     assert run.leaderships.eval("duration_ms - stale_ms").sum() <= run.now_ms
 
 
+def run_from_logs(run_ms: float) -> Cluster:
+    """Its first entries have no leader. Early on, whole columns and tables have no values."""
+    cluster = Cluster(logs={"S1": "1 1", "S2": "1 2", "S3": "1"})
+    cluster.submit("SET x 1")
+    cluster.run_for(run_ms)
+    return cluster
+
+
 @pytest.mark.parametrize("option", ["future.distinguish_nan_and_na", "future.python_scalars"])
-@pytest.mark.parametrize("seed", range(3))
-def test_the_future_options_of_pandas_change_no_table(option: str, seed: int, tmp_path) -> None:
-    run = run_of(seed).recording
+@pytest.mark.parametrize(
+    "make_cluster",
+    [
+        Cluster,
+        *(partial(run_of, seed) for seed in range(3)),
+        *(partial(run_from_logs, run_ms) for run_ms in (1, 1_000)),
+    ],
+)
+def test_the_future_options_of_pandas_change_no_table(
+    option: str, make_cluster: Callable[[], Cluster], tmp_path: Path
+) -> None:
+    run = make_cluster().recording
     usual = {name: plain(getattr(run, name)) for name in TABLES}
 
     with pd.option_context(option, True):

@@ -140,6 +140,8 @@ class CommitIndexes(Lines):
 
     def table(self, view: ClusterView) -> pd.DataFrame:
         long_table = super().table(view).melt("at_ms", var_name="server", value_name="commit_index")
+        # With the option `future.distinguish_nan_and_na`, pandas won't convert NaN to an integer.
+        long_table["commit_index"] = long_table["commit_index"].replace(nan, None)
         return long_table.astype({"server": "str", "commit_index": "Int64"})
 
     def forget(self) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from contextlib import closing
 from xml.etree import ElementTree as ET
 
+import pandas as pd
 import pytest
 from helpers.screen_runs import long_run, two_leaders
 from helpers.waiting import wait_until
@@ -75,6 +76,15 @@ def test_a_crashed_server_has_no_commit_index_and_no_store(cluster: Cluster):
     assert crashed not in set(LivePlot(cluster, "kv_store").data["server"])
     logs = LivePlot(cluster, "logs").data
     assert list(logs["committed"].isna()) == list(logs["server"] == crashed)
+
+
+@pytest.mark.parametrize("part", [None, "logs", "commit_index", "kv_store"])
+def test_the_future_nan_option_of_pandas_changes_no_data(cluster: Cluster, part: str | None):
+    cluster.crash(follower(cluster))
+    cluster.run_for(100)
+    usual = LivePlot(cluster, part).data
+    with pd.option_context("future.distinguish_nan_and_na", True):
+        pd.testing.assert_frame_equal(LivePlot(cluster, part).data, usual)
 
 
 @pytest.mark.parametrize(

@@ -10,12 +10,7 @@ from collections.abc import Iterable, Iterator
 from concurrent.futures import FIRST_COMPLETED, BrokenExecutor, Executor, Future, wait
 from functools import cache, partial
 from itertools import islice
-from multiprocessing import (
-    current_process,
-    get_all_start_methods,
-    get_start_method,
-    set_start_method,
-)
+from multiprocessing import current_process, get_start_method, set_start_method
 from secrets import token_hex
 
 from msgspec import Struct
@@ -135,7 +130,8 @@ def _children() -> LocalProcesses:
     """The child processes of this worker. They end with it."""
     # Dask's workers are daemons, for which multiprocessing refuses to start children
     current_process().daemon = False
-    # a child is told its parent's start method, and does not know joblib's "loky"
-    if get_start_method() not in get_all_start_methods():
+    # A child is told its parent's start method, and knows only Python's own, not joblib's "loky".
+    # `get_all_start_methods` can't tell them apart: in Python 3.15, it lists "loky" too.
+    if get_start_method() not in ("fork", "forkserver", "spawn"):
         set_start_method("spawn", force=True)
     return LocalProcesses()

@@ -147,8 +147,8 @@ def test_a_refused_action_changes_nothing(later_ms: float) -> None:
 def test_missing_field_gets_a_plain_sentence() -> None:
     cluster = Cluster(3)
     for action, said in (
-        (act.Partition(0.0, 5), "groups=5 must be groups"),
-        (act.Partition(0.0, "S1"), "groups='S1' must be groups"),
+        (act.Partition(0.0, 5), "groups=5 must be a list"),
+        (act.Partition(0.0, "S1"), "groups='S1' must be a list"),
         (act.ChangeMembership(0.0, "S1"), "'S1' is not a group"),
         (act.SetClockRate(50.0, "S1", "fast"), "rate='fast' must be a number"),
         (act.SetDisk(50.0, "S1", sync_ms=-1), "sync_ms=-1 must be a finite number"),

@@ -16,6 +16,7 @@ at a time, puts their actions in order. Only one of them advances the clock (`ow
 """
 
 import re
+import warnings
 import weakref
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
@@ -45,7 +46,7 @@ from raftcore.cluster.fork_point import ForkPoint, has_same_past
 from raftcore.cluster.program_state import describe_waits
 from raftcore.cluster.run_relations import RunRelations, live_targets
 from raftcore.cluster.servers import Servers
-from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun, trace_digest
+from raftcore.cluster.shared_run import OTHER_VERSION, SharedRun
 from raftcore.cluster.simulation import Simulation, scenario_requests
 from raftcore.cluster.workload import clients_needed
 from raftcore.cluster.world import SimWorld, Totals
@@ -75,6 +76,7 @@ from raftcore.vocabulary.errors import (
     ConfigError,
     ControlError,
     FileError,
+    RaftLabError,
     RuleError,
 )
 from raftcore.vocabulary.events import Event
@@ -326,30 +328,18 @@ class Cluster(ActionMethods, RunHandle):
     def from_url(cls, url: str) -> "Cluster":
         """Replay the run in a link, up to the link's moment. Later actions stay scheduled.
 
+        If a release has corrected the run since the link was made, it opens with a warning.
+
         Args:
             url: A link from `to_url` or from the lab.
 
         Raises:
-            FileError: The link is damaged, or comes from another version of the lab.
+            FileError: The link is damaged, or needs a newer version of the lab.
             UnknownRulesError: The link names a rule that is not part of `raftcore`.
         """
-        shared_run = SharedRun.read(url)
-        past = shared_run.scenario.until(shared_run.at_ms)
-        checks: CheckLevel = "full" if shared_run.full_checks else True
-        cluster = cls.from_scenario(replace(past, actions=()), checks=checks)
-        requests = scenario_requests(shared_run.scenario, shared_run.at_ms)
-        try:
-            # a rule's error may have ended the run at this moment
-            with suppress(RuleError):
-                simulation_of(cluster).repeat(requests[: len(past.actions)])
-                cluster.run_to(shared_run.at_ms)
-        except ControlError as error:
-            raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
-        if trace_digest(cluster.trace, shared_run.at_ms) != shared_run.digest:
-            raise FileError(f"{OTHER_VERSION}: its run would be different here")
-        for request in requests[len(past.actions) :]:
-            with simulation_of(cluster).one_gesture(resume=request.gesture):
-                cluster.act(request.action)
+        cluster, warning = open_shared_run(cls, SharedRun.read(url))
+        if warning:
+            warnings.warn(warning, stacklevel=3)
         return cluster
 
     # ---- forks
@@ -1118,6 +1108,60 @@ def _new_handle(simulation: Simulation) -> Cluster:
     cluster = object.__new__(Cluster)
     cluster._simulation = simulation
     return cluster
+
+
+def open_shared_run(cluster_type: type[Cluster], shared_run: SharedRun) -> tuple[Cluster, str]:
+    """Replay a link. Returns the cluster, and a warning if its run may differ, or else ""."""
+    past = shared_run.scenario.until(shared_run.at_ms)
+    checks: CheckLevel = "full" if shared_run.full_checks else True
+    cluster = cluster_type.from_scenario(replace(past, actions=()), checks=checks)
+    requests = scenario_requests(shared_run.scenario, shared_run.at_ms)
+    try:
+        with suppress(RuleError):  # a rule's error may have ended the run at this moment
+            simulation_of(cluster).repeat(requests[: len(past.actions)])
+            replay_to(cluster, shared_run.at_ms)
+    except ControlError as error:
+        raise FileError(f"{OTHER_VERSION}: its run can't be repeated here ({error})") from None
+    warning = ""
+    if not shared_run.matches(cluster.trace):
+        warning = changed_run_warning("link", cluster)
+    for request in requests[len(past.actions) :]:
+        with simulation_of(cluster).one_gesture(resume=request.gesture):
+            cluster.act(request.action)
+    return cluster, warning
+
+
+def replay_to(cluster: Cluster, at_ms: float) -> None:
+    """Run to this time, leaving out the scheduled actions that are refused.
+
+    In a run that a release has corrected, a saved action may no longer be possible.
+    """
+    simulation = simulation_of(cluster)
+    while True:
+        refused_count = len(simulation.refused_actions)
+        try:
+            cluster.run_to(at_ms)
+        except RaftLabError:
+            if len(simulation.refused_actions) == refused_count:
+                raise
+        else:
+            return
+
+
+def changed_run_warning(source: str, replay: Cluster) -> str:
+    """The warning for a replay that does not match its source, such as "link" or "recording"."""
+    warning = (
+        f"This {source} is from another version of the lab, and the run that you get here may "
+        "differ from the original. The changelog lists the runs that were corrected."
+    )
+    refused_actions = simulation_of(replay).refused_actions
+    if refused_actions:
+        first = refused_actions[0]
+        warning += (
+            f" The lab could not repeat {len(refused_actions)} of its actions, starting with "
+            f"{type(first).__name__} at {first.at_ms:,.0f} ms."
+        )
+    return warning
 
 
 def shared_run_of(cluster: Cluster, at_ms: float | None = None) -> SharedRun:

@@ -734,6 +734,11 @@ class Simulation:
 
     # ---- actions
 
+    @property
+    def refused_actions(self) -> list[Action]:
+        """The requested actions that were not possible when their time came."""
+        return [request.action for request in self.requested_actions if request.was_refused]
+
     def repeat(self, requests: Iterable[RequestedAction]) -> None:
         """Replay another run's actions, each requested at its original time."""
         for request in requests:

@@ -30,11 +30,12 @@ from raftcore.cluster.cluster import Cluster, run_until_view, simulation_of
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.explain.eligible_leaders import eligible_leaders, guarantees_leader
 from raftcore.statemachine.command_text import format_command
+from raftcore.trace.identity import is_behaviour
 from raftcore.trace.view import ClusterView, idle_clients
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Append, Cas, Command, Delete, Get, ReadMode, Set
 from raftcore.vocabulary.errors import ConditionNotReached
-from raftcore.vocabulary.events import Completed, MessageDropped, is_behaviour
+from raftcore.vocabulary.events import Completed, MessageDropped
 
 PROBE_KEY = "answered"
 """A key that no other client uses, so that the probes do not change what other clients see."""

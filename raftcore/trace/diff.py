@@ -1,6 +1,6 @@
 """Compares two runs and finds the first event at which they differ.
 
-Only behaviour is compared, which means all events except the lines that a user's code printed.
+Only behaviour is compared, as identity.py defines it. Printed lines and wording don't count.
 """
 
 from collections.abc import Sequence
@@ -9,10 +9,11 @@ from itertools import islice
 from msgspec import Struct
 
 from raftcore._support.reprs import short_repr, summary
+from raftcore.trace.identity import is_behaviour, is_same_event
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.events import Event, is_behaviour
+from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import as_int
 
@@ -37,7 +38,7 @@ class Difference(Struct, frozen=True):
 
 @public_function
 def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
-    """Find the first event at which two runs differ, ignoring printed lines and warnings.
+    """Find the first event at which two runs differ, ignoring printed lines and wording.
 
     Args:
         run_a: A cluster or a recording.
@@ -102,7 +103,7 @@ def advance_to_difference(cursor_a: Cursor, cursor_b: Cursor) -> Difference | No
     while True:
         event_a = cursor_a.advance_to_behaviour()
         event_b = cursor_b.advance_to_behaviour()
-        if event_a != event_b:
+        if not is_same_event(event_a, event_b):
             at_ms = min(event.at_ms for event in (event_a, event_b) if event is not None)
             return Difference(cursor_a.position, at_ms, event_a, event_b)
         if event_a is None:

@@ -666,8 +666,3 @@ AnyEvent: TypeAlias = (
     | ProgramFailed
     | ClientPrinted
 )
-
-
-def is_behaviour(event: Event) -> bool:
-    """Whether an event counts when runs are compared. Printed lines and warnings don't."""
-    return not isinstance(event, (Printed, ClientPrinted))

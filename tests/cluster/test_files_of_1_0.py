@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from raftcore import PRODUCTION, Cluster, Recording, Scenario
+from raftcore import PRODUCTION, Cluster, Recording, Scenario, diff
 from raftcore.cli.main import main
 from raftcore.course import score
 from raftcore.course.classroom.course_file import load_course
@@ -118,22 +118,22 @@ def test_the_scenario_repeats_the_recording(run: Recording):
     assert scenario == run.scenario
     cluster = Cluster.from_scenario(scenario)
     cluster.run_to(run.now_ms)
-    assert list(cluster.trace) == list(run.trace)
+    assert diff(cluster, run) is None
 
 
 def test_the_link_repeats_the_recording(run: Recording):
     cluster = open_link("link.txt")
     assert cluster.now_ms == run.now_ms
-    assert list(cluster.trace) == list(run.trace)
+    assert diff(cluster, run) is None
 
 
 def test_the_same_seed_and_calls_give_the_recording(run: Recording):
-    assert list(scripted_run().trace) == list(run.trace)
+    assert diff(scripted_run(), run) is None
 
 
 def test_the_same_seed_gives_the_same_commands_faults_and_losses():
     cluster = random_run()
-    assert list(cluster.trace) == list(open_link("random_link.txt").trace)
+    assert diff(cluster, open_link("random_link.txt")) is None
     assert set(cluster.recording.faults["kind"]) == {"crash", "partition"}
     assert (cluster.recording.operations["outcome"] == "ok").sum() == 95
 

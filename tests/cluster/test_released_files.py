@@ -8,7 +8,7 @@ import pandas as pd
 import pytest
 from msgspec.structs import replace
 
-from raftcore import PRODUCTION, Cluster, Config, Recording, Scenario
+from raftcore import PRODUCTION, Cluster, Config, Recording, Scenario, diff
 from raftcore.checks import Violation
 from raftcore.checks.monitor import check_trace
 from raftcore.recording.table_schemas import TABLES
@@ -73,7 +73,7 @@ def test_a_scenario_repeats_its_recording(run: Recording):
     assert scenario == run.scenario
     cluster = Cluster.from_scenario(scenario, commands=[deposit])
     cluster.run_to(run.now_ms)
-    assert list(cluster.trace) == list(run.trace)
+    assert diff(cluster, run) is None
 
 
 def test_links_repeat_their_runs():
@@ -108,9 +108,9 @@ def test_files_with_a_workload_that_now_runs_differently_load_and_warn():
     assert "ok" in set(run.operations["outcome"])
 
 
-def test_a_link_with_a_workload_that_now_runs_differently_is_refused():
+def test_a_link_with_a_workload_that_now_runs_differently_opens_and_warns():
     link = (WORKLOAD_FILES / "workload_link.txt").read_text(encoding="utf-8")
-    with pytest.raises(FileError, match="version"):
+    with pytest.warns(UserWarning, match="may differ"):
         Cluster.from_url(link)
 
 

@@ -87,17 +87,28 @@ def test_a_link_that_is_cut_or_changed_anywhere_is_called_damaged(url: str):
                 assert opened.to_url(SITE) == url
 
 
-@pytest.mark.parametrize(
-    "change",
-    [
-        {"seed": 3},
-        {"new_field": 1},
-        {"actions": [{"type": "Restart", "at_ms": 1, "server": "S1"}]},
-    ],
-)
-def test_a_link_whose_run_would_differ_is_from_another_version(url: str, change: dict):
+def test_a_link_with_an_unknown_field_is_from_another_version(url: str):
     with pytest.raises(FileError, match="from another version"):
-        Cluster.from_url(forged(url, **change))
+        Cluster.from_url(forged(url, new_field=1))
+
+
+def test_a_link_whose_run_differs_opens_and_says_so(url: str):
+    with pytest.warns(UserWarning, match="another version.*may differ") as warnings:
+        cluster = Cluster.from_url(forged(url, seed=3))
+    assert (cluster.now_ms, cluster.servers["S1"].alive) == (500, False)
+    assert warnings[0].filename == __file__
+
+
+def test_a_link_opens_without_the_actions_that_are_no_longer_possible(url: str):
+    actions = [
+        {"type": "Restart", "at_ms": 7, "server": "S1"},
+        {"type": "DropMessage", "at_ms": 8, "message": 999},
+        {"type": "Crash", "at_ms": 8, "server": "S2"},
+        {"type": "Resume", "at_ms": 500, "server": "S3"},
+    ]
+    with pytest.warns(UserWarning, match="3 of its actions.*Restart at 7 ms"):
+        cluster = Cluster.from_url(forged(url, actions=actions))
+    assert (cluster.now_ms, cluster.scenario.actions) == (500, (Crash(8.0, "S2"),))
 
 
 def test_a_link_has_nothing_that_mail_or_markdown_takes_for_punctuation():

@@ -58,6 +58,10 @@ def test_a_visitor_passes_a_run_on(visit: Callable[..., Page], site: str):
     other.goto(plain[:-9])
     shows(other, "#problem", "damaged or incomplete")
 
+    corrected_run = replace(SharedRun.read(plain), digest="0" * 12)
+    other.goto(f"{site}lab/{corrected_run.fragment()}")
+    shows(other, "#problem", "may differ")
+
     ahead = Cluster(size=3, seed=4)
     ahead.run_for(700)
     ahead.crash("S2")

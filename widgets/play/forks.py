@@ -12,6 +12,8 @@ from collections.abc import Callable
 
 from msgspec import Struct
 
+from raftcore.cluster.cluster import changed_run_warning, replay_to
+from raftcore.cluster.fork_point import has_same_past
 from raftcore.vocabulary.errors import ControlError
 from raftcore.vocabulary.scenario import LIVE_RUN_IS_UNIQUE
 from widgets.play.branch import Branch, GestureActions
@@ -77,17 +79,31 @@ class ForkBuilder:
 
     def complete(self) -> None:
         """Replay the past in one call, which shows its progress in the cell if it takes long."""
-        self.cluster.run_to(self.at_ms)
+        self._run_to(self.at_ms)
 
     def advance(self, real_s: float) -> bool:
         """Replay the past for this many real seconds; return whether it is complete."""
         end_s = time.monotonic() + real_s
         while True:
-            self.cluster.run_to(min(self.cluster.now_ms + SLICE_MS, self.at_ms))
+            self._run_to(min(self.cluster.now_ms + SLICE_MS, self.at_ms))
             if self.cluster.now_ms >= self.at_ms:
                 return True
             if time.monotonic() >= end_s:
                 return False
+
+    def _run_to(self, at_ms: float) -> None:
+        is_recording = self.origin.cluster is None
+        if is_recording:
+            replay_to(self.cluster, at_ms)
+        else:
+            self.cluster.run_to(at_ms)
+
+    def warning(self) -> str:
+        """A warning if the complete fork of a recording has a different past, or else ""."""
+        is_recording = self.origin.cluster is None
+        if not is_recording or has_same_past(self.cluster.trace, self.origin.run.trace, self.at_ms):
+            return ""
+        return changed_run_warning("recording", self.cluster)
 
     @property
     def progress(self) -> ForkProgress:

@@ -563,6 +563,7 @@ class Player:
                 f"Taken back: {builder.undone.text}. “{branch.parent.name}” still has it: "
                 "select it to return."
             )
+        self.notice = builder.warning() or self.notice
 
     # ---- frames
 

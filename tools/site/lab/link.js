@@ -3,7 +3,7 @@
 
 /**
  * @typedef {{ number: number, fragment: string, problem?: string, caption?: string,
- *   challenge?: string }} LinkAnswer
+ *   challenge?: string, warning?: string }} LinkAnswer
  */
 
 /** MAX_JSON_BYTES and LONGEST_CAPTION of raftcore/cluster/shared_run.py. */
@@ -91,10 +91,11 @@ export function followLinks(send) {
   openAddress();
 
   /** @param {LinkAnswer} answer */
-  return function showAnswer({ fragment, problem, caption, challenge = "" }) {
+  return function showAnswer({ fragment, problem, caption, challenge = "", warning }) {
     if (fragment !== awaited) return;
     stopOpening(caption);
     if (problem) element("problem").textContent = `The link was not opened: ${problem}.`;
     else element("challenge").value = challenge;
+    if (warning) element("problem").textContent = warning;
   };
 }

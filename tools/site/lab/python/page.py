@@ -6,6 +6,7 @@ import ipywidgets
 import traitlets
 
 from raftcore import Cluster
+from raftcore.cluster.cluster import open_shared_run
 from raftcore.cluster.shared_run import SharedRun
 from raftcore.vocabulary.errors import RaftLabError
 from widgets import Lab
@@ -62,7 +63,7 @@ class Page:
         """Show the run of a link. Returns a LinkAnswer."""
         try:
             shared = SharedRun.read(fragment)
-            cluster = Cluster.from_url(fragment)
+            cluster, warning = open_shared_run(Cluster, shared)
             lab = (
                 Challenge(shared.challenge, shared.scenario.seed, attempt=cluster)
                 if shared.challenge
@@ -73,7 +74,7 @@ class Page:
         self.show(lab)
         if cluster.now_ms > shared.at_ms:  # a lab lets the first milliseconds of a new cluster pass
             self.lab.show(cluster, shared.at_ms, playing=False)
-        return {"caption": shared.caption, "challenge": shared.challenge}
+        return {"caption": shared.caption, "challenge": shared.challenge, "warning": warning}
 
     def _on_command(self, _root: object, command: dict[str, Any], _buffers: object) -> None:
         match command:

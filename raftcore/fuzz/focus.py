@@ -126,13 +126,18 @@ FOCUSES = {
 
 
 def draw_focused(
-    random: Random, custom_rules: Collection[str], excluded: Collection[str]
+    random: Random,
+    custom_rules: Collection[str],
+    excluded: Collection[str],
+    focus_names: Collection[str] = FOCUSES,
+    kinds: Collection[str] = FaultMix.__struct_fields__,
 ) -> tuple[int, Config, FaultMix]:
     """Draw the size, Config and faults of a run that focuses on one or two parts of Raft.
 
     `custom_rules` names the replaced rules, and `excluded` the kinds of faults to leave out.
+    `focus_names` are the focuses to draw from, and `kinds` the faults whose weights are drawn.
     """
-    focuses = [focus for focus in FOCUSES.values() if focus.faults[0] not in excluded]
+    focuses = [FOCUSES[name] for name in focus_names if FOCUSES[name].faults[0] not in excluded]
     # A focus is the more likely, the larger the share of its rules that are custom.
     custom_shares = [
         sum(rule in custom_rules for rule in focus.rules) / len(focus.rules) for focus in focuses
@@ -142,7 +147,7 @@ def draw_focused(
     else:
         main_focus = random.choice(focuses)
     second_focus = random.choice(focuses) if random.random() < 0.3 else main_focus
-    mix = _draw_mix(random, main_focus, second_focus, excluded)
+    mix = _draw_mix(random, main_focus, second_focus, excluded, kinds)
     settings: dict[str, object] = {}
     if random.random() < 0.4:
         settings |= dict.fromkeys(LEADER_PROTECTIONS, False)
@@ -155,11 +160,15 @@ def draw_focused(
 
 
 def _draw_mix(
-    random: Random, main_focus: Focus, second_focus: Focus, excluded: Collection[str]
+    random: Random,
+    main_focus: Focus,
+    second_focus: Focus,
+    excluded: Collection[str],
+    kinds: Collection[str],
 ) -> FaultMix:
     """Draw weights that favour the faults of these focuses, with at most one of ENDINGS."""
     weights: dict[str, int] = {}
-    for kind in FaultMix.__struct_fields__:
+    for kind in kinds:
         if kind in main_focus.faults or kind in second_focus.faults:
             weights[kind] = random.choice([0, 1, 1, 3])
         else:

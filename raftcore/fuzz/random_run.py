@@ -63,6 +63,9 @@ class RandomRun(FaultInjector):
     are started by the subclasses in application_runs.py.
     """
 
+    verbs: Collection[str] = VERBS
+    """The verbs of the random commands."""
+
     def __init__(
         self,
         seed: int,
@@ -282,7 +285,9 @@ class RandomRun(FaultInjector):
             )
 
     def _draw_command(self) -> Command:
-        return self.random.choice(self.requests) if self.requests else random_command(self.random)
+        if self.requests:
+            return self.random.choice(self.requests)
+        return random_command(self.random, self.verbs)
 
     def _submit_command(self) -> None:
         through = self.random.choice([None, self._target_server()])
@@ -464,13 +469,13 @@ def random_config(random: Random) -> Config:
     )
 
 
-def random_command(random: Random) -> Command:
+def random_command(random: Random, verbs: Collection[str]) -> Command:
     """A random command on one of three keys, so that clients compete."""
     key = random.choice("xyz")
     value = random.choice("abc")
     expected = random.choice("abc")
     mode = random.choice([None, *ReadMode])
-    command_type = random.choice(list(VERBS.values()))
+    command_type = VERBS[random.choice(list(verbs))]
     arguments: dict[str, Any] = {"key": key, "expected": expected, "mode": mode}
     # Any other field of a command is the value that it writes.
     return command_type(*(arguments.get(field, value) for field in command_type.__struct_fields__))

@@ -9,11 +9,11 @@ from msgspec import Struct
 from raftcore.checks.invariants import INVARIANTS
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.grading.exercise import Exercise
+from raftcore.course.grading.grading_run import GradingRun
 from raftcore.course.grading.solution import Solution
 from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.failure import Failure, violation_of_exception
-from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.runner import LINEARIZABILITY, run_seed
 from raftcore.vocabulary.errors import RuleError
 
@@ -78,7 +78,7 @@ def run_clusters(exercise: Exercise, solution: Solution) -> ClusterRuns:
                 exercise.faults,
                 config=exercise.config,
                 checks=True,
-                run_type=GuidedRun,
+                run_type=GradingRun,
                 ignored=SUITABLE[exercise.rule].ignored_properties,
             )
         except RuleError as error:

@@ -13,7 +13,7 @@ from msgspec.structs import force_setattr, replace
 
 from raftcore._support.reprs import short_repr, summary
 from raftcore.course.grading.suitable_rules import SUITABLE, UNSUITABLE
-from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
+from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.user_code.effects import Effects
 from raftcore.vocabulary.config import FIGURE_2, Config, check_config
 from raftcore.vocabulary.errors import ConfigError
@@ -25,19 +25,10 @@ Settings = TypeVar("Settings", Config, FaultMix)
 PLAIN = replace(FIGURE_2, client_sessions=True)
 """Figure 2, and client sessions, without which a repeated command is applied twice."""
 
-PLAIN_FAULTS = FaultMix(
-    membership=0,
-    transfers=0,
-    snapshots=0,
-    clocks=0,
-    timing=0,
-    disks=0,
-    bit_flips=0,
-    reads=0,
-    partial_partitions=0,
-    split_brains=0,  # they change the membership too
-    **dict.fromkeys(RECOVERIES, 0),
-)
+PLAIN_FAULTS = FaultMix.only([
+    "links", "crashes", "pauses", "timeouts", "partitions", "leader_faults", "messages", "timers",
+    "initial_logs",
+])  # fmt: skip
 """Faults that Raft tolerates as in Figure 2, without its extensions."""
 
 

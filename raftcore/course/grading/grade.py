@@ -36,6 +36,7 @@ from raftcore.course.grading.cluster_runs import (
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.exercises import BUILT_IN, EXERCISES
 from raftcore.course.grading.figures import PLAYS, first_wrong_play
+from raftcore.course.grading.grading_run import GradingRun
 from raftcore.course.grading.oversteps import WRONG_SNAPSHOT, oversteps
 from raftcore.course.grading.recorded_calls import (
     RECORDED_RUNS,
@@ -50,7 +51,6 @@ from raftcore.course.grading.sentences import explain
 from raftcore.course.grading.solution import Endless, Solution, Ungradable
 from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.fuzz import Counterexample
-from raftcore.fuzz.guided_run import GuidedRun
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
 from raftcore.user_code.comparison import REFERENCE_RULE, differences, is_same
@@ -467,7 +467,7 @@ def _counterexample(
         with suppress(RuleError):  # the function has produced a value that stops the run
             config = recorded_config(exercise, seed)
             run_result = run_seed(
-                seed, rulebook, faults, wanted=REFERENCE_RULE, config=config, run_type=GuidedRun
+                seed, rulebook, faults, wanted=REFERENCE_RULE, config=config, run_type=GradingRun
             )
             if run_result.failure:
                 return minimize(seed, run_result.failure, rulebook, usual=exercise.config)

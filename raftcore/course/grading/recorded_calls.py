@@ -16,11 +16,11 @@ from msgspec.structs import replace
 
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
-from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.course.grading.exercise import PLAIN_FAULTS, Criterion, Exercise, RecordedCall
+from raftcore.course.grading.grading_run import GradingRun
 from raftcore.course.grading.sentences import reason_of
 from raftcore.course.grading.suitable_rules import SUITABLE
-from raftcore.fuzz.fault_mix import RECOVERIES, FaultMix
-from raftcore.fuzz.guided_run import GuidedRun
+from raftcore.fuzz.fault_mix import FaultMix
 from raftcore.user_code.comparison import RuleCall, differences
 from raftcore.user_code.guard import guarded
 from raftcore.user_code.rulebook import RAFT
@@ -186,7 +186,7 @@ def _record_run(exercise: Exercise, seed: int, calls_by_kind: CallsByKind) -> No
         return correct_rule(me, *request)
 
     rules: dict[str, Any] = {exercise.rule: record}
-    GuidedRun(
+    GradingRun(
         seed,
         Rules(**rules),
         recorded_faults(exercise),
@@ -207,13 +207,15 @@ def _receiver(me: Any, request: tuple[Any, ...]) -> object:
 
 def recorded_faults(exercise: Exercise) -> FaultMix:
     """The faults for recording calls. They may exceed what plain Raft tolerates."""
-    return FaultMix(
+    return replace(
+        PLAIN_FAULTS,
         snapshots=3 * exercise.faults.snapshots,
         reads=1 + 5 * exercise.faults.reads,
-        disks=0,
-        bit_flips=0,
-        timing=0,
-        **dict.fromkeys(RECOVERIES, 0),
+        membership=1,
+        transfers=1,
+        clocks=1,
+        split_brains=1,
+        partial_partitions=1,
     )
 
 

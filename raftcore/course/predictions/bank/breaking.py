@@ -43,12 +43,21 @@ HARM = {
 SECTIONS = {ELECTIONS: "§5.2", DATA: "Figure 3", CLIENTS: "§8", STOPS: "§2"}
 """Where the paper promises that this harm does not happen."""
 
+BUG_NUMBERS = (
+    "1", "2", "3", "4", "5", "6", "7", "8", "10", "11", "12", "13", "14a", "14b", "15", "16", "17",
+    "18", "19", "20", "21", "22a", "22b", "23", "24", "25", "26", "27a", "27b", "27c", "27d", "28",
+    "29", "30", "31", "32", "33", "34", "35", "36", "37", "38", "39", "40", "41", "42", "43", "44",
+    "45", "46", "47",
+)  # fmt: skip
+"""The bugs that are asked about. Bug 9 is left out, since it invents voters.
+
+Don't add new bugs here: students would get other questions than those they have answered.
+"""
+
 
 def with_bug(seed: int) -> Cluster:
     """A cluster whose servers all have the same mistake."""
-    # Bug 9 is left out, since it invents voters.
-    bugs = [bug for bug in PLANTED_BUGS.values() if bug.number != "9"]
-    return Random(seed).choice(bugs).cluster()
+    return PLANTED_BUGS[Random(seed).choice(BUG_NUMBERS)].cluster()
 
 
 def first_harm(run: Cluster) -> tuple[PlantedBug, str, str]:

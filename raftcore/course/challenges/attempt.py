@@ -39,6 +39,8 @@ class Judgement(Struct, frozen=True):
     actions: int = 0
     over: bool = False
     """Whether this run can no longer solve the challenge."""
+    differs: bool = False
+    """Whether `verify` found another start than the challenge's, or could not repeat the run."""
 
     def __bool__(self) -> bool:
         """Whether the challenge is solved."""

@@ -1,12 +1,15 @@
 """Checks whether a run solves a challenge, by replaying its scenario.
 
-The events in a saved run are ignored, so editing them earns nothing.
+The events in a saved run are only compared with the replay, so editing them earns nothing.
 """
+
+from msgspec.structs import replace
 
 from raftcore.cluster.cluster import Cluster, simulation_of
 from raftcore.course.challenges.attempt import Attempt, Judgement, refuse, why_other_start
 from raftcore.course.challenges.catalogue import find_challenge
 from raftcore.course.challenges.challenge import LIMIT_MS, ChallengeSpec, Start
+from raftcore.trace.identity import run_digest
 from raftcore.trace.run import Run, require_run
 from raftcore.user_code.application import EVERY_SERVER
 from raftcore.vocabulary.errors import RaftLabError
@@ -47,7 +50,7 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
     start_cluster = spec.start(scenario.seed)
     start = Start(spec, start_cluster)
     if why := why_other_start(start, scenario):
-        return Judgement(why, over=True)
+        return Judgement(why, over=True, differs=True)
     # The replay stops before a forbidden action. That action ends the attempt anyway, and it may
     # need custom rules that are not in the file.
     forbidden_position = _first_forbidden_position(spec, scenario, len(start.scenario.actions))
@@ -70,12 +73,19 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
         attempt = Attempt(start, replay)
         judgement = _judge(attempt, replay, end_ms)
     except RaftLabError as error:
-        return Judgement(f"This run can't be repeated: {error}", over=True)
+        return Judgement(f"This run can't be repeated: {error}", over=True, differs=True)
     if attempt.error is not None:  # a teacher's mistake must not cost a student's points
         raise attempt.error
+    if _digest_before(run, replay.now_ms) != _digest_before(replay, replay.now_ms):
+        judgement = replace(judgement, differs=True)
     if judgement.solved or judgement.over or forbidden_position is None:
         return judgement
     return refuse(scenario.actions[forbidden_position], judgement)
+
+
+def _digest_before(run: Run, end_ms: float) -> str:
+    """Leaves out the events at `end_ms`, since a run may have stopped between two of them."""
+    return run_digest(run.trace[: run.trace.position_before(end_ms)])
 
 
 def _first_forbidden_position(spec: ChallengeSpec, scenario: Scenario, start: int) -> int | None:

@@ -16,6 +16,7 @@ from msgspec import Struct
 
 from raftcore.course.classroom.class_grading import GradingJob, Mark, NotGraded
 from raftcore.course.classroom.course_file import Assignment, Course, Override, Student
+from raftcore.course.classroom.homework import NO_DIGEST
 from raftcore.course.classroom.roster import Collected
 from raftcore.course.classroom.roster_file import UPLOAD_COLUMNS, read_roster
 from raftcore.course.classroom.tasks import PartTask, Task
@@ -62,7 +63,10 @@ class Gradebook(Struct, frozen=True):
                     f"{job.assignment}: {self._author_name(job)}: 0 points in {job.task.title!r}, "
                     f"where nothing could be graded. {mark.grade.first_difference}"
                 )
-        if isinstance(mark, Outcome):
+        if isinstance(mark, Outcome) and mark.remarks == (NO_DIGEST,):
+            if NO_DIGEST not in self.notes:  # a line for each wrong answer would bury the others
+                self.notes.append(NO_DIGEST)
+        elif isinstance(mark, Outcome):
             prefix = f"{job.assignment}: {self._author_name(job)}, {job.task.title}"
             self.notes.extend(f"{prefix}: {remark}" for remark in mark.remarks)
         self.marks[job.assignment, job.student, job.task] = mark

@@ -1,20 +1,30 @@
 """Grades questions and challenges. No student code is run.
 
 The id in the roster decides a student's situation. An answer or a run counts only if it is about
-that situation, whatever name the file has or contains.
+that situation, whatever name the file has or contains. If a file shows that a release may have
+changed the task, the teacher gets a remark. It earns no points, since anyone can edit a file.
 """
 
 from pathlib import Path
+
+from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr
 from raftcore.course.challenges import verify
 from raftcore.course.challenges.challenge import MAX_POINTS
 from raftcore.course.grading.report import Grade, Result
 from raftcore.course.predictions.prediction import Prediction
+from raftcore.course.predictions.question import QUESTIONS
 from raftcore.course.predictions.saved_answers import FILE_NAME, SavedAnswer, load_answers
 from raftcore.course.student_seed import student_seed
 from raftcore.course.submissions.outcome import Outcome
-from raftcore.vocabulary.errors import ConfigError, FileError
+from raftcore.vocabulary.errors import FileError
+
+ADVICE = "Another release of the lab can cause this (see its changelog), and so can an edited file."
+NO_DIGEST = (
+    "Wrong answers saved by 1.0.0 don't record their run. Check them if the changelog says that "
+    "their question has changed."
+)
 
 
 def answer_grade(question: str, points: int, text: str) -> Grade:
@@ -34,45 +44,53 @@ def _grade(title: str, result: Result) -> Grade:
 def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outcome:
     """Grade this student's answer. If the files have several answers, all must be right."""
     saved_answers = list[tuple[Path, SavedAnswer]]()
+    unknown_questions = set[str]()
     unreadable_files = list[str]()
     for file in (file for file in files if file.suffix == ".json"):
         try:
-            saved_answers += [
-                (file, answer) for answer in load_answers(file) if answer.question == question
-            ]
+            answers = load_answers(file)
         except FileError:
             unreadable_files.append(file.name)
+            continue
+        saved_answers += [(file, answer) for answer in answers if answer.question == question]
+        unknown_questions |= {answer.question for answer in answers} - QUESTIONS.keys()
     prediction = Prediction(question, student=student)
-    grades_and_files = [
-        (_judge_answer(prediction, answer), file)
+    outcomes = [
+        _answer_outcome(prediction, answer, file)
         for file, answer in saved_answers
         if (answer.scenario, answer.at_ms) == (prediction.scenario, prediction.at_ms)
     ]
-    if grades_and_files:
-        grade, file = min(grades_and_files, key=lambda grade_and_file: grade_and_file[0].points)
-        return Outcome(grade, counted=file.name)
+    if outcomes:
+        return min(outcomes, key=lambda outcome: outcome.grade.points)
     if saved_answers:
         why = f"The answer is for a different situation than the one for the id {student!r}."
+        names = {answer.student for _, answer in saved_answers if answer.student}
+        # The student may have mistyped their id, so show the teacher what they typed.
+        remarks = [
+            f"The answer is for a different situation, and names {short_repr(name)}."
+            for name in sorted(names)
+        ]
+        if student.casefold() in {name.strip().casefold() for name in names}:
+            remarks = [f"The answer has the right id, but is for a different situation. {ADVICE}"]
     else:
         why = f"No {FILE_NAME} has an answer to this question."
-    # The student may have mistyped their id in the notebook, so show the teacher what they typed.
-    typed_ids = sorted(
-        {short_repr(answer.student) for _, answer in saved_answers if answer.student}
-    )
-    remarks = tuple(
-        f"The answer is for a different situation, and names {name}." for name in typed_ids
-    )
-    return Outcome(
-        answer_grade(question, 0, why + _unreadable_note(unreadable_files)), remarks=remarks
-    )
+        remarks = [
+            f"There is an answer to the unknown question {title!r}. {ADVICE}"
+            for title in sorted(unknown_questions)
+        ]
+    grade = answer_grade(question, 0, why + _unreadable_note(unreadable_files))
+    return Outcome(grade, remarks=tuple(remarks))
 
 
-def _judge_answer(prediction: Prediction, saved_answer: SavedAnswer) -> Grade:
-    try:
-        prediction.given = prediction.answer.parse(saved_answer.given)
-    except ConfigError as error:
-        return answer_grade(saved_answer.question, 0, f"{error}.")
-    return answer_grade(saved_answer.question, int(prediction.is_right), prediction.verdict)
+def _answer_outcome(prediction: Prediction, saved_answer: SavedAnswer, file: Path) -> Outcome:
+    if why := saved_answer.why_outdated(prediction):
+        text = f"No point, since {why}."
+        grade = answer_grade(saved_answer.question, 0, text)
+        return Outcome(grade, file.name, remarks=(f"{text} {ADVICE}",))
+    prediction.given = prediction.answer.parse(saved_answer.given)
+    grade = answer_grade(saved_answer.question, int(prediction.is_right), prediction.verdict)
+    remarks = () if prediction.is_right or saved_answer.digest else (NO_DIGEST,)
+    return Outcome(grade, file.name, remarks=remarks)
 
 
 def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Outcome:
@@ -82,6 +100,7 @@ def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Ou
 
     seed = student_seed(student, challenge)
     attempts = list[Outcome]()
+    remarks = list[str]()
     unreadable_files = list[str]()
     for file in (file for file in files if file.suffix == ".parquet"):
         try:
@@ -93,10 +112,15 @@ def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Ou
             judgement = verify(run, challenge, seed)
             text = f"{judgement.text.rstrip('.')}. Actions used: {judgement.actions}."
             attempts.append(Outcome(challenge_grade(challenge, judgement.points, text), file.name))
+            if judgement.differs:
+                remarks.append(
+                    f"{file.name} starts or runs differently from this challenge. {ADVICE}"
+                )
     why = f"No saved run matches this challenge and the id {student!r}."
     why += _unreadable_note(unreadable_files)
     no_attempt = Outcome(challenge_grade(challenge, 0, why))
-    return max(attempts, key=lambda attempt: attempt.grade.points, default=no_attempt)
+    best = max(attempts, key=lambda attempt: attempt.grade.points, default=no_attempt)
+    return best if best.grade.points == MAX_POINTS else replace(best, remarks=tuple(remarks))
 
 
 def _unreadable_note(names: list[str]) -> str:

@@ -7,14 +7,21 @@ import msgspec
 from msgspec import Struct
 
 from raftcore._support.atomic_files import save_atomically
-from raftcore._support.reprs import shortened
+from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import GivenAnswer
 from raftcore.course.predictions.prediction import Prediction
 from raftcore.course.predictions.question import QUESTIONS
+from raftcore.trace.identity import run_digest
 from raftcore.user_code.timeout import limited
-from raftcore.vocabulary.errors import UNREADABLE, ControlError, FileError, RaftLabError
+from raftcore.vocabulary.errors import (
+    UNREADABLE,
+    ConfigError,
+    ControlError,
+    FileError,
+    RaftLabError,
+)
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scenario import Scenario, check_scenario
@@ -43,6 +50,8 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     Attributes:
         cell: The notebook cell that asked the question, or "".
         student: The name from which the run was generated, or "".
+        digest: Identifies the run and its continuation; "" in files of 1.0.0.
+        was_right: What the student was told. Like `digest`, it never decides the points.
     """
 
     question: str
@@ -51,17 +60,42 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     at_ms: float
     scenario: Scenario
     student: str = ""
+    digest: str = ""
+    was_right: bool = False
 
     def answers(self, prediction: Prediction, cell: str) -> bool:
         """Whether this answer belongs to `prediction`, which `cell` has asked.
 
         The question and the scenario must be the same. So must the moment of the question, unless
         the same cell asks again: a lab may have advanced the cluster's time since the first call.
+        A named student has only one answer to a question, even if a release has changed its start.
         """
+        if self.student and self.student == prediction.student:
+            return self.question == prediction.question.text
         if (self.question, self.scenario) != (prediction.question.text, prediction.scenario):
             return False
         is_same_cell = cell != "" and self.cell == cell
         return self.at_ms == prediction.at_ms or is_same_cell
+
+    def why_outdated(self, prediction: Prediction) -> str:
+        """How the question differs from the one answered; "" if it doesn't, or nothing is lost."""
+        try:
+            given = prediction.answer.parse(self.given)
+        except ConfigError:
+            return f"the saved answer {short_repr(self.given)} is not a possible answer now"
+        if prediction.answer.is_right(given):
+            return ""
+        if self.was_right:
+            return "the answer was saved as right, but the question has another right answer now"
+        if self.digest and self.digest != run_digest(prediction.run.trace):
+            return "the answer was saved for a run that goes differently now"
+        return ""
+
+    def commit_to(self, prediction: Prediction) -> None:
+        """Give this answer. Raises ControlError if it is outdated."""
+        if why := self.why_outdated(prediction):
+            raise ControlError(f"{why}; answer again")
+        prediction.commit(self.given)
 
     def restore(self) -> Prediction:
         """Rebuild the Prediction, and commit this answer to it.
@@ -71,11 +105,14 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         if self.student:
             prediction = Prediction(self.question, student=self.student)
             if (prediction.scenario, prediction.at_ms) != (self.scenario, self.at_ms):
-                raise ControlError(f"this was not asked about the run of {self.student}")
+                raise ControlError(
+                    f"the saved answer is for a different situation than {self.student} gets now; "
+                    "answer again"
+                )
         else:
             repeat = limited(self._repeat_run, REPEAT_LIMIT_S, "the run up to the question")
             prediction = Prediction(self.question, repeat())
-        prediction.commit(self.given)
+        self.commit_to(prediction)
         return prediction
 
     def _repeat_run(self) -> Cluster:
@@ -130,6 +167,8 @@ def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> Non
         at_ms=prediction.at_ms,
         scenario=prediction.scenario,
         student=prediction.student,
+        digest=run_digest(prediction.run.trace),
+        was_right=prediction.is_right,
     )
     text = msgspec.json.format(
         msgspec.json.encode(AnswerFile(answers=(*other_answers, answer))), indent=1
@@ -171,6 +210,11 @@ class Score(Struct, frozen=True):
             lab_answers = [answer for answer in self.answers if answer.lab == lab]
             right_count = sum(answer.is_right for answer in lab_answers)
             lines.append(f"  lab {lab:02}: {right_count} of {len(lab_answers)}")
+        lines += [
+            f"No point for {answer.question!r}: {answer.problem}"
+            for answer in self.answers
+            if answer.problem
+        ]
         return "\n".join(lines)
 
 
@@ -178,7 +222,8 @@ class Score(Struct, frozen=True):
 def score(path: str | Path = FILE_NAME, *, student: str | None = None) -> Score:
     """Score the saved answers to predictions.
 
-    Each run is repeated, so the results stored in the file are ignored.
+    Each run is repeated, so the results stored in the file earn nothing. The result also lists the
+    answers that can't be judged, for example because a release has changed their question.
 
     Args:
         path: The file of answers. A missing file counts as empty.

@@ -153,3 +153,12 @@ def test_the_question_comes_before_the_picture_that_its_style_hides(
         monkeypatch.setattr(f"{module}.display", lambda data, **_: laid.append(data))
     predict(QUESTION, cluster)._ipython_display_()
     assert ["image/svg+xml" in data for data in laid] == [False, True]
+
+
+def test_a_question_whose_right_answer_has_changed_is_asked_again(folder: Path) -> None:
+    send(predict(QUESTION, student="ada"), type="CommitAnswer", given=[])
+    file = folder / "predictions.json"
+    file.write_text(file.read_text().replace('"was_right": false', '"was_right": true'))
+    state = predict(QUESTION, student="ada")._view.state
+    assert state["notice"]
+    assert state["verdict"] is None

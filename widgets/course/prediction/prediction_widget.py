@@ -173,7 +173,7 @@ def _lab_showing(cluster: Cluster | None) -> Lab | None:
 
 
 def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[Prediction, str]:
-    """Restore a saved answer, if any. Also returns the error in reading the file, or ""."""
+    """Restore a saved answer, if any. Also returns why that failed, or ""."""
     try:
         saved_answer = next(
             (answer for answer in load_answers(file) if answer.answers(prediction, cell)), None
@@ -183,7 +183,7 @@ def _with_saved_answer(prediction: Prediction, file: Path, cell: str) -> tuple[P
         # If the saved answer was given for another run or moment, show that situation again.
         if (saved_answer.at_ms, saved_answer.scenario) != (prediction.at_ms, prediction.scenario):
             return saved_answer.restore(), ""
-        prediction.commit(saved_answer.given)
+        saved_answer.commit_to(prediction)
     except (RaftLabError, OSError) as error:
         return prediction, str(error)
     return prediction, ""

@@ -156,4 +156,5 @@ def _non_default_fields(struct: Struct) -> dict[str, object]:
 
 
 _fields_of = cache(fields)
-_to_json = json.JSONEncoder(default=_identifying_values, sort_keys=True, check_circular=False).encode
+_ENCODER = json.JSONEncoder(default=_identifying_values, sort_keys=True, check_circular=False)
+_to_json = _ENCODER.encode

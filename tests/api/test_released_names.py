@@ -8,21 +8,20 @@ import re
 import warnings
 from collections.abc import Iterator
 from contextlib import redirect_stdout, suppress
-from enum import Enum
 from inspect import Parameter, Signature
 from io import StringIO
 from pathlib import Path
-from typing import Any
 
 import pandas as pd
 import pytest
-from helpers.public_modules import RETURNED
 from helpers.stable_names import (
     PROVISIONAL_PARTS,
-    RULE_OBJECTS,
+    STABLE_COMMANDS,
+    find,
+    is_called_by_users,
     is_stable_parameter,
+    signature_of,
     stable_members,
-    stable_object,
 )
 
 from raftcore import Cluster, Recording
@@ -42,17 +41,6 @@ COLUMNS = Path(__file__).with_name("released_columns.txt")
 COMMANDS = Path(__file__).with_name("released_commands.txt")
 """A line has a command of `raft-lab`, and then its options."""
 
-NEVER_CONSTRUCTED = (
-    "raftcore.Recording",
-    "raftcore.Store",
-    "raftcore.checks.Violation",
-    "raftcore.consensus.NodeState",
-    "raftcore.course.Report",
-)
-"""Like the RETURNED classes, these have constructors that only the lab calls."""
-
-STABLE_COMMANDS = ("open", "labs", "handout", "grade", "assignment")
-
 POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
 KEYWORD = (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
 VARIADIC = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
@@ -62,15 +50,6 @@ def released(file: Path) -> list[str]:
     lines = file.read_text(encoding="utf-8").splitlines()
     assert lines
     return lines
-
-
-def find(path: str) -> Any:
-    """The object with this path, even if it is deprecated, or None."""
-    with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
-        try:
-            return stable_object(path)
-        except AttributeError:
-            return None
 
 
 # ---- names
@@ -119,26 +98,10 @@ def parameter_lines() -> Iterator[str]:
                 yield f"{path} {stable_signature(path)}".replace("=Ellipsis", "=...")
 
 
-def is_called_by_users(path: str) -> bool:
-    value = find(path)
-    if not inspect.isclass(value):
-        return callable(value)
-    is_given_to_users = path in RETURNED or path in NEVER_CONSTRUCTED or path in RULE_OBJECTS
-    return not is_given_to_users and not issubclass(value, Enum | Exception)
-
-
 def stable_signature(path: str) -> Signature:
     parameters = signature_of(find(path)).parameters.values()
     stable = [parameter for parameter in parameters if is_stable_parameter(path, parameter.name)]
     return Signature([without_details(parameter) for parameter in stable])
-
-
-def signature_of(value: Any) -> Signature:
-    # inspect would use the `__new__` of a widget, which accepts anything
-    if inspect.isclass(value) and inspect.isfunction(value.__init__):
-        _self, *parameters = inspect.signature(value.__init__).parameters.values()
-        return Signature(parameters)
-    return inspect.signature(value)
 
 
 def without_details(parameter: Parameter) -> Parameter:

@@ -2,11 +2,14 @@
 
 import inspect
 import re
+import warnings
+from enum import Enum
 from functools import cache
+from inspect import Signature
 from typing import Any
 
 from helpers.paths import ROOT
-from helpers.public_modules import OURS, resolve
+from helpers.public_modules import OURS, RETURNED, resolve
 from raftcore.consensus.leader_state import LeaderState
 from raftcore.consensus.log import Log
 from raftcore.consensus.progress import Progress
@@ -24,6 +27,17 @@ RULE_OBJECTS = {
     "session": Session,
 }
 """The classes that rules use but never import, under the names that the page has for them."""
+
+NEVER_CONSTRUCTED = (
+    "raftcore.Recording",
+    "raftcore.Store",
+    "raftcore.checks.Violation",
+    "raftcore.consensus.NodeState",
+    "raftcore.course.Report",
+)
+"""Like the RETURNED classes, these have constructors that only the lab calls."""
+
+STABLE_COMMANDS = ("open", "labs", "handout", "grade", "assignment")
 
 
 def table(heading: str) -> dict[str, list[str]]:
@@ -89,3 +103,28 @@ def is_stable_parameter(path: str, parameter: str) -> bool:
     if name in STABLE_RULE_PARTS:
         return parameter in STABLE_RULE_PARTS[name]
     return f"{parameter}=" not in PROVISIONAL_PARTS.get(name, [])
+
+
+def find(path: str) -> Any:
+    """The object with this path, even if it is deprecated, or None."""
+    with warnings.catch_warnings(action="ignore", category=DeprecationWarning):
+        try:
+            return stable_object(path)
+        except AttributeError:
+            return None
+
+
+def is_called_by_users(path: str) -> bool:
+    value = find(path)
+    if not inspect.isclass(value):
+        return callable(value)
+    is_given_to_users = path in RETURNED or path in NEVER_CONSTRUCTED or path in RULE_OBJECTS
+    return not is_given_to_users and not issubclass(value, Enum | Exception)
+
+
+def signature_of(value: Any) -> Signature:
+    # inspect would use the `__new__` of a widget, which accepts anything
+    if inspect.isclass(value) and inspect.isfunction(value.__init__):
+        _self, *parameters = inspect.signature(value.__init__).parameters.values()
+        return Signature(parameters)
+    return inspect.signature(value)

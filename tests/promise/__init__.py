@@ -1,0 +1,5 @@
+"""Compares what the lab does with the record of what release 1.0.0 did.
+
+A fact is a name and a value. A topic is a function that yields facts, and has one file in the
+record. Facts that are not in the record are ignored, since a release may add things.
+"""

@@ -1,0 +1,38 @@
+"""The topics of the record, by the names of their files."""
+
+import warnings
+from contextlib import chdir
+from tempfile import TemporaryDirectory
+
+from promise import course, interface, members, runs, tables
+from promise.facts import as_text
+
+QUICK_TOPICS = {
+    "interface": interface.interface_facts,
+    "actions": runs.action_facts,
+    "settings": runs.setting_facts,
+    "calls": members.call_facts,
+    "members": members.member_facts,
+    "tables": tables.table_facts,
+    "questions": course.question_facts,
+    "challenges": course.challenge_facts,
+    "points": course.point_facts,
+    "class": course.class_facts,
+}
+
+SLOW_TOPICS = {
+    "more_students": course.more_student_facts,
+    "more_points": course.more_point_facts,
+}
+
+TOPICS = QUICK_TOPICS | SLOW_TOPICS
+
+
+def current_facts(topic: str) -> dict[str, str]:
+    facts = {}
+    # Some runs have unwise settings on purpose, and a renamed name may warn.
+    with TemporaryDirectory() as folder, chdir(folder), warnings.catch_warnings(action="ignore"):
+        for name, value in TOPICS[topic]():
+            assert name not in facts, f"two facts are called {name}"
+            facts[name] = value if type(value) is str and value else as_text(value)
+    return facts

@@ -50,7 +50,8 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
     Attributes:
         cell: The notebook cell that asked the question, or "".
         student: The name from which the run was generated, or "".
-        digest: Identifies the run and its continuation; "" in files of 1.0.0.
+        digest: Identifies the run and its continuation. It is "" in files of 1.0.0, and for a
+            user's own cluster, which may have scheduled actions that `scenario` does not hold.
         was_right: What the student was told. Like `digest`, it never decides the points.
     """
 
@@ -167,7 +168,7 @@ def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> Non
         at_ms=prediction.at_ms,
         scenario=prediction.scenario,
         student=prediction.student,
-        digest=run_digest(prediction.run.trace),
+        digest="" if prediction.seed is None else run_digest(prediction.run.trace),
         was_right=prediction.is_right,
     )
     text = msgspec.json.format(

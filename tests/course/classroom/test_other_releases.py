@@ -15,6 +15,7 @@ from raftcore.course.classroom.homework import NO_DIGEST, grade_challenge, grade
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.saved_answers import load_answers, save_answer
 from raftcore.course.student_seed import student_seed
+from raftcore.vocabulary.actions import SetClockRate
 
 TODAY = QUESTIONS[QUESTION]
 
@@ -99,6 +100,17 @@ def test_a_wrong_answer_earns_nothing_by_claiming_a_change(tmp_path, edit):
     outcome = grade_question((file,), QUESTION, "ada")
     assert outcome.grade.points == score(file).right == 0
     assert bool(outcome.remarks) == bool(edit)
+
+
+def test_a_scheduled_action_is_not_taken_for_a_changed_question(tmp_path):
+    cluster = TODAY.start(1)
+    cluster.act(SetClockRate(cluster.now_ms + 1, "S1", 1.01))
+    prediction = Prediction(QUESTION, cluster)
+    wrong = next(option for option in prediction.options if option != prediction.answer.right)
+    prediction.commit(wrong)
+    save_answer(tmp_path / "answers.json", prediction)
+    [judged] = score(tmp_path / "answers.json").answers
+    assert (judged.problem, judged.solution) == ("", prediction.answer.solution)
 
 
 @pytest.mark.slow

@@ -126,7 +126,7 @@ class ColumnLayout(Struct, frozen=True):
     columns: Mapping[str, str]
     enums: Mapping[str, type[Enum]]
     rest: tuple[str, ...]
-    decode: Callable[[bytes], Any]
+    decode: Callable[[bytes | None], Any]
 
 
 @cache
@@ -152,7 +152,7 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
     return ColumnLayout(columns, enums, rest, _rest_decoder(kind, rest))
 
 
-def _rest_decoder(kind: type[Event], rest: tuple[str, ...]) -> Callable[[bytes], Any]:
+def _rest_decoder(kind: type[Event], rest: tuple[str, ...]) -> Callable[[bytes | None], Any]:
     """Decodes these fields. An older recording may lack the last ones, which have defaults."""
     fields = [
         (field.name, field.type, msgspec.field(default=field.default))
@@ -161,7 +161,8 @@ def _rest_decoder(kind: type[Event], rest: tuple[str, ...]) -> Callable[[bytes],
     ]
     array = msgspec.defstruct("Rest", fields, array_like=True, forbid_unknown_fields=True)
     decoder = msgspec.msgpack.Decoder(array)
-    return lambda data: msgspec.structs.astuple(decoder.decode(data))
+    no_fields = _ENCODE(())  # the column is null if the event had no such field when it was saved
+    return lambda data: msgspec.structs.astuple(decoder.decode(data or no_fields))
 
 
 def _columns_of(kind: type[Event]) -> list[str]:

@@ -89,7 +89,11 @@ def _answer_outcome(prediction: Prediction, saved_answer: SavedAnswer, file: Pat
         return Outcome(grade, file.name, remarks=(f"{text} {ADVICE}",))
     prediction.given = prediction.answer.parse(saved_answer.given)
     grade = answer_grade(saved_answer.question, int(prediction.is_right), prediction.verdict)
-    remarks = () if prediction.is_right or saved_answer.digest else (NO_DIGEST,)
+    remarks: tuple[str, ...] = ()
+    if not saved_answer.digest and not prediction.is_right:
+        remarks = (NO_DIGEST,)
+    elif saved_answer.digest and prediction.is_right and not saved_answer.was_right:
+        remarks = (f"The answer is right, but was saved as wrong. {ADVICE}",)
     return Outcome(grade, file.name, remarks=remarks)
 
 

@@ -87,7 +87,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         if prediction.answer.is_right(given):
             return ""
         if self.was_right:
-            return "the answer was saved as right, but the question has another right answer now"
+            return "the answer was saved as right, but this release finds it wrong"
         if self.digest and self.digest != run_digest(prediction.run.trace):
             return "the answer was saved for a run that goes differently now"
         return ""

@@ -113,6 +113,15 @@ def test_a_scheduled_action_is_not_taken_for_a_changed_question(tmp_path):
     assert (judged.problem, judged.solution) == ("", prediction.answer.solution)
 
 
+def test_the_teacher_is_told_of_a_wrong_answer_that_was_edited_into_the_right_one(tmp_path):
+    file = answer(tmp_path, "ada", right=False)
+    content = json.loads(file.read_text())
+    content["answers"][0]["given"] = Prediction(QUESTION, student="ada").answer.right
+    file.write_text(json.dumps(content))
+    [remark] = grade_question((file,), QUESTION, "ada").remarks
+    assert "edited" in remark
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("question", QUESTIONS)
 def test_no_unchanged_question_is_reported(tmp_path, question):

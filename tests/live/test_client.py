@@ -250,7 +250,7 @@ def test_status_can_be_asked_for_several_times_at_once(
     async def ask() -> None:
         async with LiveClient(cluster.data) as asking:
             answers = await asyncio.gather(*(asking.status() for _ in range(3)))
-        assert all(map(dict.values, answers))
+        assert all(None not in answer.values() for answer in answers)
 
     run_async(ask())
 

@@ -223,7 +223,10 @@ def test_a_run_is_not_recorded_further_after_a_power_failure(tmp_path: Path):
         merge(data.path, S1=events)
         assert not data.why_untraced
         os.utime(data.path / "S1.trace", (0, 0))  # before this machine was started
-        assert re.search("switched off.*S1", data.why_untraced) is not is_recorded
+        if is_recorded:
+            assert not data.why_untraced
+        else:
+            assert re.search("switched off.*S1", data.why_untraced)
 
 
 def test_an_untraced_cluster_says_so(tmp_path: Path):

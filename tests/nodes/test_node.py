@@ -367,4 +367,4 @@ def test_extra_fields_arrive_unchanged_and_are_recorded_and_shown(tmp_path):
     sent = next(event for event in trace if type(event) is ev.MessageSent)
     assert sent.message.extra == {"to": sent.target, "last": 0}
     assert f'to "{sent.target}"' in message_text(sent.message)
-    assert {repeat_key(sent.message)}
+    hash(repeat_key(sent.message))  # raises if the key contains the dict of extra fields

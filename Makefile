@@ -15,6 +15,7 @@ NEWEST := $(lastword $(PYTHONS))
 # On Windows, make runs in Git Bash. docs/use/troubleshooting.md has the commands for PowerShell, which has no make.
 HERE  := .venv/$(if $(filter Windows_NT,$(OS)),Scripts,bin)
 READY := .venv/.ready
+TEST  := .venv/.ready-test
 TOOLS := .venv/.ready-tools
 BENCH := .venv/.ready-bench
 EXTRAS := .venv/.ready-extras
@@ -25,8 +26,8 @@ WITH_TOOLS := '.[test,dev,scale]'
 WITH_BENCH := '.[bench,pysyncobj]'
 WITH_EXTRAS := '.[mutation,pysyncobj]'
 
-# .ci/run sets INSTALL, to use uv.
-INSTALL ?= $(HERE)/python -m pip --disable-pip-version-check install
+# .ci/run sets INSTALL, to use uv. Most modules are never imported, so pip need not compile them.
+INSTALL ?= $(HERE)/python -m pip --disable-pip-version-check install --no-compile
 
 # $(call install,ARGUMENTS) is silent unless it fails. A quiet pip would not say which package is the problem.
 install = $(INSTALL) --constraint constraints.txt --editable $(1) >.venv/install.log 2>&1 || { \
@@ -43,14 +44,14 @@ NPM := $(shell command -v npm)
 # Some machines tell Python to keep no compiled files. Then each kernel and each worker process would compile the whole lab.
 export PYTHONDONTWRITEBYTECODE :=
 
-.PHONY: help setup usable-venv lab go-nodes test test-all test-rest test-slow test-browser test-go test-site test-lowest test-newest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
+.PHONY: help setup usable-venv lab go-nodes test test-all test-rest test-long test-marked test-slow test-browser test-go test-site test-lowest test-newest check course-check dist site serve-site conda-check wheel-check fuzz mutants bench bench-search pictures tidy pins clean
 
 help:
 	@echo 'make lab      open your copy of the labs, my-labs, in JupyterLab (PORT=8890, OPTIONS=--no-browser)'
 	@echo 'make go-nodes build the nodes Etcd and Hashicorp, which need Go and two Debian packages (docs/your_raft/reference/implementations.md)'
-	@echo 'make test     run the labs and the tests, except those that are slow or need real time, PySyncObj, Go or a browser'
+	@echo 'make test     run the quick tests: some of every package, the README and the tour'
 	@echo 'make test-all run the other tests too; they need Chromium or Google Chrome, and Node.js for the site'
-	@echo '              make test-rest runs only those others, or one part of them: make test-slow, test-browser, test-go or test-site'
+	@echo '              make test-rest runs only those others, or one part of them: make test-long, test-slow, test-browser, test-go or test-site'
 	@echo 'make test-lowest   play a lab and build the tables with the lowest versions that pyproject.toml allows'
 	@echo 'make test-newest   run the tests with the latest dependencies, the future options of pandas, and more and fresh seeds (FIRST_SEED=$(FIRST_SEED))'
 	@echo 'make check    check the tracked files: format, lint, types, links, notebook outputs, and imports between packages'
@@ -74,7 +75,10 @@ setup: $(READY)
 	@echo "Installed in .venv, with $$($(HERE)/python --version). Next: make lab"
 
 # Each stamp file is remade when a file that it depends on is newer.
-$(READY): pyproject.toml constraints.txt | usable-venv
+# Each run of pip is slow, so make test installs the lab and its own tools in one.
+$(READY): PROJECT := .
+$(TEST): PROJECT := '.[test]'
+$(READY) $(TEST): pyproject.toml constraints.txt | usable-venv
 	@test -x $(HERE)/python || '$(PYTHON)' -c '' 2>/dev/null || \
 	    { echo '$(PYTHON) was not found, or does not run. Install Python 3.11 or newer, or name one: make $(MAKECMDGOALS) PYTHON=/path/to/python3' >&2; exit 1; }
 	@test -x $(HERE)/python || '$(PYTHON)' -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
@@ -88,8 +92,8 @@ $(READY): pyproject.toml constraints.txt | usable-venv
 	test -x $(HERE)/python || '$(PYTHON)' -m venv .venv || exit 1; \
 	$(HERE)/python -c 'import sys; sys.exit(sys.version_info.minor > $(subst 3.,,$(NEWEST)))' || \
 	    echo "The pinned versions are for Python $(OLDEST) to $(NEWEST). $$($(HERE)/python --version) gets the latest ones that pyproject.toml allows, which we have not tested."; \
-	$(call install,. --only-binary :all:); \
-	touch $@
+	$(call install,$(PROJECT) --only-binary :all:); \
+	touch $(READY) $@
 
 # Without this, a .venv whose Python is gone would look ready, and a PYTHON that the user names would be ignored.
 usable-venv:
@@ -103,9 +107,9 @@ ifeq ($(origin PYTHON),command line)
 endif
 
 $(TOOLS): $(READY)
-	@echo 'Installing the tools for tests and checks, once …'
+	@echo 'Installing the tools for all tests and checks, once …'
 	@$(call install,$(WITH_TOOLS) --only-binary :all:)
-	@touch $@
+	@touch $(TEST) $@
 
 $(BENCH): $(TOOLS)
 	@echo 'Installing the packages that the benchmarks compare with, once …'
@@ -133,16 +137,22 @@ PYTEST_OPTIONS := --numprocesses=auto --max-worker-restart=0 --ignore=tests/repo
 PYTEST = $(HERE)/python -m pytest $(PYTEST_OPTIONS)
 
 NO_BROWSER := --ignore=tests/browser --ignore=tests/site
+MARKED := slow or real_time or pysyncobj or go or browser
 
-test: $(TOOLS)
-	@$(PYTEST) $(NO_BROWSER) -m 'not (slow or real_time or pysyncobj or go)'
+test: $(TEST)
+	@$(PYTEST) -m 'not ($(MARKED))' @tests/quick.txt
 
 test-all: test test-rest
 
-test-rest: $(EXTRAS) site
-	@$(PYTEST) -m 'slow or real_time or pysyncobj or go or browser'
+test-rest: test-long test-marked
 
-# Together, these four run what test-rest runs. The workflow runs them side by side.
+test-long: $(TOOLS)
+	@$(PYTEST) $(NO_BROWSER) -m 'not ($(MARKED))' --without-quick
+
+test-marked: $(EXTRAS) site
+	@$(PYTEST) -m '$(MARKED)'
+
+# Together, these four run what test-marked runs. The workflow runs them side by side.
 test-slow: $(EXTRAS)
 	@$(PYTEST) $(NO_BROWSER) -m '(slow or real_time or pysyncobj) and not go'
 
@@ -250,7 +260,7 @@ wheel-check: build/uv/.ready
 	    $(UV) pip compile --quiet pyproject.toml --extra test --extra dev --extra scale --constraint constraints.txt --only-binary :all: \
 	        --python build/uv/bin/python --python-version $$python --python-platform $$system >/dev/null || exit 1; \
 	done; done
-	@echo 'Every dependency of make lab and make test has wheels for all of these.'
+	@echo 'Every dependency of make lab, test, test-long and check has wheels for all of these.'
 
 fuzz: $(TOOLS)
 	@$(HERE)/python -c 'import sys; from raftcore.fuzz import hunt; found = hunt(seeds=$(RUNS), keep_going=True); sys.exit(found and found.as_code())'

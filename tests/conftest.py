@@ -43,6 +43,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--rewrite", action="store_true", help="update the transcripts and golden files"
     )
+    parser.addoption(
+        "--without-quick", action="store_true", help="leave out the tests in tests/quick.txt"
+    )
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -52,6 +55,12 @@ def pytest_configure(config: pytest.Config) -> None:
             str(ROOT / "raftcore/live"),
             str(ROOT / "raftcore/cli/live.py"),
         ]
+    if config.getoption("--without-quick", default=False):
+        quick = (ROOT / "tests/quick.txt").read_text(encoding="utf-8").splitlines()
+        config.option.deselect = [*(config.option.deselect or []), *quick]
+        # Ignored files are not even imported, which saves time.
+        paths = [str(ROOT / line) for line in quick if "::" not in line]
+        config.option.ignore = [*(config.option.ignore or []), *paths]
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:

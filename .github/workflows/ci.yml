@@ -41,7 +41,7 @@ jobs:
       - if: runner.os == 'Windows'
         run: choco install make --no-progress
       - run: make check PYTHON=python
-      - run: make test PYTHON=python
+      - run: make test test-long PYTHON=python
       - if: runner.os == 'macOS'
         run: .venv/bin/python -m pytest tests/live -m 'real_time and not slow'
 

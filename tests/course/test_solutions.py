@@ -1,6 +1,6 @@
 """Right and wrong solutions of all exercises.
 
-`make course-check` grades all of them, and `make test` each kind of mistake once.
+`make course-check` grades all of them, and `make test-long` each kind of mistake once.
 """
 
 import os

@@ -1,0 +1,19 @@
+"""`make test` runs the lines of tests/quick.txt, and `make test-long` leaves out just those."""
+
+from helpers.paths import ROOT
+
+TESTS = ROOT / "tests"
+LINES = (TESTS / "quick.txt").read_text(encoding="utf-8").splitlines()
+
+
+def test_every_folder_has_quick_tests():
+    folders = {path.relative_to(TESTS).parts[0] for path in TESTS.glob("*/**/test_*.py")}
+    listed = {line.split("/")[1] for line in LINES if line.startswith("tests/")}
+
+    assert folders - listed == {"browser", "site"}, "add the new folder to tests/quick.txt"
+
+
+def test_no_line_can_be_the_start_of_another_name():
+    """pytest deselects by prefix: with "tests/cli", neither command would run "tests/client"."""
+    for line in LINES:
+        assert line.endswith(("/", ".py", "]")), "name a folder/, a file.py or a test[case]"

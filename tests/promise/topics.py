@@ -4,7 +4,7 @@ import warnings
 from contextlib import chdir
 from tempfile import TemporaryDirectory
 
-from promise import course, interface, members, runs, tables
+from promise import course, edge_cases, interface, members, runs, tables
 from promise.facts import as_text
 
 QUICK_TOPICS = {
@@ -14,6 +14,9 @@ QUICK_TOPICS = {
     "calls": members.call_facts,
     "members": members.member_facts,
     "tables": tables.table_facts,
+    "combinations": edge_cases.combination_facts,
+    "limits": edge_cases.limit_facts,
+    "unfinished_tables": edge_cases.unfinished_table_facts,
     "questions": course.question_facts,
     "challenges": course.challenge_facts,
     "points": course.point_facts,

@@ -36,6 +36,12 @@ SERVER_METHODS = """
 
 SERVER_ARGUMENTS = ("", '"S1"', '"S2"', '"S9"', '"C1"', '"S1", "S1"', '"S1", "S2"', "[]", "None")
 
+OTHER_CALLS = """
+    set_config(pre_vote=True)
+    client().set("a", 1), cluster.servers["S1"].log[::2]
+    servers["S1"].log.to_pandas().index.tolist()
+"""
+
 COURSE = """
 title = "Raft"
 seed = {seed}
@@ -57,6 +63,13 @@ def combination_facts() -> Facts:
                 cluster.start_nemesis(kind, every_ms=100)
                 cluster.run_for(250)
             yield f"random faults with {settings}", run_summary(cluster)
+    for kind in ("crash", "pause", "partition"):
+        with Cluster(7, config=PRODUCTION, loss=0.3) as cluster:
+            cluster.pause("S1")
+            cluster.crash("S2")
+            cluster.start_nemesis(kind, every_ms=400, duration_ms=300)
+            cluster.run_for(8_000)
+            yield f"random {kind} on top of other faults", run_summary(cluster)
 
 
 def limit_facts() -> Facts:
@@ -72,13 +85,22 @@ def limit_facts() -> Facts:
     for method in SERVER_METHODS.split():
         for arguments in SERVER_ARGUMENTS:
             yield from call_outcome(f"{method}({arguments})")
+    for call in lines(OTHER_CALLS):
+        yield from call_outcome(call)
+    yield from course_facts()
+
+
+def course_facts() -> Facts:
+    file = Path("course.toml")
     defaults = {"seed": 1, "weight": 1, "points": 0}
     for name in defaults:
         for number in NUMBERS:
-            file = Path("course.toml")
             file.write_text(COURSE.format_map(defaults | {name: number}), encoding="utf-8")
             names = {"load_course": load_course, "file": file}
             yield f"a course with {name} = {number}", outcome("load_course(file).title", names)
+    text = COURSE.format_map(defaults).replace("seed = 1", "")
+    file.write_text(text, encoding="utf-8-sig", newline="\r\n")
+    yield "the default seed of a course from Notepad", load_course(file).seed
 
 
 def call_outcome(call: str) -> Facts:

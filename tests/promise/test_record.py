@@ -43,7 +43,7 @@ def test_the_record_is_untouched():
     files = sorted(record.RECORD.glob("*.txt"))
     assert {file.stem for file in files} == set(TOPICS)
     text = "".join(file.read_text(encoding="utf-8") for file in files)
-    assert sha256(text.encode()).hexdigest()[:12] == "30b543012153", ADVICE
+    assert sha256(text.encode()).hexdigest()[:12] == "6c2ca4e61d83", ADVICE
 
 
 def test_each_correction_is_in_the_changelog():

@@ -15,7 +15,7 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.times import is_later, precise_time
 from raftcore.vocabulary.validation import as_list
 from widgets.jupyter import cell_outputs
@@ -98,7 +98,7 @@ class Story:
         Raises:
             ConfigError: The story has no such step.
         """
-        number = as_int(step)
+        number = int_argument("step", step)
         if number is None or not 1 <= number <= len(self.steps):
             raise ConfigError(
                 f"step={short_repr(step)} must be a whole number from 1 to {len(self.steps)}"

@@ -252,7 +252,10 @@ class ActionMethods(ABC):
         self._act_now(actions.Isolate(0.0, plain_name(server)))
 
     def heal(self) -> None:
-        """Restore all links: up, with the configured delay and loss, and without other faults."""
+        """Restore all links: up, with the configured delay and loss, and without other faults.
+
+        This also erases the delays that you gave to `set_link`.
+        """
         self._act_now(actions.Heal(0.0))
 
     def set_link(

@@ -10,6 +10,7 @@ from random import Random
 from typing import Any
 
 from raftcore._support.reprs import summary
+from raftcore.cluster.caller_random import CallerRandom
 from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import Simulation
@@ -65,14 +66,16 @@ class Client(Named):
     def random(self) -> Random:
         """This client's own random numbers, which follow from the run's seed.
 
-        A generator that you keep in a variable stays with its run, also after Undo in a lab.
+        A fork continues them from its moment. Write `client.random` for each draw: a generator that
+        you keep in a variable stays with its run, and a fork can't tell when you drew from it.
         """
-        # This stream is separate from that of a client program with the same client name. A replay
-        # does not repeat the draws made here, so a shared stream would give the program other
-        # numbers in a replay.
         simulation = self._current_simulation()
         with simulation.lock:
-            return simulation.world.stream(f"{self._id} caller")
+            world = simulation.world
+            if self._id not in simulation.caller_randoms:
+                random = Random(f"{world.scenario.seed} {self._id} caller")
+                simulation.caller_randoms[self._id] = CallerRandom(random)
+            return simulation.caller_randoms[self._id].use(world.now_ms)
 
     def sleep(self, ms: float) -> None:
         """Run the cluster for this many simulated milliseconds."""

@@ -18,7 +18,7 @@ at a time, puts their actions in order. Only one of them advances the clock (`ow
 import re
 import warnings
 import weakref
-from collections.abc import Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Coroutine, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import nullcontext, suppress
 from functools import partial, wraps
@@ -349,7 +349,8 @@ class Cluster(ActionMethods, RunHandle):
 
         The past is replayed from the latest savepoint before that time. Your own rules, nodes and
         client programs can't be copied, so they are replayed in full, and a rule's error is raised
-        again. Actions that were already scheduled at that time stay scheduled.
+        again. Actions that were already scheduled at that time stay scheduled, but the later
+        actions of a loaded scenario are dropped.
 
         Args:
             at_ms: The simulated time at which to fork. The default is now.
@@ -696,6 +697,7 @@ class Cluster(ActionMethods, RunHandle):
 
         def is_reached_in_this_run() -> object:
             has_reached = is_reached()
+            _warn_if_always_true(has_reached)
             require_same_run(simulation, self._simulation)
             return has_reached
 
@@ -1003,15 +1005,37 @@ class Cluster(ActionMethods, RunHandle):
         return Client(name, partial(simulation_of, self))
 
 
+def _warn_if_always_true(result: object) -> None:
+    """Warn if the result of a condition shows that a call or an `all` was forgotten."""
+    if not result:
+        return
+    if callable(result):
+        kind = "a function or method"
+        advice = "call it, as in write.done()"
+    elif isinstance(result, Iterator):
+        kind = "a generator or iterator"
+        advice = "put all(…) or any(…) around it"
+    elif isinstance(result, Coroutine):
+        kind = "a coroutine"
+        advice = "define the condition without async"
+    else:
+        return
+    warnings.warn(
+        f"the condition returned {kind}, which always counts as true; {advice}",
+        stacklevel=7,  # the caller of Cluster.run_until, which has a wrapper
+    )
+
+
 def begin_fork(
-    cluster: Cluster, at_ms: float, without: Container[int] = (), reference: Rules | None = None
+    cluster: Cluster, at_ms: float, without: Collection[int] = (), reference: Rules | None = None
 ) -> Cluster:
     """Create a fork at a savepoint or at time 0. Its `run_to(at_ms)` then replays the rest.
 
     Args:
         cluster: The run to fork.
         at_ms: The simulated time at which to fork.
-        without: The actions to leave out, as positions in `simulation.requested_actions`.
+        without: For an Undo, the actions to leave out, as positions in `requested_actions`.
+            Unlike another fork, an Undo keeps the actions that are requested after `at_ms`.
         reference: Rules to compare the custom ones with; by default the same as in `cluster`.
 
     Raises:
@@ -1031,7 +1055,9 @@ def begin_fork(
         functions = simulation.world.rules.functions
         programs = simulation.world.rules.programs
         inherited_requests = simulation.actions_for_fork(at_ms, without)
+        later_requests = simulation.actions_after_undo(at_ms, without) if without else []
         savepoints = simulation.savepoints_for_fork(at_ms, without)
+        randoms = {name: random.fork(at_ms) for name, random in simulation.caller_randoms.items()}
     rules = replace(
         simulation.initial_rules, functions=functions, programs=programs, reference=reference
     )
@@ -1039,7 +1065,10 @@ def begin_fork(
         fork = cluster.from_scenario(
             simulation.world.scenario, rules, trace=simulation.has_trace, checks=cluster.checks
         )
-        simulation_of(fork).begin_replay(simulation, savepoints, inherited_requests)
+        simulation_of(fork).begin_replay(
+            simulation, savepoints, inherited_requests + later_requests
+        )
+    simulation_of(fork).caller_randoms = randoms
     relations = simulation_of(fork).relations
     find_parent = partial(_cluster_unless_freed, weakref.ref(simulation))
     relations.origin = ForkPoint(find_parent, at_ms, len(inherited_requests))

@@ -37,6 +37,7 @@ from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import summary
 from raftcore.checks.causes import Diagnosis
 from raftcore.cluster.apply_action import Handler, ProcessAction, apply_action, check_process_action
+from raftcore.cluster.caller_random import CallerRandom
 from raftcore.cluster.client_calls import short_command
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.cluster_checks import CheckLevel, ClusterChecks
@@ -132,7 +133,8 @@ class RequestedAction(Struct, gc=False):
     """An action requested at `requested_ms`, to be taken at its own `at_ms`.
 
     `is_undone` means that this run is a fork that leaves the action out. `was_refused` means that
-    the action was impossible when its time came.
+    the action was impossible when its time came. `is_planned` means that the run began with this
+    request in its future, from a scenario or from the run that an Undo left.
     """
 
     requested_ms: float
@@ -140,6 +142,7 @@ class RequestedAction(Struct, gc=False):
     gesture: Gesture
     is_undone: bool = False
     was_refused: bool = False
+    is_planned: bool = False
 
     @property
     def is_void(self) -> bool:
@@ -168,7 +171,7 @@ def scenario_requests(scenario: Scenario, latest_ms: float = math.inf) -> list[R
     for action, number in zip(scenario.actions, gesture_numbers(scenario), strict=True):
         requested_ms = min(action.at_ms, latest_ms)
         gesture = gestures.setdefault(number, Gesture(requested_ms))
-        requests.append(RequestedAction(requested_ms, action, gesture))
+        requests.append(RequestedAction(requested_ms, action, gesture, is_planned=True))
     return requests
 
 
@@ -219,6 +222,8 @@ class Simulation:
         self._scheduled: list[_Scheduled] = []
         """A heap of the requests that are still to come."""
         self._last_order = 0
+        self.caller_randoms: dict[str, CallerRandom] = {}
+        """The generator behind `client.random`, for each client that has used it."""
 
         self.savepoints: list[RunSavepoint] = []
         """The states from which forks can start, oldest first."""
@@ -688,6 +693,29 @@ class Simulation:
             for position, request in enumerate(self.requested_actions)
             if request.requested_ms <= at_ms
         ]
+
+    def actions_after_undo(self, at_ms: float, without: Container[int]) -> list[RequestedAction]:
+        """Copy the requests that follow `at_ms`, except the gestures at the positions `without`."""
+        undone_gestures = {
+            request.gesture
+            for position, request in enumerate(self.requested_actions)
+            if position in without
+        }
+        requests = [request for request in self.requested_actions if request.requested_ms > at_ms]
+        for scheduled in sorted(self._scheduled):
+            is_requested = scheduled.requested_ms < scheduled.due_ms
+            if not is_requested:
+                requests.append(scheduled.request)
+
+        kept_requests = []
+        for request in requests:
+            # A call that failed at once never happened, but a plan may work without the gesture.
+            is_immediate = not request.is_planned and request.action.at_ms == request.requested_ms
+            is_failed_call = request.was_refused and is_immediate
+            is_undone = request.is_undone or request.gesture in undone_gestures
+            if not is_failed_call and not is_undone:
+                kept_requests.append(replace(request, was_refused=False, is_planned=True))
+        return kept_requests
 
     def begin_replay(
         self,

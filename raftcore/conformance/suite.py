@@ -49,7 +49,7 @@ from raftcore.vocabulary.actions import MessageAction
 from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import RUNAWAY, ConfigError, RuleError
 from raftcore.vocabulary.public import public_class, public_function
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.validation import as_list
 from raftcore.workers import count_cores, pack
 
@@ -291,8 +291,8 @@ def _chosen_runs(only: object, seed: object, runs: object) -> list[tuple[str, st
                 f"{', '.join(PARTS)} (or MIT's 3A to 3D), and the scenarios are "
                 f"{', '.join(SCENARIOS)}"
             )
-    first_seed = as_int(seed)
-    count = as_int(runs)
+    first_seed = int_argument("seed", seed)
+    count = int_argument("runs", runs)
     if first_seed is None:
         raise ConfigError(f"seed={short_repr(seed)} must be a whole number")
     if count is None or count < 0:

@@ -31,7 +31,7 @@ from raftcore.vocabulary.events import AppendRefused, MessageSent
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import groups_without_majority, has_majority
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.wording import join_with_and
 
 
@@ -50,7 +50,7 @@ def why_not_committed(view: ClusterView, index: Index, server: ServerId | None =
         ConfigError: The log has no such entry, or `view` is not a view.
     """
     require_view(view)
-    valid_index = as_int(index)
+    valid_index = int_argument("index", index)
     if valid_index is None or valid_index < 1:
         raise ConfigError(
             f"index={short_repr(index)} is not a log index; the first entry has index 1"

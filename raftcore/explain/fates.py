@@ -15,7 +15,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from raftcore.vocabulary.errors import ConfigError, ServerNotFound
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import is_quorum, possible_voters
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.wording import join_with_and
 
 MAX_NAMED_SERVERS = 3
@@ -139,7 +139,7 @@ def _validate_entry(view: ClusterView, server: object, index: object) -> tuple[S
             f"there is no server {short_repr(server)}; the servers are {', '.join(view.servers)}"
         )
     holder = view.servers[server]
-    valid_index = as_int(index)
+    valid_index = int_argument("index", index)
     if valid_index is None or not 1 <= valid_index <= holder.log.last_index:
         raise ConfigError(
             f"there is no entry {short_repr(index)}: the first entry has index 1, and the log of "

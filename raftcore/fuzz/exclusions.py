@@ -8,7 +8,7 @@ from msgspec import Struct
 from raftcore._support.reprs import short_repr
 from raftcore.fuzz.run_statistics import ALL_PROPERTIES
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.scenario import MAX_SERVERS
 from raftcore.vocabulary.step_rules import SafetyRule
 from raftcore.vocabulary.validation import as_list
@@ -29,7 +29,7 @@ class Exclusions(Struct, frozen=True):
         names = as_list(ignore)
         if names is None:  # a single name
             names = [ignore]
-        size = as_int(min_size)
+        size = int_argument("min_size", min_size)
         if size is None or not 1 <= size <= MAX_SERVERS:
             raise ConfigError(
                 f"min_size={short_repr(min_size)} must be a whole number from 1 to {MAX_SERVERS}"

@@ -9,7 +9,7 @@ from msgspec.structs import force_setattr
 from raftcore._support.reprs import changed_fields, short_repr
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.validation import as_list
 
 RARE = ("messages", "timers", "timing", "initial_logs")
@@ -83,7 +83,7 @@ class FaultMix(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
 
     def __post_init__(self) -> None:
         for kind in self.__struct_fields__:
-            weight = as_int(getattr(self, kind))
+            weight = int_argument(kind, getattr(self, kind))
             if weight is None or weight < 0:
                 raise ConfigError(
                     f"{kind}={short_repr(getattr(self, kind))} must be a whole number: 0 for "

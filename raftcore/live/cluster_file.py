@@ -29,7 +29,7 @@ from raftcore.vocabulary.config import PRODUCTION, Config
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
 from raftcore.vocabulary.events import Crashed, Halted
 from raftcore.vocabulary.paths import check_path
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.scenario import Scenario
 
 FILE_NAME = "cluster.json"
@@ -244,7 +244,7 @@ def create_cluster(
     """
     folder = check_path(path).absolute()
     size = Scenario(size=size, seed=0, config=config).size  # raises ConfigError
-    members = size if voters is None else as_int(voters)
+    members = size if voters is None else int_argument("voters", voters)
     if members is None or not 1 <= members <= size:
         raise ConfigError(
             f"{short_repr(voters)} of {size} servers can't be voters; "

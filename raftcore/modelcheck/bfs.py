@@ -25,7 +25,7 @@ from raftcore.user_code.determinism import NONDETERMINISTIC, nondeterminism_mess
 from raftcore.user_code.errors import hide_wrapper_frames
 from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.public import public_class, public_function
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.wording import counted
 
 STATES_PER_REPORT = 10_000
@@ -142,7 +142,7 @@ def explore(
             f"bounds={short_repr(bounds)} must be Bounds, for example Bounds(size=3, terms=2), "
             "or a ModelPath"
         )
-    max_states = as_int(limit)
+    max_states = int_argument("limit", limit)
     if max_states is None or max_states < 1:
         raise ConfigError(f"limit={short_repr(limit)} must be a number of states, 1 or more")
     try:

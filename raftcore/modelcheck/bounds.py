@@ -12,7 +12,7 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.keywords import KeywordsOnly
-from raftcore.vocabulary.scalars import as_bool, as_int
+from raftcore.vocabulary.scalars import as_bool, int_argument
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
 UNTIMED = Config(snapshot_every=0, max_messages_in_flight=1)
@@ -61,7 +61,7 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     config: Config = UNTIMED
 
     def __post_init__(self) -> None:
-        size = as_int(self.size)
+        size = int_argument("size", self.size)
         if size is None or not 1 <= size <= MAX_SERVERS:
             raise ConfigError(
                 f"size={short_repr(self.size)} must be a number of servers from 1 to "
@@ -72,7 +72,7 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
         if isinstance(commands, list | tuple | dict):  # Cluster(commands=…) takes functions
             raise ConfigError(f"commands must be a whole number: {NO_MODEL_COMMANDS}")
         for name in BOUND_NAMES:
-            count = as_int(getattr(self, name))
+            count = int_argument(name, getattr(self, name))
             if count is None or count < 0:
                 raise ConfigError(
                     f"{name}={short_repr(getattr(self, name))} must be a whole number, 0 or more"

@@ -27,7 +27,7 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.validation import as_list
 
@@ -108,7 +108,7 @@ class ModelPath:
             ConfigError: There is no such step.
         """
         choices = self._model.enabled(self._state)
-        place = as_int(index)
+        place = int_argument("index", index)
         if place is None or not 0 <= place < len(choices):
             raise ConfigError(
                 f"there is no step {short_repr(index)} after {list(self.path)}; choose one of "

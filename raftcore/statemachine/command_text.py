@@ -8,7 +8,8 @@ work like '…'. In quotes, "ABSENT" is ordinary text.
 
 A value in quotes is a string, and one that begins with [ or { is JSON, which may contain spaces.
 Any other word is a number, true, false or null if JSON would write it that way, and otherwise a
-string: 12 is a number, but 007 and Oslo are strings.
+string: 12 is a number, but 007 and Oslo are strings. A float as Python prints it, such as 5e-05, is
+a number too.
 
 A command holds each value encoded as text (vocabulary/values.py). The encoding is JSON, except that
 a string has no quotes unless it could be mistaken for something else: Oslo, 12, "12", [1,2].
@@ -28,6 +29,7 @@ from raftcore.vocabulary.actions import Action, StartWorkload, Submit
 from raftcore.vocabulary.commands import (
     EXAMPLES,
     VERBS,
+    Append,
     Call,
     Cas,
     Command,
@@ -67,6 +69,7 @@ _TO_JSON = json.JSONEncoder(ensure_ascii=False).encode
 _FROM_JSON = json.JSONDecoder().raw_decode
 _END_OF_WORD = re.compile(_END, _FLAGS)
 _ABSENT_WORD = re.compile(ABSENT + _END, _FLAGS)
+_WITH_EXPONENT = re.compile(r"-?[0-9](?:\.[0-9]+)?e[+-][0-9]+")
 _NEEDS_NO_QUOTES = re.compile(r"""[^\s"'“„‘]\S*""")
 
 
@@ -93,7 +96,7 @@ def parse_command(text: str, custom: Iterable[CustomCommand] = ()) -> Command:
     arguments: list[Any] = [] if reader.is_at_end() else [reader.read_word()]
     if kind is Cas and reader.read(_ABSENT_WORD):
         arguments.append(None)
-    arguments.extend(reader.read_values())
+    arguments.extend(reader.read_values(keeps_spelling=kind is Append))
     _check_argument_count(kind, len(arguments))
     if kind is Get and len(arguments) == 2:
         arguments[1] = _read_mode(arguments[1])
@@ -109,7 +112,7 @@ def parse_shell_value(argument: str) -> str:
     ['New York', '12', '"12"', '[1,2]']
     """
     if not argument.startswith(('"', *BRACKETS)):
-        return argument
+        return encode_word(argument)
     value, *extra_values = _Reader(argument).read_values()
     if extra_values:
         raise CommandError(
@@ -117,6 +120,19 @@ def parse_shell_value(argument: str) -> str:
             "around all of it"
         )
     return value
+
+
+def encode_word(word: str) -> str:
+    """Encode a value that was typed without quotes.
+
+    It is its own encoding, unless it is a float that Python spells differently from the encoding.
+
+    >>> [encode_word(word) for word in ("Oslo", "0.5", "3.2e-07", "1e3")]
+    ['Oslo', '0.5', '3.2e-7', '1e3']
+    """
+    if _WITH_EXPONENT.fullmatch(word) and repr(float(word)) == word:
+        return encode_value(float(word))
+    return word
 
 
 def parse_commands(
@@ -156,7 +172,7 @@ def format_word(word: str) -> str:
 def _format_value(text: str) -> str:
     """Write an encoded value as it would be typed in a command."""
     if not text.startswith(('"', *BRACKETS)):
-        return format_word(text)
+        return format_word(text) if encode_word(text) == text else _TO_JSON(text)
     return _TO_JSON(as_string(text)) if is_string(text) else text
 
 
@@ -257,15 +273,15 @@ class _Reader:
         """The next word, without its quotes."""
         return _unquoted(self._match_word())
 
-    def read_values(self) -> Iterator[str]:
-        """Yield each remaining value, encoded."""
+    def read_values(self, keeps_spelling: bool = False) -> Iterator[str]:
+        """Yield each remaining value, encoded. With `keeps_spelling`, 5e-05 is not respelled."""
         while not self.is_at_end():
             if self._text.startswith(BRACKETS, self._position):
                 yield encode_value(self._read_list_or_dict())
             else:
                 match = self._match_word()
-                if match["bare"] is not None:  # a word without quotes is its own encoding
-                    yield match["bare"]
+                if match["bare"] is not None:
+                    yield match["bare"] if keeps_spelling else encode_word(match["bare"])
                 else:
                     yield encode_value(_unquoted(match))
 

@@ -16,7 +16,7 @@ from functools import lru_cache, partial
 
 import msgspec
 
-from raftcore.statemachine.command_text import ABSENT, format_command, format_word
+from raftcore.statemachine.command_text import ABSENT, encode_word, format_command, format_word
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.values import as_string, is_string
 
@@ -61,6 +61,8 @@ def value_text(value: str, limit: int | None = None, *, indent: int = 0) -> str:
         text = msgspec.json.format(_escape_hidden(value), indent=indent)
     elif value.startswith(('"', "[", "{")) or value in _WORDS_FOR_NO_VALUE:
         text = _quote(as_string(value))
+    elif encode_word(value) != value:  # a string that looks like a float
+        text = _quote(value)
     else:
         text = _word_text(value)
     return _keep_order(_cut(text, limit))

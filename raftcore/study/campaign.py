@@ -21,7 +21,7 @@ from raftcore.study.trial import OWN_COLUMNS, Measure, Run, Trial
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import as_float, as_int
+from raftcore.vocabulary.scalars import as_float, int_argument
 from raftcore.vocabulary.validation import check_seeds
 from raftcore.workers import LocalProcesses, pack
 
@@ -104,7 +104,7 @@ def campaign(
 
 def check_numbers(seeds: int | Iterable[int]) -> Collection[int]:
     """The seeds, each once. Raises ConfigError."""
-    count = as_int(seeds)
+    count = int_argument("seeds", seeds)
     seed_values = seeds if count is None else range(count)
     numbers: Collection[int]
     if isinstance(seed_values, range) and seed_values:

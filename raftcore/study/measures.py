@@ -90,10 +90,10 @@ def elections(run: Run) -> Measures:
 
 @public_function
 def commit_latency(run: Run) -> Measures:
-    """Measure the time from a command's arrival at the leader until it is committed (§5.3).
+    """Measure the time from when the leader appends a command until it is committed (§5.3).
 
     Entries that were never committed are left out, and so are those that open a client's session.
-    The time before a command reaches a leader, as during an outage, is only in `client_latency`.
+    The time before the append, as in an outage or a leader's sync, is only in `client_latency`.
     With a workload, measuring begins 500 ms after its start.
 
     Computing and bandwidth are free here. Real servers slow down under load or with large values.

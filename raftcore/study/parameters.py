@@ -11,7 +11,7 @@ from raftcore._support.reprs import short_repr
 from raftcore.user_code.node_plugin import is_node_type, plugin_of
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count
+from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count, int_argument
 from raftcore.vocabulary.validation import as_ordered_list
 
 Value: TypeAlias = bool | int | float | str | None
@@ -86,7 +86,7 @@ def draws(
         >>> draws(9, size=[3])
         [{'size': 3}]
     """
-    checked_seed = as_int(seed)
+    checked_seed = int_argument("seed", seed)
     draw_count = check_count("count", count)
     if checked_seed is None:
         raise ConfigError(f"seed={short_repr(seed)} must be a whole number")

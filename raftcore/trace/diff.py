@@ -15,7 +15,7 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 
 BATCH_EVENTS = 4_096
 """Events are compared in batches, so that a long recording is never decoded all at once."""
@@ -53,7 +53,7 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
     """
     require_run(run_a)
     require_run(run_b)
-    start = as_int(since)
+    start = int_argument("since", since)
     if start is None or start < 0:
         raise ConfigError(
             f"since={short_repr(since)} is not a number of events; give a whole number, 0 or more"

@@ -16,6 +16,7 @@ import msgspec
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError
+from raftcore.vocabulary.scalars import is_whole_float
 from raftcore.vocabulary.values import as_string, decode_value, encode_value
 
 _POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
@@ -103,9 +104,12 @@ class Parameters:
     def _wrong_type(self, position: int, value: object) -> CommandError:
         kind = self._types[position]
         type_name = _TYPE_NAMES.get(kind) or inspect.formatannotation(kind)
-        return CommandError(
+        message = (
             f"{self._verb} needs {type_name} for {self._names[position]}, not {short_repr(value)}"
         )
+        if kind is int and is_whole_float(value):
+            message += "; that is a float, so convert it with int(…)"
+        return CommandError(message)
 
 
 def _has_type(value: object, kind: Any) -> bool:

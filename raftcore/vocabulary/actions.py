@@ -45,9 +45,9 @@ from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_bool,
     as_float,
-    as_int,
     check_count,
     check_probability,
+    int_argument,
 )
 from raftcore.vocabulary.server_names import plain_name, store_plain_names
 from raftcore.vocabulary.validation import (
@@ -270,7 +270,7 @@ class MessageAction(TimedAction, frozen=True, tag=True):
     message: int
 
     def checked_fields(self) -> dict[str, Any]:
-        message = as_int(self.message)
+        message = int_argument("message", self.message)
         if message is None or not 1 <= message <= MAX_COUNT:
             raise ConfigError(
                 f"message={short_repr(self.message)} must be the id of a message, such as 17; "

@@ -5,7 +5,7 @@ from msgspec.structs import force_setattr
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import LONGEST_MS, as_float, as_int, check_bool
+from raftcore.vocabulary.scalars import LONGEST_MS, as_float, check_bool, int_argument
 
 
 class DiskState(Struct, frozen=True):
@@ -37,7 +37,7 @@ class DiskState(Struct, frozen=True):
         for name in ("sync_fails", "loses_writes", "reads_fail"):
             force_setattr(self, name, check_bool(name, getattr(self, name)))
         if self.capacity_bytes is not None:
-            capacity = as_int(self.capacity_bytes)
+            capacity = int_argument("capacity_bytes", self.capacity_bytes)
             if capacity is None or not 0 <= capacity < 1 << 62:
                 raise ConfigError(
                     f"capacity_bytes={short_repr(self.capacity_bytes)} must be a whole number "

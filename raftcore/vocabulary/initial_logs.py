@@ -8,7 +8,7 @@ from raftcore.vocabulary.basic_types import Index, ServerId, Term, is_server_nam
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 
 EXAMPLE = '{"S1": "1 1 4", "S2": "1 1"}'
 
@@ -87,7 +87,7 @@ def check_logs(logs: object, term: object, size: int) -> tuple[dict[ServerId, st
     terms_by_server = {
         str(name): _terms_of(name, log, size) for name, log in _logs_by_name(logs).items()
     }
-    initial_term = as_int(term)
+    initial_term = int_argument("term", term)
     latest_log_term = max((log[-1] for log in terms_by_server.values() if log), default=0)
     if initial_term is None or not 0 <= initial_term <= LATEST_TERM:
         raise ConfigError(

@@ -35,6 +35,25 @@ def as_int(value: object) -> int | None:
         return None
 
 
+def int_argument(name: str, value: object) -> int | None:
+    """Like `as_int`, but raise ConfigError for a float such as 3.0, as from a row of a table.
+
+    The caller's own error would mislead, since such a number is whole, and may be in range.
+    """
+    integer = as_int(value)
+    if integer is None and is_whole_float(value):
+        raise ConfigError(
+            f"{name}={short_repr(value)} is a float, but must be an int; convert it with int(…)"
+        )
+    return integer
+
+
+def is_whole_float(value: object) -> bool:
+    """Whether the value is a number such as 3.0."""
+    number = as_float(value)
+    return as_int(value) is None and number is not None and number.is_integer()
+
+
 def as_float(value: object) -> float | None:
     """The value as a float; None if it is not a number. A huge number becomes infinity.
 
@@ -98,7 +117,7 @@ def check_positive(**numbers: object) -> None:
 
 def check_count(name: str, value: object) -> int:
     """The value as an int. Raises ConfigError unless it is 1 or more."""
-    count = as_int(value)
+    count = int_argument(name, value)
     if count is None or count < 1:
         raise ConfigError(f"{name}={short_repr(value)} must be a whole number, 1 or more")
     return count

@@ -34,7 +34,7 @@ from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
-from raftcore.vocabulary.scalars import as_float, as_int
+from raftcore.vocabulary.scalars import as_float, int_argument
 from raftcore.vocabulary.server_names import store_plain_names
 from raftcore.vocabulary.times import is_same_time
 from raftcore.vocabulary.validation import is_valid_name
@@ -144,8 +144,8 @@ class Scenario(
 
     def __post_init__(self) -> None:
         store_plain_names(self)
-        size = as_int(self.size)
-        seed = as_int(self.seed)
+        size = int_argument("size", self.size)
+        seed = int_argument("seed", self.seed)
         if size is None or not 1 <= size <= MAX_SERVERS:
             raise ConfigError(
                 f"a cluster can't have {short_repr(self.size)} servers; choose 1 to "

@@ -30,7 +30,7 @@ from raftcore.vocabulary.errors import CommandError, ConfigError
 from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_float,
-    as_int,
+    int_argument,
 )
 from raftcore.vocabulary.server_names import plain_name
 
@@ -142,7 +142,7 @@ def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
 
     Raises ConfigError; for a later seed, only when the iteration reaches it.
     """
-    count = as_int(seeds)
+    count = int_argument("seeds", seeds)
     if count is not None:
         numbers = iter(range(count))
     elif isinstance(seeds, Iterable):
@@ -152,7 +152,7 @@ def check_seeds(seeds: int | Iterable[int]) -> Iterator[int]:
     first = next(numbers, None)  # None if there are no seeds, which `check` then refuses
 
     def check(number: object) -> int:
-        seed = as_int(number)
+        seed = int_argument("seed", number)
         if seed is None:
             raise ConfigError(
                 f"seeds={short_repr(seeds)} must be a number of seeds, 1 or more, "

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from raftcore._support.reprs import short_repr
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 
 OWN_CGROUPS = Path("/proc/self/cgroup")
 CGROUPS = Path("/sys/fs/cgroup")
@@ -26,7 +26,7 @@ def count_cores(cores: int | None) -> int:
         affinity_count = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else None
         available_count = affinity_count or os.cpu_count() or 1
         return min([available_count, *map(ceil, _quotas())])
-    count = as_int(cores)
+    count = int_argument("cores", cores)
     if count is None or count < 1:
         raise ConfigError(
             f"cores={short_repr(cores)} must be a whole number, 1 or more; None uses all the "

@@ -237,3 +237,14 @@ def test_a_list_fills_a_parameter_that_is_annotated_as_a_tuple():
         return repr(point)
 
     assert Cluster(size=1, commands=[show]).client().call("show", [1, 2]) == "(1, 2)"
+
+
+def test_a_fork_continues_the_random_numbers_from_its_moment():
+    cluster = Cluster(size=3)
+    draws = []
+    for _ in range(3):
+        cluster.run_for(100)
+        draws.append(cluster.client().random.random())
+    for run in (cluster, cluster.fork()):
+        assert [run.fork(at_ms).client().random.random() for at_ms in (0, 100, 250)] == draws
+    assert cluster.fork().client().random.random() == cluster.client().random.random()

@@ -19,7 +19,7 @@ from raftcore.trace.handle import fixed_run
 from raftcore.trace.run import Run
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import AnyEvent
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from widgets.play.frame import BranchInfo
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_adapter import adapt_run
@@ -111,14 +111,24 @@ class Branch:
     @property
     def has_own_actions(self) -> bool:
         """Whether anything was done in this run since it began here."""
-        return len(self.adapter.requested_actions) > self._inherited
+        return self._first_own_position() is not None
+
+    def _first_own_position(self) -> int | None:
+        """The position of the first request that was made in this branch, if any."""
+        requests = self.adapter.requested_actions
+        while self._inherited < len(requests):
+            if not requests[self._inherited].is_planned:
+                return self._inherited
+            self._inherited += 1  # so that the next frame need not look at it again
+        return None
 
     @property
     def name(self) -> str:
         """The name in the lab. A fork is named after its first action: "S3 crashed at 275 ms"."""
-        if self.parent and not self._is_named and self.has_own_actions:
-            action = self.adapter.requested_actions[self._inherited].action
-            gesture = self.gesture_at(self._inherited)
+        position = self._first_own_position() if self.parent and not self._is_named else None
+        if position is not None:
+            action = self.adapter.requested_actions[position].action
+            gesture = self.gesture_at(position)
             text = done_text(action) if len(gesture.positions) == 1 else gesture.text
             self._title = f"{text} at {action.at_ms:,.0f} ms"
             self._is_named = True
@@ -192,7 +202,7 @@ class Divergence:
 
 def event_at(run: Run, position: object) -> AnyEvent:
     """The event at this position of the trace. Raises ConfigError."""
-    index = as_int(position)
+    index = int_argument("position", position)
     count = len(run.trace)
     if index is None or not 0 <= index < count:
         raise ConfigError(

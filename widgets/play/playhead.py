@@ -28,7 +28,7 @@ from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Action
 from raftcore.vocabulary.errors import ConfigError, ControlError, IncompleteStepError
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 from widgets.play.branch import (
     Branch,
     Divergence,
@@ -458,7 +458,7 @@ class Playhead:
             self.go_to(at_ms)
 
     def _branch_numbered(self, number: object) -> Branch:
-        run_number = as_int(number)
+        run_number = int_argument("run", number)
         branch = next(
             (candidate for candidate in self.branches if candidate.number == run_number), None
         )

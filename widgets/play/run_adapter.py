@@ -4,7 +4,7 @@
 checker. A live cluster consists of real processes that run in real time.
 """
 
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, NoReturn, Protocol, runtime_checkable
 
@@ -134,15 +134,15 @@ class RunAdapter:
     def _recorded_actions(self) -> Sequence[RequestedAction]:
         return scenario_requests(self.run.scenario)
 
-    def begin_fork(self, at_ms: float, without: Container[int] = ()) -> Cluster:
+    def begin_fork(self, at_ms: float, without: Collection[int] = ()) -> Cluster:
         """A cluster at a savepoint, or at time 0, that will repeat this run up to `at_ms`.
 
-        `without` has the positions of the actions to leave out. Raises ControlError and
-        UnknownRulesError.
+        `without` has the positions of the actions that an Undo leaves out; it keeps all others,
+        even later ones. Raises ControlError and UnknownRulesError.
         """
         if self._source:
             return begin_fork(self._source, at_ms, without)
-        scenario = self.run.scenario.until(at_ms)
+        scenario = self.run.scenario if without else self.run.scenario.until(at_ms)
         positions = [
             position for position in range(len(scenario.actions)) if position not in without
         ]
@@ -284,7 +284,7 @@ class ModelPathAdapter(RunAdapter):
         super().__init__(run)
         self._path = path
 
-    def begin_fork(self, at_ms: float, without: Container[int] = ()) -> NoReturn:
+    def begin_fork(self, at_ms: float, without: Collection[int] = ()) -> NoReturn:
         raise ControlError(
             "a model has no clock, so no cluster can continue from it; "
             "use ModelExplorer(ModelPath(bounds, path))"
@@ -311,7 +311,7 @@ class ModelPathAdapter(RunAdapter):
 class LiveRecordingAdapter(RunAdapter):
     """The recording of a live cluster, which can't be replayed or forked."""
 
-    def begin_fork(self, at_ms: float, without: Container[int] = ()) -> NoReturn:
+    def begin_fork(self, at_ms: float, without: Collection[int] = ()) -> NoReturn:
         raise ControlError(LIVE_RUN_IS_UNIQUE)
 
     def as_code(self, at_ms: float) -> NoReturn:

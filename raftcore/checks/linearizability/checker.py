@@ -25,7 +25,7 @@ from raftcore.statemachine.display_text import key_text
 from raftcore.vocabulary.commands import Call, StoreCommand, class_names
 from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.public import public_class, public_function
-from raftcore.vocabulary.scalars import as_int
+from raftcore.vocabulary.scalars import int_argument
 
 BUDGET = 2_000_000
 """The default limit on steps; a step tries one operation."""
@@ -133,7 +133,7 @@ def check(history: Iterable[Operation], budget: int = BUDGET) -> Linearizability
         >>> check([write, read]).verdict.value
         'not linearizable'
     """
-    steps = as_int(budget)
+    steps = int_argument("budget", budget)
     if steps is None or steps < 1:
         raise ConfigError(
             f"budget={short_repr(budget)} is not a number of steps; give a whole number, at least 1"

@@ -22,7 +22,10 @@ MAX_CATCH_UP_ROUNDS = 10
 MAX_TIMEOUTS_PER_ROUND = 10
 """After this many election timeouts in one round, a new server counts as down or too slow."""
 
-CHANGE_IN_PROGRESS = "another membership change is in progress; wait until it is done"
+CHANGE_IN_PROGRESS = (
+    "another membership change is in progress, and it can finish only while the leader reaches a "
+    "majority of the voters; restore that majority if it is lost, and let some time pass"
+)
 
 
 def why_no_change(me: NodeState, wanted: Configuration) -> str:
@@ -47,7 +50,10 @@ def why_no_change(me: NodeState, wanted: Configuration) -> str:
 
 def no_commit_yet(leader: ServerId) -> str:
     """The reason for refusing a change when the leader has not committed in its term."""
-    return f"{leader} has not committed an entry of its own term yet; let some time pass"
+    return (
+        f"{leader} has not committed an entry of its own term yet, which takes a majority of the "
+        "voters; restore that majority if it is lost, and let some time pass"
+    )
 
 
 def start_change(me: NodeState, wanted: Configuration) -> None:

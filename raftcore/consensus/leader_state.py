@@ -21,6 +21,7 @@ class SnapshotProgress(Struct, kw_only=True):
 
     snapshot_ms: when the leader started sending it, or last got a reply to one of its chunks.
     offset: how many bytes the follower holds, as the leader learned in round `offset_round`.
+    chunk_round: the round in which the leader last sent data.
     catching_up: whether the follower has installed a snapshot and may still lack many of the
         entries after it.
     """
@@ -29,6 +30,7 @@ class SnapshotProgress(Struct, kw_only=True):
     snapshot_ms: float = -inf
     offset: int = 0
     offset_round: int = 0
+    chunk_round: int = 0
     catching_up: bool = False
 
     def needs_snapshot(self, match_index: Index) -> bool:

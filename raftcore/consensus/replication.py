@@ -112,7 +112,7 @@ def start_heartbeat(me: NodeState, follower: ServerId) -> None:
     """Send a heartbeat (§5.2). Its reply also shows whether an earlier message was lost."""
     progress = me.progress[follower]
     if progress.state is SNAPSHOT:
-        send_chunk(me, follower)
+        send_chunk(me, follower, is_heartbeat=True)
     elif progress.next_index <= me.log.base_index:
         start_install_snapshot(me, follower)
     else:

@@ -127,6 +127,11 @@ def message_summary(message: Message) -> str:
             return (
                 f"AppendEntries reply −{reason_suffix(message.reason)} at {message.prev_log_index}"
             )
+        case InstallSnapshot(data=b"", done=False):
+            return (
+                f"InstallSnapshot up to entry {message.last_included_index}: "
+                f"a heartbeat without data, term {message.term}"
+            )
         case InstallSnapshot():
             end = message.offset + len(message.data)
             last_piece_text = ", the last piece" if message.done else ""

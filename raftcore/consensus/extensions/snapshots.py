@@ -5,6 +5,8 @@ a follower acknowledged. Chunks are sent one at a time, and each reply gives the
 received, so lost, repeated and reordered messages do no harm.
 """
 
+from msgspec.structs import replace
+
 from raftcore.consensus.base_state import SnapshotTransfer
 from raftcore.consensus.log_store import first_entries_within
 from raftcore.consensus.progress import Progress
@@ -20,6 +22,9 @@ MIN_LOG_BYTES = 16 << 20
 
 EXPANSION_FACTOR = 4
 """How many times larger than the store a log may become (thesis 5.1.2)."""
+
+SMALL_SNAPSHOT_BYTES = 1 << 16
+"""Up to this size, copies are cheap, so every heartbeat repeats a snapshot's current chunk."""
 
 # ---- all servers
 
@@ -118,8 +123,11 @@ def start_install_snapshot(me: NodeState, follower: ServerId) -> None:
     send_chunk(me, follower)
 
 
-def send_chunk(me: NodeState, follower: ServerId) -> None:
+def send_chunk(me: NodeState, follower: ServerId, *, is_heartbeat: bool = False) -> None:
     """Send the next chunk of the snapshot.
+
+    Copies of a large snapshot's chunks would fill a slow link. So a heartbeat repeats the chunk
+    only if it seems lost: the follower has answered a later heartbeat, and still lacks it.
 
     The leader switches to its latest snapshot only if the follower has not answered for an election
     timeout. If it switched at once, a busy leader that often takes snapshots would not understand
@@ -145,6 +153,14 @@ def send_chunk(me: NodeState, follower: ServerId) -> None:
         end >= len(snapshot.data),
         leader_state.round,
     )
+    # A snapshot in one chunk stays whole, since a user's own Raft does not understand chunks.
+    is_large = len(snapshot.data) > max(SMALL_SNAPSHOT_BYTES, me.config.snapshot_chunk_bytes)
+    seems_lost = leader_state.answered.get(follower, 0) > progress.chunk_round
+    if is_heartbeat and is_large and not seems_lost:
+        # An empty chunk follows the one in flight. At offset 0, it would mean "start again".
+        chunk = replace(chunk, offset=chunk.offset + len(chunk.data), data=b"", done=False)
+    else:
+        progress.chunk_round = leader_state.round
     me.send(follower, chunk)
 
 

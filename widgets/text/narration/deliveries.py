@@ -86,6 +86,8 @@ def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
             return f"{target} would vote for {source} in term {term}, and says so."
         case TimeoutNow():
             return f"{source}'s TimeoutNow reaches {target}, and changes nothing."
+        case InstallSnapshot(data=b"", done=False):
+            return f"{source}'s heartbeat asks how much of the snapshot {target} has."
         case InstallSnapshot():
             return f"A piece of {source}'s snapshot reaches {target}."
         case ClientRequest():

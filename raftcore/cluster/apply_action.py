@@ -25,6 +25,7 @@ from raftcore.cluster.world import SimWorld
 from raftcore.consensus.extensions.transfer import why_no_transfer
 from raftcore.consensus.node_io import ProposeConfChange, ProposeTransfer
 from raftcore.server import Server
+from raftcore.trace.faults import all_groups, largest_group
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import changed_config, given_fields
 from raftcore.vocabulary.basic_types import LEADER, Address, ClientId, ServerId, is_client_name
@@ -182,6 +183,8 @@ def apply_set_link(world: SimWorld, action: act.SetLink) -> None:
     )
     world.emit_action(action)
     _set_link(world, action.source, action.target, link)
+    if link.up:
+        world.outsiders.mend(action.source, action.target)
 
 
 @applies(act.Partition)
@@ -202,6 +205,12 @@ def apply_partition(world: SimWorld, action: act.Partition) -> None:
         has_omitted_client = source not in group_of or target not in group_of
         up = has_omitted_client or group_of[source] == group_of[target]
         _connect_or_cut(world, source, target, up)
+    world.outsiders.clear()
+    servers = set(world.server_ids)
+    groups = all_groups(action, servers)
+    for outsider in group_of.keys() - largest_group(groups, servers):
+        others = [name for name in servers if group_of[name] != group_of[outsider]]
+        world.outsiders.add(outsider, others)
 
 
 @applies(act.Isolate)
@@ -211,6 +220,7 @@ def apply_isolate(world: SimWorld, action: act.Isolate) -> None:
     for source, target in _links(world.server_ids):
         if name in (source, target):
             _connect_or_cut(world, source, target, up=False)
+    world.outsiders.add(name, set(world.server_ids) - {name})
 
 
 @applies(act.Heal)
@@ -218,6 +228,7 @@ def apply_heal(world: SimWorld, action: act.Heal) -> None:
     world.emit_action(action)
     for source, target in world.network.changed_links():
         _set_link(world, source, target, world.network.healthy)
+    world.outsiders.clear()
 
 
 @applies(act.SetConfig)
@@ -325,6 +336,11 @@ def apply_create_server(world: SimWorld, action: act.CreateServer) -> None:
     if is_new:
         world.server_ids.append(name)
     world.add_server(name)
+    if is_new:  # a reused name keeps its links, and so its side
+        for outsider in world.outsiders:
+            _connect_or_cut(world, name, outsider, up=False)
+            _connect_or_cut(world, outsider, name, up=False)
+            world.outsiders.add(outsider, [name])
 
 
 @applies(act.ChangeMembership)

@@ -828,7 +828,8 @@ class Cluster(ActionMethods, RunHandle):
     def partition(self, *groups: "Iterable[AnyServer]") -> None:
         """Split the network, so that messages pass only within each group.
 
-        This replaces earlier partitions and cuts. `heal` reconnects everything.
+        This replaces earlier partitions and cuts. `heal` reconnects everything. A server that is
+        created later joins the group with the most servers; in a tie, the last of them.
 
         Args:
             *groups: Names of servers and clients. The servers that you omit form one more group.
@@ -880,6 +881,9 @@ class Cluster(ActionMethods, RunHandle):
 
     def create_server(self, server: ServerId | None = None) -> ServerId:
         """Create a server with an empty disk that is not a member yet, and return its name.
+
+        It joins the largest group of a partition, and can't reach an isolated server. If it reuses
+        a name, it keeps that name's links.
 
         Args:
             server: Its name; by default the first unused one. You can reuse a crashed server's name

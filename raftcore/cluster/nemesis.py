@@ -108,9 +108,7 @@ class Nemesis:
         companion_count = self._random.randrange(max(1, len(other_servers) // 2))
         minority = sorted([victim, *self._random.sample(other_servers, companion_count)])
         self._apply(act.Partition(self._world.now_ms, (tuple(minority),)))
-        cut_links = _between(minority, [name for name in other_servers if name not in minority])
-        original_values = dict.fromkeys(cut_links, True)
-        return partial(self._restore, "up", False, original_values)
+        return partial(self._reconnect, minority)
 
     def _degrade(
         self, victim: ServerId, other_servers: list[ServerId], field: str, value: Any
@@ -134,6 +132,11 @@ class Nemesis:
     def _resume(self, victim: Server) -> None:
         if victim.alive and victim.paused:
             self._apply(act.Resume(self._world.now_ms, victim.id))
+
+    def _reconnect(self, minority: list[ServerId]) -> None:
+        # The majority includes the servers that were created during the partition.
+        majority = [name for name in self._world.server_ids if name not in minority]
+        self._restore("up", False, dict.fromkeys(_between(minority, majority), True))
 
     def _restore(
         self, field: str, faulty_value: object, original_values: dict[Direction, Any]

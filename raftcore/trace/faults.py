@@ -5,7 +5,7 @@ until all of them are repaired or affected by another fault instead.
 """
 
 from collections.abc import Iterable
-from itertools import product
+from itertools import chain, product
 from math import inf
 from typing import Any, TypeAlias
 
@@ -70,6 +70,7 @@ class Fault(Struct):
         ended: The position at which it ended; infinite while it lasts.
         names: The servers and clients that it affects.
         parts: The parts that it still affects. It ends when none is left.
+        outsiders: Those whom a partition or an isolation also cuts off from a new server.
     """
 
     kind: str
@@ -81,6 +82,7 @@ class Fault(Struct):
     ended: float = inf
     names: set[Address] = set()
     parts: set[Part] = set()
+    outsiders: set[Address] = set()
 
 
 class FaultTracker:
@@ -94,7 +96,15 @@ class FaultTracker:
         active: The faults of each part that has any. Only cuts can overlap.
     """
 
-    __slots__ = ("_at_ms", "_new_faults", "_position", "_servers", "active", "config")
+    __slots__ = (
+        "_at_ms",
+        "_new_faults",
+        "_new_server",
+        "_position",
+        "_servers",
+        "active",
+        "config",
+    )
 
     def __init__(self, servers: Iterable[ServerId], config: Config) -> None:
         self.config = config
@@ -103,6 +113,8 @@ class FaultTracker:
         self._position = 0
         self._at_ms = 0.0
         self._new_faults: list[Fault] = []
+        self._new_server: ServerId | None = None
+        """The server that the latest action has created, if any."""
 
     def absorb(self, event: ev.Event, position: int = 0) -> list[Fault]:
         """Read the next event, and return the faults that it begins.
@@ -112,9 +124,11 @@ class FaultTracker:
         self._position = position
         self._at_ms = event.at_ms
         self._new_faults = []
+        if isinstance(event, ev.Acted):
+            self._new_server = None
         match event:
-            case ev.Acted(action=act.Partition(groups=groups)):
-                self._partition([set(group) for group in groups])
+            case ev.Acted(action=act.Partition() as partition):
+                self._partition(all_groups(partition, self._servers))
             case ev.Acted(action=act.Isolate(server=server)):
                 self._split("isolate", None, {server}, [{server}, self._servers - {server}])
             case ev.ConfigChanged():
@@ -148,6 +162,7 @@ class FaultTracker:
                 self._repair(("process", server))
             case ev.Created():
                 self._servers.add(server)
+                self._new_server = server
                 self._repair(("process", server), ("clock", server), ("disk", server))
             case ev.ClockRateChanged(rate=1):
                 self._repair(("clock", server))
@@ -169,6 +184,8 @@ class FaultTracker:
 
     def _change_link(self, event: ev.LinkChanged) -> None:
         ends = event.source, event.target
+        if self._new_server in ends and not event.link.up:
+            self._extend_splits(*ends)
         # A link that a partition or an isolation has cut already has its fault.
         if event.link.up:
             self._repair(("up", *ends))
@@ -185,15 +202,12 @@ class FaultTracker:
     def _partition(self, groups: list[set[Address]]) -> None:
         """A partition connects or cuts every link, so it replaces all earlier cuts."""
         self._repair(*(part for part in self.active if part[0] == "up"))
-        other_servers = self._servers.difference(*groups)
-        groups = [group for group in (*groups, other_servers) if group]
-        # The fault affects the servers outside the largest group; in a tie, the last group wins.
-        largest_group = max(reversed(groups), key=lambda group: len(group & self._servers))
+        outsiders = set(chain(*groups)) - largest_group(groups, self._servers)
         detail = " | ".join(map(join_names, groups))
-        self._split("partition", detail, self._servers - largest_group, groups)
+        self._split("partition", detail, outsiders, groups)
 
     def _split(
-        self, kind: str, detail: str | None, names: set[Address], groups: list[set[Address]]
+        self, kind: str, detail: str | None, outsiders: set[Address], groups: list[set[Address]]
     ) -> None:
         """Start a fault for the links between these groups, unless all of them are already cut."""
         addresses: set[Address] = set().union(*groups)
@@ -203,7 +217,16 @@ class FaultTracker:
                 if source in self._servers or target in self._servers:
                     parts.add(("up", source, target))
         if parts - self.active.keys():
-            self._affect(self._begin(kind, detail), parts, names)
+            fault = self._begin(kind, detail)
+            fault.outsiders = outsiders
+            self._affect(fault, parts, outsiders & self._servers)
+
+    def _extend_splits(self, source: Address, target: Address) -> None:
+        """Add a new server's cut link to the partition and the isolations that cause the cut."""
+        part = ("up", source, target)
+        for fault in list(chain(*self.active.values())):
+            if fault.outsiders & {source, target} and part not in fault.parts:
+                self._affect(fault, {part}, fault.names)
 
     def _set_fault(
         self, part: Part, kind: str, detail: str | None = None, setting: Any = None
@@ -250,6 +273,17 @@ class FaultTracker:
                 if not fault.parts:
                     fault.to_ms = self._at_ms
                     fault.ended = self._position
+
+
+def all_groups(partition: act.Partition, servers: set[ServerId]) -> list[set[Address]]:
+    """A partition's groups that are not empty. The servers that it omits form the last one."""
+    other_servers = servers.difference(*partition.groups)
+    return [set(group) for group in (*partition.groups, other_servers) if group]
+
+
+def largest_group(groups: list[set[Address]], servers: set[ServerId]) -> set[Address]:
+    """The group with the most servers; in a tie, the last of them."""
+    return max(reversed(groups), key=lambda group: len(group & servers))
 
 
 def join_names(names: Iterable[Address]) -> str:

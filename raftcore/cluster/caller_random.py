@@ -17,6 +17,7 @@ class _SavedState(NamedTuple):
     at_ms: float
     version: int
     words: "array[int]"
+    position: int
     next_gauss: float | None
 
 
@@ -30,8 +31,12 @@ class CallerRandom:
     def use(self, now_ms: float) -> Random:
         """The generator, for draws at this time."""
         if not self._states or self._states[-1].at_ms < now_ms:
-            version, words, next_gauss = self._random.getstate()
-            self._states.append(_SavedState(now_ms, version, array("I", words), next_gauss))
+            version, numbers, next_gauss = self._random.getstate()
+            words, position = array("I", numbers[:-1]), numbers[-1]
+            # The words take 2.5 kB and change only every few hundred draws, so states share them.
+            if self._states and self._states[-1].words == words:
+                words = self._states[-1].words
+            self._states.append(_SavedState(now_ms, version, words, position, next_gauss))
         return self._random
 
     def fork(self, at_ms: float) -> "CallerRandom":
@@ -41,5 +46,5 @@ class CallerRandom:
         fork._states = self._states[:count]
         if count < len(self._states):
             state = self._states[count]
-            fork._random.setstate((state.version, tuple(state.words), state.next_gauss))
+            fork._random.setstate((state.version, (*state.words, state.position), state.next_gauss))
         return fork

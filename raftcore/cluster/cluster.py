@@ -24,6 +24,7 @@ from contextlib import nullcontext, suppress
 from functools import partial, wraps
 from html import escape
 from itertools import count
+from math import inf
 from operator import attrgetter
 from threading import RLock
 from typing import TYPE_CHECKING, Self, TypeAlias, TypeVar, cast
@@ -1061,7 +1062,11 @@ def begin_fork(
         inherited_requests = simulation.actions_for_fork(at_ms, without)
         later_requests = simulation.actions_after_undo(at_ms, without) if without else []
         savepoints = simulation.savepoints_for_fork(at_ms, without)
-        randoms = {name: random.fork(at_ms) for name, random in simulation.caller_randoms.items()}
+        # An Undo keeps the later actions, so the numbers that were drawn for them stay used.
+        drawn_ms = inf if without else at_ms
+        randoms = {
+            name: random.fork(drawn_ms) for name, random in simulation.caller_randoms.items()
+        }
     rules = replace(
         simulation.initial_rules, functions=functions, programs=programs, reference=reference
     )

@@ -1,5 +1,6 @@
 """What clients and operations return and raise."""
 
+import tracemalloc
 from pathlib import Path
 from random import Random
 
@@ -248,3 +249,20 @@ def test_a_fork_continues_the_random_numbers_from_its_moment():
     for run in (cluster, cluster.fork()):
         assert [run.fork(at_ms).client().random.random() for at_ms in (0, 100, 250)] == draws
     assert cluster.fork().client().random.random() == cluster.client().random.random()
+
+
+def test_random_numbers_need_little_memory_and_a_fork_finds_each():
+    cluster = Cluster(size=1, trace=False)
+    client = cluster.client()
+    draws = []
+    tracemalloc.start()
+    try:
+        for _ in range(1_000):
+            cluster.run_for(1)
+            draws.append(client.random.random())
+        used_bytes, _ = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert used_bytes < 500 * len(draws)
+    for at_ms in (1, 311, 312, 313, 999):  # the generator renews its words every 312 draws
+        assert cluster.fork(at_ms).client().random.random() == draws[at_ms]

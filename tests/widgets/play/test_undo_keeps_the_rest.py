@@ -115,3 +115,19 @@ def test_a_later_action_that_needed_the_gesture_is_refused_at_its_time(tmp_path:
                 lab.cluster.run_to(400)
             lab.cluster.run_to(400)
             assert lab.cluster.scenario.actions == (Crash(300, "S3"),)
+
+
+def test_undo_does_not_repeat_the_random_numbers_of_the_writes_that_it_keeps():
+    cluster = Cluster(size=3)
+    client = cluster.client()
+    cluster.run_to(100)
+    cluster.crash("S3")
+    cluster.run_to(500)
+    ticket = client.random.random()
+    client.set("ticket", ticket)
+    with Lab(cluster, playing=False) as lab:
+        lab.shown_ms = 200
+        lab.undo()
+    cluster.run_to(2_000)
+    assert client.get("ticket") == ticket
+    assert client.random.random() != ticket

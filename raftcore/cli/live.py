@@ -325,16 +325,16 @@ def _fastest_loop() -> Callable[[], asyncio.AbstractEventLoop] | None:
 # ---- clients
 
 
-def _field_text(field: str, word: str) -> str | None:
+def _field_text(kind: type, field: str, word: str) -> str | None:
     """Convert a word on the command line to this field of a command. Only values are encoded."""
     if field == "expected" and word == ABSENT:
         return None
-    return word if field == "key" else parse_shell_value(word)
+    return word if field == "key" else parse_shell_value(word, keeps_spelling=kind is Append)
 
 
 def _execute(args: argparse.Namespace) -> int:
     names = [name for name in args.kind.__struct_fields__ if name != "mode"]
-    fields = [_field_text(name, getattr(args, name)) for name in names]
+    fields = [_field_text(args.kind, name, getattr(args, name)) for name in names]
     return asyncio.run(_ask(args, args.kind(*fields)))
 
 

@@ -103,16 +103,16 @@ def parse_command(text: str, custom: Iterable[CustomCommand] = ()) -> Command:
     return check_command(kind(*arguments))
 
 
-def parse_shell_value(argument: str) -> str:
+def parse_shell_value(argument: str, keeps_spelling: bool = False) -> str:
     """Encode a value that was typed on the command line, where spaces need no further quotes.
 
-    Raises CommandError.
+    With `keeps_spelling`, 5e-05 is not respelled. Raises CommandError.
 
     >>> [parse_shell_value(argument) for argument in ("New York", "12", '"12"', "[1, 2]")]
     ['New York', '12', '"12"', '[1,2]']
     """
     if not argument.startswith(('"', *BRACKETS)):
-        return encode_word(argument)
+        return argument if keeps_spelling else encode_word(argument)
     value, *extra_values = _Reader(argument).read_values()
     if extra_values:
         raise CommandError(

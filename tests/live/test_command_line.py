@@ -43,6 +43,7 @@ def test_commands_print_values_and_return_whether_they_had_an_effect(
         (("cas", "seat", '"12"', "a"), 1, "", 'CAS seat "12" a changed nothing: its value is 12\n'),
         (("set", "room", "12"), 0, "", ""),
         (("append", "room", "3"), 0, '"123"\n', ""),
+        (("append", "rate", "5e-05"), 0, "5e-05\n", ""),
         (("delete", "greeting"), 0, "", ""),
         (("get", "greeting"), 1, "", "greeting has no value\n"),
         (("cas", "lock", "", "a"), 1, "", 'CAS lock "" a changed nothing: it has no value\n'),

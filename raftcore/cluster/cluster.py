@@ -354,7 +354,7 @@ class Cluster(ActionMethods, RunHandle):
         actions of a loaded scenario are dropped.
 
         Args:
-            at_ms: The simulated time at which to fork. The default is now.
+            at_ms: The simulated time, by default now. The fork includes the actions taken then.
             reference: Rules to compare the custom ones with; see `rule_difference`.
 
         Raises:
@@ -923,6 +923,7 @@ class Cluster(ActionMethods, RunHandle):
         """Ask the leader to add a voter, and return the voter's name.
 
         As the cluster runs, the server first catches up on the log, and then gets its vote.
+        If the leader is deposed first, the change may be lost; call this again with that name.
 
         Args:
             server: The server to add, which is created if necessary. The default is a new server.

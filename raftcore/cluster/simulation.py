@@ -592,12 +592,22 @@ class Simulation:
             clock.now_ms = max(clock.now_ms, stop_ms)
             if action_ms > until_ms:
                 return True
-            scheduled_request = heappop(self._scheduled)
-            was_requested_earlier = scheduled_request.request.requested_ms < action_ms
+            self._take_scheduled(heappop(self._scheduled))
+
+    def _take_scheduled(self, scheduled: _Scheduled) -> None:
+        request = scheduled.request
+        was_requested_earlier = request.requested_ms < scheduled.due_ms
+        try:
             if was_requested_earlier:
-                self._apply(scheduled_request.request)
+                self._apply(request)
             else:  # a replay has reached the time of the request
-                self._request(scheduled_request.request)
+                self._request(request)
+        except RaftLabError as error:
+            if request.was_refused:  # the caller has only let time pass, so name the action
+                kind = type(request.action).__name__
+                time_text = precise_time(scheduled.due_ms)
+                error.args = (f"the {kind} scheduled for {time_text} was refused: {error}",)
+            raise
 
     def _run_steps(self, until_ms: float, limit: int) -> bool:
         try:

@@ -183,6 +183,8 @@ class Divergence:
         # The two runs are equal until the earliest fork in the ancestry of only one of them.
         unshared = set(first.ancestry) ^ set(second.ancestry)
         forked_ms = min((branch.at_ms for branch in unshared), default=0.0)
+        if any(branch.parent and branch.parent.cluster is None for branch in unshared):
+            forked_ms = 0.0  # a fork of another release's recording may have a different past
         traces = (first.run.trace, second.run.trace)
         self._cursors = [Cursor(trace, trace.position_before(forked_ms)) for trace in traces]
         self._difference: Difference | None = None

@@ -5,7 +5,7 @@ from helpers.mentions import Mentions
 from helpers.paths import ROOT
 from helpers.waiting import wait_until
 
-from raftcore import Cluster, Recording
+from raftcore import Cluster, Recording, diff
 from widgets import Replay
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
@@ -19,6 +19,11 @@ def notice_after_fork(recording: Recording) -> str:
         handle_command(player, {"type": "ForkRun"})
         wait_until(lambda: len(lab.runs) == 2)
         player.flush()
+        fork = lab.cluster
+        fork.crash("S1")
+        difference = player.playhead.first_difference(player.playhead.moments)
+        if lab.notice:
+            assert difference.at_ms == diff(recording, fork).at_ms < recording.now_ms
         return lab.notice
 
 

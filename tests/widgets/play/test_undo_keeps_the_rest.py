@@ -131,3 +131,11 @@ def test_undo_does_not_repeat_the_random_numbers_of_the_writes_that_it_keeps():
     cluster.run_to(2_000)
     assert client.get("ticket") == ticket
     assert client.random.random() != ticket
+
+
+@pytest.mark.parametrize("source", [loaded, scheduled])
+def test_the_error_names_a_planned_action_that_has_become_impossible(source):
+    cluster = source()
+    cluster.crash("S1")
+    with pytest.raises(ControlError, match=r"Crash.*1,?000"):
+        cluster.run_to(1_500)

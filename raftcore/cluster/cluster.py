@@ -977,7 +977,7 @@ class Cluster(ActionMethods, RunHandle):
             command: Text such as "SET city Oslo".
             client: The client's name. A client sends its commands one at a time, in order.
             through: The server to try first; by default the leader that the client knows. A client
-                that needs a session still opens it at the server that it asked last.
+                that needs a session still opens it at the server that answered last.
 
         Returns:
             The operation, with `done()`, `result()`, and attributes such as `latency_ms`.

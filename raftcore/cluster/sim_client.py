@@ -40,7 +40,7 @@ class SubmittedCommand:
     """A command that was submitted to a client.
 
     Attributes:
-        through: The server to ask first, or None for the server that the client asked last.
+        through: The server to ask first, or None for the server that answered last.
         called_at_ms: When the client began the command, or None while it is queued.
         answer: The outcome, or None until the command ends.
         on_answer: Called with the outcome.
@@ -165,19 +165,16 @@ class SimClient:
         """Whether a server may have accepted the latest attempt."""
         self._earlier_in_doubt = False
         """Whether a server may have accepted an attempt before the latest one."""
-        self._tried_servers: set[ServerId] = set()
-        """The servers to which this request has been sent."""
+        self._tried_servers: list[ServerId] = []
+        """The servers to which this request has been sent, in the order of their last attempts."""
         self._is_repeat_target = False
         """Whether the latest attempt went to a server that had been tried before."""
 
         # ---- which server to ask
         self._target = servers[0]
-        """The server that was asked last. The next request goes there first."""
+        """The server that was asked or that answered last. The next request goes there first."""
         self._turn = 0
-        """A position in `_servers`, which advances whenever no answer arrives.
-
-        Redirects don't change it: they may lead to a deposed leader again and again.
-        """
+        """A position in `_servers`, which advances whenever no answer arrives."""
         self._redirects = 0
         """The redirects since the last timeout. Two servers may redirect to each other forever."""
 
@@ -220,8 +217,10 @@ class SimClient:
         ):
             return
         if message.is_answer:
+            self._remember(message.server_id)
             self._take_answer(operation, message)
         elif message.is_unknown:
+            self._remember(message.server_id)
             # Don't retry: an earlier attempt may have been applied, and its answer is lost.
             if message.reason is Reason.SESSION_EXPIRED:
                 self._session_id = 0
@@ -239,6 +238,11 @@ class SimClient:
         self._queue.clear()
         if self._current_operation is not None:
             self._finish(self._current_operation, None)
+
+    def _remember(self, server: ServerId) -> None:
+        """Send the next request to the server that answered, even if another was asked since."""
+        if server in self._tried_servers:  # a user's rule may put any name in its reply
+            self._target = server
 
     def _take_answer(self, operation: SubmittedCommand, reply: ClientReply) -> None:
         """Finish the command, or send it now if this reply has only opened its session."""
@@ -325,7 +329,9 @@ class SimClient:
         self._earlier_in_doubt = self._earlier_in_doubt or self._latest_in_doubt
         self._latest_in_doubt = True
         self._is_repeat_target = server in self._tried_servers
-        self._tried_servers.add(server)
+        if self._is_repeat_target:
+            self._tried_servers.remove(server)
+        self._tried_servers.append(server)
         opens_session = self._request.sequence_num < 0
         if not opens_session:
             self._attempts += 1
@@ -383,12 +389,23 @@ class SimClient:
         After giving up, the client sends its next command to that server first.
         """
         self._redirects = 0
-        self._turn = (self._turn + 1) % len(self._servers)
+        self._turn = self._next_turn()
         if self._clock.now_ms < self._give_up_ms:
             self._ask(self._servers[self._turn])
         else:
             self._target = self._servers[self._turn]
             self._finish(operation, None)
+
+    def _next_turn(self) -> int:
+        """The position of the next untried server, or else of the one that was tried longest ago.
+
+        So a silent server's turn comes again only after all others, whatever its name.
+        """
+        for step in range(1, len(self._servers) + 1):
+            turn = (self._turn + step) % len(self._servers)
+            if self._servers[turn] not in self._tried_servers:
+                return turn
+        return self._servers.index(min(self._servers, key=self._tried_servers.index))
 
     def _finish(self, operation: SubmittedCommand, reply: ClientReply | None) -> None:
         """End the operation.

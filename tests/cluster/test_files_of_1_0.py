@@ -61,7 +61,7 @@ def run() -> Recording:
 
 
 def open_link(name: str) -> Cluster:
-    """Replay a link. This fails if the trace does not match the link's digest."""
+    """Replay a link. This warns if the trace does not match the link's digest."""
     return Cluster.from_url((FILES / name).read_text(encoding="utf-8").strip())
 
 
@@ -131,11 +131,13 @@ def test_the_same_seed_and_calls_give_the_recording(run: Recording):
     assert diff(scripted_run(), run) is None
 
 
-def test_the_same_seed_gives_the_same_commands_faults_and_losses():
+def test_the_link_of_a_corrected_run_warns_and_gives_the_run_of_its_seed():
+    """The changelog's "A client leaves a silent server" has corrected this run."""
     cluster = random_run()
-    assert diff(cluster, open_link("random_link.txt")) is None
+    with pytest.warns(UserWarning, match="may differ"):
+        assert diff(cluster, open_link("random_link.txt")) is None
     assert set(cluster.recording.faults["kind"]) == {"crash", "partition"}
-    assert (cluster.recording.operations["outcome"] == "ok").sum() == 95
+    assert (cluster.recording.operations["outcome"] == "ok").sum() == 96
 
 
 def test_the_answers_keep_their_score():

@@ -67,6 +67,19 @@ def test_a_redirect_is_followed_at_once_and_the_leader_is_remembered(reason: Rea
     assert harness.asked == [(0.0, "S1", 1), (0.0, "S3", 1), (0.0, "S3", 2)]
 
 
+@pytest.mark.parametrize("name, next_server", [("S1", "S1"), ("nobody", "S2")])
+@pytest.mark.parametrize("result", [{}, {"ok": False, "reason": Reason.SESSION_EXPIRED}])
+def test_a_server_that_answers_late_gets_the_next_command(
+    name: str, next_server: str, result: dict[str, object]
+) -> None:
+    harness = ClientHarness()
+    harness.submit()
+    harness.run_to(400)
+    harness.answer(name, 1, **result)
+    harness.submit()
+    assert harness.servers() == ["S1", "S2", next_server]
+
+
 def test_the_first_server_can_be_chosen() -> None:
     harness = ClientHarness()
     harness.submit(through="S2")

@@ -110,7 +110,7 @@ def test_scenario_of_a_missing_convergence_leads_up_to_the_heal() -> None:
         if reply.success or reply.prev_log_index % 3:
             handle_append_entries_reply(me, reply)
 
-    failure = run_seed(187, Rules(handle_append_entries_reply=ignore_some_refusals)).failure
+    failure = run_seed(13, Rules(handle_append_entries_reply=ignore_some_refusals)).failure
     assert failure is not None
     assert failure.violation.property == CONVERGENCE
     assert any(

@@ -125,8 +125,8 @@ def test_the_stores_differ_during_a_partition(names):
 def test_s4_keeps_its_old_values_and_the_leader_is_ahead_of_its_followers(names):
     before, view = (names["run"].trace.view_at(at_ms) for at_ms in (7_600, 8_800))
     assert view.servers["S4"].encoded_store == before.servers["S4"].encoded_store
-    assert view.leader == "S5"
-    assert view.servers["S5"].encoded_store != view.servers["S2"].encoded_store
+    assert view.leader == "S2"
+    assert view.servers["S2"].encoded_store != view.servers["S5"].encoded_store
 
 
 def test_overwritten_entries(names):
@@ -146,13 +146,13 @@ def test_the_commands_of_overwritten_entries_are_committed_again_or_still_pendin
     uncommitted = set(names["lost"]["command"]) - set(committed["command"])
     operations = names["run"].operations
     assert (
-        list(operations.loc[operations["command"].isin(uncommitted), "outcome"]) == ["pending"] * 3
+        list(operations.loc[operations["command"].isin(uncommitted), "outcome"]) == ["pending"] * 2
     )
 
 
 def test_leaders_overlap_but_their_shares_add_up_to_less_than_1(names):
     assert names["run"].leaderships["stale_ms"].max() > 0
-    assert round(names["shares"].query("role == 'leader'")["share"].sum(), 2) == 0.95
+    assert round(names["shares"].query("role == 'leader'")["share"].sum(), 2) == 0.96
 
 
 def test_shares_of_time(names):
@@ -179,7 +179,7 @@ def test_commands_that_timed_out_but_took_effect(names):
     texts = {it.value for it in unknown if hasattr(it, "value")} & written
     expected = set(map(decode_value, texts))
     assert set(names["late"]["value"]) == expected != set()
-    assert list(names["late"]["duration_ms"].round(3).unique()) == [500]
+    assert list(names["late"]["duration_ms"].round(3).unique()) == [400]
 
 
 def test_the_slowest_server_decides_if_the_leader_waits_for_all(names):

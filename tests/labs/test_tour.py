@@ -129,11 +129,11 @@ def the_crashed_server_falls_behind_and_catches_up(_: Cluster, names: Names) -> 
 def clients_wait_longer_than_the_election_takes(cluster: Cluster, names: Names) -> None:
     operations = names["operations"]
     assert cluster.config.client_retry_ms == 300
-    assert 600 < operations["latency_ms"].max() < 800
+    assert 400 < operations["latency_ms"].max() < 500
     assert set(operations.query("submitted_at_ms < 3_900")["outcome"]) == {"ok"}
     slowest = operations.loc[operations["latency_ms"].idxmax(), "client"]
     requests = cluster.recording.messages.query(f"source == '{slowest}' and sent_at_ms > 2_000")
-    assert list(requests["target"]).count("S2") == 2
+    assert list(requests["target"]).count("S2") == 1
     election = cluster.recording.elections.iloc[-1]
     assert 2_150 < election["from_ms"] + election["duration_ms"] < 2_250
 

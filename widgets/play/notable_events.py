@@ -67,6 +67,11 @@ QUIET_ACTIONS = (
 
 MEMBERSHIP_ACTIONS = (actions.ChangeMembership, actions.CreateServer, actions.TransferLeadership)
 
+ROUTINE_EVENTS = frozenset(
+    {events.MessageDelivered, events.TimerSet, events.Synced, events.Applied, events.QuorumHeard}
+)
+"""Frequent events that are never notable. Skipping them first makes Undo faster."""
+
 CATCH_UP_EVENTS = frozenset(
     {
         events.Restarted,
@@ -242,6 +247,8 @@ class NotableEvents(TraceReader[_Savepoint]):
     def _absorb(self, batch: Sequence[Event]) -> None:
         context = self._context
         for position, event in enumerate(batch, self._position):
+            if type(event) in ROUTINE_EVENTS:
+                continue
             if type(event) is events.MessageSent:  # nearly half of all events
                 if type(event.message) is ClientReply:
                     self._add_reply(event, event.message, position)

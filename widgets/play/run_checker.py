@@ -7,6 +7,7 @@ is exempt from that check if the assumption behind leases was violated, as by a 
 
 from collections.abc import Mapping, Sequence
 from math import inf
+from operator import attrgetter
 from typing import Self
 
 from msgspec import UNSET, Struct
@@ -241,7 +242,7 @@ class RunChecker(TraceReader[_Savepoint]):
             ),
             first_violations=(*self._first_violations.values(), *contradictions),
             operation_count=operation_count,
-            stale_read_count=sum(operation.stale for operation in operations or ()),
+            stale_read_count=sum(map(attrgetter("stale"), operations or ())),
             result=result,
             has_state_invariants=self._adapter.has_state_invariants,
             unchecked_lease_reads=self._unchecked_lease_reads(

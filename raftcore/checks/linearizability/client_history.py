@@ -217,16 +217,17 @@ class ClientHistory:
         # then is rebuilt from its Invoked event, if it has one, with the execution known by then.
         executions = dict(self._assigned)
         for number, operation in enumerate(parent._operations[:begun_count]):
+            if operation.ended < position:
+                self._operations.append(operation)
+                continue
             began = int(operation.began)
-            was_open = operation.ended >= position
-            call = trace[began] if was_open else None
+            call = trace[began]
             if type(call) is Invoked:
                 self._begin(began, call)
             else:
                 self._operations.append(operation)
-            if was_open:
-                execution = executions.get(number)
-                self._operations[number] = replace(self._operations[number], execution=execution)
+            execution = executions.get(number)
+            self._operations[number] = replace(self._operations[number], execution=execution)
 
     def absorb(self, events: Iterable[Event]) -> None:
         """Read the next events of the trace."""

@@ -21,11 +21,10 @@ from raftcore.vocabulary.validation import as_list
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.boxes import Box
 from widgets.lab import Lab
-from widgets.models.window import Window
 from widgets.page.html_export import page_html
 from widgets.play.story_steps import Step, StoryProgress, check_text
 from widgets.views.caption.caption import Caption, caption_state
-from widgets.views.commit_plot.commit_lines import SPAN_MS, commit_lines
+from widgets.views.commit_plot.commit_lines import RecentLines
 from widgets.views.commit_plot.commit_svg import commit_svg
 from widgets.views.log.log_svg import log_svg
 from widgets.views.ring.ring_svg import ring_svg
@@ -200,9 +199,7 @@ def _steps_svg(run: Run, story: StoryProgress) -> str:
         if "stores" in step.show:
             side_pictures.append(stores_svg(view))
         if "plot" in step.show:
-            window = Window(run.trace, step.at_ms, step.at_ms)
-            window.follow(step.at_ms)
-            lines = commit_lines(window.series, step.at_ms - SPAN_MS, step.at_ms)
+            lines = RecentLines(run.trace, step.at_ms).lines
             side_pictures.append(commit_svg(lines, view))
         ring = ring_svg(view) if "ring" in step.show else ""
         parts.append(side_by_side(ring, column(*side_pictures)))

@@ -140,7 +140,8 @@ def test_the_times_of_a_narrow_plot_do_not_overlap(notebook: Page):
 
 
 def test_a_long_run_is_shown_in_part_after_a_zoom_and_whole_after_a_click(notebook: Page):
-    put(notebook, PAUSED, "cluster.run_for(4_000)\nLivePlot(cluster, 'commit_index')")
+    busy_run = "cluster.start_workload()\ncluster.run_for(6_000)"
+    put(notebook, PAUSED, f"{busy_run}\nLivePlot(cluster, 'commit_index')")
     plot = notebook.locator(".rl-live-plot")
     expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
     figure = plot.get_by_role("figure")
@@ -148,13 +149,13 @@ def test_a_long_run_is_shown_in_part_after_a_zoom_and_whole_after_a_click(notebo
     area.drag_to(
         area, source_position={"x": 50, "y": 50}, target_position={"x": 150, "y": 50}, force=True
     )
-    kernel_knows_zoom = "(figure) => figure.layout.xaxis.autorangeoptions.minallowed > 1000"
+    kernel_knows_zoom = "(figure) => figure.layout.xaxis.autorangeoptions.minallowed > 3000"
     wait_until(notebook, lambda: figure.evaluate(kernel_knows_zoom))
 
     def zoom_out() -> list[float]:
         area.dblclick(force=True)  # A busy browser may take it for two single clicks.
         return time_shown(plot)
 
-    wait_until(notebook, lambda: zoom_out() == [1_000, 6_000])
+    wait_until(notebook, lambda: zoom_out() == [3_000, 8_000])
     plot.get_by_role("button", name="Whole run").click()
-    wait_until(notebook, lambda: time_shown(plot) == [0, 6_000])
+    wait_until(notebook, lambda: time_shown(plot) == [0, 8_000])

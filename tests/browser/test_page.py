@@ -320,7 +320,7 @@ def test_a_click_on_the_commit_plot_goes_to_its_moment(open_page, failover):
     page = open_page(failover)
     page.keyboard.press("End")
     plot = page.get_by_role("img", name="commit index")
-    expect(plot).to_contain_text("crashed")
+    expect(plot).to_contain_text("down")
     tick = plot.get_by_text("3 s", exact=True).bounding_box()
     page.mouse.click(tick["x"] + tick["width"] / 2, tick["y"] - 40)
     expect_time(page, 3_000, within_ms=20)

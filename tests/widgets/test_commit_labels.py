@@ -51,18 +51,20 @@ def test_a_live_plot_follows_the_last_seconds_until_the_whole_run_is_requested()
     cluster = Cluster(size=3, seed=7)
     for number in range(150):
         cluster.client().set("k", number)
-    cluster.run_for(5_000)
+    for number in range(6):
+        cluster.client().set("k", number)
+        cluster.run_for(900)
     cluster.isolate(cluster.followers[0])
     for number in range(3):
         cluster.client().set("k", number)
     cluster.run_for(200)
     with closing(LivePlot(cluster, "commit_index")) as plot:
         layout = plot.figure.layout
-        assert layout.xaxis.autorangeoptions.minallowed == cluster.now_ms - 5_000
+        assert layout.xaxis.autorangeoptions.minallowed == pytest.approx(cluster.now_ms - 5_000)
         bottom, top = layout.yaxis.range
-        assert top - bottom < 10
+        assert top - bottom < 15
         heights = re.findall(r'([\d.]+)H[\d.]+"', plot.static_svg(cluster.view))
-        assert max(map(float, heights)) - min(map(float, heights)) > 50
+        assert max(map(float, heights)) - min(map(float, heights)) > 40
 
         plot._on_message(plot, {"type": "ShowWholeRun", "is_on": True}, [])
         layout = plot.figure.layout

@@ -15,7 +15,7 @@ from widgets.models.commit_bars import commit_bars
 from widgets.models.commit_history import BandReader
 from widgets.models.series import series_of
 from widgets.models.timeline import draw
-from widgets.models.window import Window
+from widgets.models.window import series_from
 from widgets.play.branch import Branch
 from widgets.text.cluster_status import can_commit
 from widgets.views.playback.overview import Overview
@@ -129,7 +129,7 @@ def test_the_plots_show_each_stop_of_a_server_as_the_table_does(cluster: Cluster
     _, bars = commit_bars(BandReader().up_to(cluster.trace, cluster.now_ms), 0, cluster.now_ms)
     shown = set()
     for bar in bars:
-        *servers, word = bar.labels[0].split()
+        *servers, word = bar.title.split()
         if word in STOPS.values():
             shown |= {(server, word, bar.begin_ms, bar.end_ms) for server in servers}
     assert shown == expected
@@ -138,13 +138,15 @@ def test_the_plots_show_each_stop_of_a_server_as_the_table_does(cluster: Cluster
 @pytest.mark.parametrize("recent_ms", [60_000, 8_000])
 @pytest.mark.parametrize("look", ["fault", "fault label"])
 def test_the_timeline_shows_faults_only_while_they_last(cluster: Cluster, look, recent_ms):
-    window = Window(cluster.trace, cluster.now_ms, cluster.now_ms, recent_ms)
-    window.follow(cluster.now_ms)
-    bars = draw(window.series).bars
+    begin_ms = max(0.0, cluster.now_ms - recent_ms)
+    position = cluster.trace.position_before(begin_ms)
+    series = series_from(cluster.trace, begin_ms, position)
+    series.absorb(*cluster.trace[position:])
+    bars = draw(series).bars
     table = rows_of(cluster.recording.faults)
 
     def lasting(rows) -> list[tuple[float, float]]:
-        return merged((max(row.from_ms, window.begin_ms), row.to_ms) for row in rows)
+        return merged((max(row.from_ms, begin_ms), row.to_ms) for row in rows)
 
     bands = spans_of(bar for bar in bars if bar.look == look)
     assert merged(bands) == lasting(row for row in table if row.kind not in STOPS)

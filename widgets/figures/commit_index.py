@@ -1,13 +1,13 @@
 """The commit indexes of all servers over time, with the leaders and faults that explain them.
 
-Each leadership and each fault is a band: a horizontal bar above the lines. Bands lie in rows called
-lanes. They share the y axis with the lines, so heights in pixels are converted to units of that
-axis, which are log indexes. A line is a list of (time, index), with NaN while its server is down.
+Each leadership is a band above the lines, and each fault one behind them, labelled below them.
+Bands lie in rows called lanes. They share the y axis with the lines, so heights in pixels are
+converted to log indexes. A line is a list of (time, index), with NaN while its server is down.
 """
 
 from collections.abc import Iterator, Sequence
 from itertools import dropwhile, pairwise
-from math import ceil, isnan, log10, nan
+from math import isnan, nan
 from typing import ClassVar
 
 import pandas as pd
@@ -15,8 +15,8 @@ import pandas as pd
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_function
-from widgets.figures.canvas import GREY, RED, Figure, Props, Span, plain
-from widgets.figures.lines import Line, Lines, label_trace, step_trace, time_axis, whole_run
+from widgets.figures.canvas import CLEAR, GREY, RED, Figure, Props, Span, plain
+from widgets.figures.lines import Line, Lines, label_trace, step_trace, time_axis
 from widgets.figures.panels import (
     LEFT_PX,
     SHADE,
@@ -29,9 +29,17 @@ from widgets.figures.panels import (
     pale,
     static_figure,
 )
-from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes, place_labels
+from widgets.models.commit_bars import (
+    CommitBar,
+    commit_bars,
+    fault_opacity,
+    fitting_label,
+    in_lanes,
+    restart_legend,
+)
 from widgets.models.commit_history import BandReader, sampled_steps
-from widgets.models.commit_labels import NAMES_PX, ROW_PX, CommitLabel, commit_labels, number_px
+from widgets.models.commit_labels import ROW_PX, CommitLabel, commit_labels, labels_px
+from widgets.models.commit_time import quiet_periods, round_numbers
 from widgets.models.samples import commit_indexes
 from widgets.models.series import Step, TimelineSeries
 from widgets.palette import SERVER_LINE, term_tint
@@ -53,9 +61,9 @@ HOVER = "%{fullData.name}: index %{y:,}<br>%{x:,.0f} ms<extra></extra>"
 def commit_index(run: Run, at_ms: float | None = None) -> Figure:
     """Plot each server's commit index over time, at up to 500 evenly spaced moments.
 
-    Above the lines are the latest 30 leaders, in the colours of their terms, and the latest 30
-    faults. A line has a gap while its server is crashed, and a ring where it restarts. The
-    leader's line is the thick one. The labels give the commit indexes at the end.
+    Above the lines are the latest 30 leaders, in the colours of their terms, and behind them the
+    latest 30 faults. A line has a gap while its server is crashed, and a ring where it restarts.
+    The leader's line is the thick one. The labels give the commit indexes at the end.
 
     Args:
         run: A cluster or a recording.
@@ -74,7 +82,7 @@ def commit_index(run: Run, at_ms: float | None = None) -> Figure:
 
 
 class CommitIndexes(Lines):
-    """A line for each server, below lanes of leaders and faults. If `compact`, it is less tall."""
+    """A line for each server, with lanes of leaders and faults. If `compact`, it is less tall."""
 
     name = "commit_index"
     yaxis: ClassVar[Props] = {
@@ -93,48 +101,56 @@ class CommitIndexes(Lines):
         now_ms = frame.view.at_ms
         series = self._bands.up_to(frame.trace, now_ms)
         steps = sampled_steps(self.samples, series)
-        lines = {name: step_line(steps[name], now_ms) for name in steps}
-        from_ms, to_ms = (zoom[0], min(zoom[1], now_ms)) if zoom else (0.0, now_ms)
+        time_span = zoom or (0.0, max(now_ms, 1))
+        from_ms, to_ms = time_span[0], min(time_span[1], now_ms)
+        is_end_cut = _last_change_ms(steps, series, now_ms) <= to_ms < now_ms
+        lines = {name: step_line(steps[name], to_ms if is_end_cut else now_ms) for name in steps}
         points = (point for line in (*sampled_lines.values(), *lines.values()) for point in line)
         values = [
             index for at_ms, index in points if from_ms <= at_ms <= to_ms and not isnan(index)
         ]
         low = min(values, default=0)
         high = max([low + 4, *values])  # the axis spans at least 4, so its ticks are whole numbers
-        lanes = _lanes(series, from_ms, to_ms)
+        upper_lanes, fault_lanes = _lanes(series, from_ms, to_ms)
+        lanes = [*upper_lanes, *fault_lanes]
         lines_px = room.scaled(max(self._lines_px, ROW_PX * len(lines), 2 * LANE_PX * len(lanes)))
-        right_px = number_px(high) + NAMES_PX
-        time_span = zoom or whole_run(frame)
+        right_px = labels_px(high) + PADDING_PX
         lane_px = room.scaled(LANE_PX)
         units_per_px = (high - low) / (lines_px - 2 * PADDING_PX)
         bottom = low - PADDING_PX * units_per_px
         top = high + PADDING_PX * units_per_px
-        # The lanes are stacked above the lines, the first one highest. Each y is a lane's middle.
+        lane_height = lane_px * units_per_px
+        y_range = [bottom - len(fault_lanes) * lane_height, top + len(upper_lanes) * lane_height]
+        # Each y is a lane's middle.
         lanes_by_y = {
-            top + (len(lanes) - place - 0.5) * lane_px * units_per_px: lane
-            for place, lane in enumerate(lanes)
+            edge - (place + 0.5) * lane_height: lane
+            for edge, stack in ((y_range[1], upper_lanes), (bottom, fault_lanes))
+            for place, lane in enumerate(stack)
         }
-        restarts = restart_rings(lines)
-        has_restart = any(from_ms <= at_ms <= to_ms for at_ms in restarts.data["x"])
+        restarted = [
+            name
+            for name, server in series.servers.items()
+            if any(from_ms <= at_ms <= to_ms for at_ms, _ in server.restarts)
+        ]
         title = commit_title(frame.view.reports_logs)
-        legend = "   ○ restart" if has_restart else ""
+        xaxis = time_axis(time_span, room, right_px) | {"tickvals": None, "ticktext": None}
+        if is_end_cut:
+            xaxis |= _ticks_before_cut(time_span, now_ms, xaxis["nticks"])
         return PanelDrawing(
-            title=f"<b>{title}</b>{legend}",
+            title=f"<b>{title}</b>   {restart_legend(restarted)}".rstrip(),
             height_px=lines_px + lane_px * len(lanes),
             right_px=room.scaled(right_px),
             traces=[
-                *_band_traces(
-                    lanes_by_y, now_ms, (from_ms, to_ms), (bottom, top), lane_px * units_per_px
-                ),
+                *_band_traces(lanes_by_y, now_ms, (from_ms, to_ms), top, lane_height),
                 _band_labels(lanes_by_y, time_span, to_ms, room, right_px),
                 *server_traces(lines, frame.view.leader),
-                restarts,
+                restart_rings(lines),
                 server_labels(lines, low, units_per_px, room.text_px),
             ],
-            xaxis=time_axis(time_span, room, right_px),
+            xaxis=xaxis,
             yaxis={
-                "range": [bottom, top + len(lanes) * lane_px * units_per_px],
-                "tickvals": _ticks(low, high),
+                "range": y_range,
+                "tickvals": list(round_numbers(low, high, (high - low) / 4)),
             },
         )
 
@@ -149,18 +165,33 @@ class CommitIndexes(Lines):
         self._bands.forget()
 
 
-def _lanes(series: TimelineSeries, from_ms: float, to_ms: float) -> list[Sequence[CommitBar]]:
-    """The lanes of leaders and of faults in this time span, from top to bottom."""
+def _last_change_ms(steps: dict[str, list[Step]], series: TimelineSeries, now_ms: float) -> float:
+    """When a commit index, a leader or a fault last changed."""
+    quiet_since_ms, _ = quiet_periods(series, 0.0, now_ms)[-1]
+    return max(quiet_since_ms, *(line[-1][0] for line in steps.values()))
+
+
+def _ticks_before_cut(span: Span, now_ms: float, count: int) -> Props:
+    """The ticks of a time axis whose end stands for all the quiet time up to `now_ms`."""
+    from_ms, to_ms = span
+    step_ms = (to_ms - from_ms) / count
+    moments = round_numbers(from_ms, to_ms - 1.3 * step_ms, step_ms)
+    texts = [f"{at_ms:,} ms" for at_ms in moments]
+    return {"tickvals": [*moments, to_ms], "ticktext": [*texts, f"… {now_ms:,.0f} ms"]}
+
+
+def _lanes(series: TimelineSeries, from_ms: float, to_ms: float) -> list[list[Sequence[CommitBar]]]:
+    """The lanes above the lines and those below them, each from top to bottom."""
     bars_by_kind = commit_bars(series, from_ms, to_ms)
     # Bands that end by `since_ms` are left out, and one band with OMISSION_LABELS stands for them.
     omitted_starts_ms = [bar.begin_ms for bars in bars_by_kind for bar in bars[:-MAX_BANDS]]
     since_ms = max([series.since_ms, *omitted_starts_ms])
     leaders, faults = ([bar for bar in bars if bar.end_ms > since_ms] for bars in bars_by_kind)
     leader_lanes = in_lanes(leaders) or ((),)  # one lane is reserved even without a leader
-    lanes: list[Sequence[CommitBar]] = [*leader_lanes, *in_lanes(faults)]
+    lanes: list[Sequence[CommitBar]] = [*leader_lanes]
     if since_ms > max(from_ms, 0):
-        lanes.append([CommitBar(0.0, since_ms, OMISSION_LABELS)])
-    return lanes
+        lanes.append([CommitBar(0.0, since_ms, OMISSION_LABELS[0], OMISSION_LABELS)])
+    return [lanes, [*in_lanes(faults)]]
 
 
 def _is_fault(band: CommitBar) -> bool:
@@ -171,7 +202,7 @@ def _band_traces(
     lanes_by_y: dict[float, Sequence[CommitBar]],
     now_ms: float,
     time_span: Span,
-    y_span: Span,
+    top: float,
     lane_height: float,
 ) -> Iterator[PlotlyTrace]:
     """The bands, and a tint behind the lines during each fault.
@@ -180,24 +211,28 @@ def _band_traces(
         lanes_by_y: The lanes by their y values.
         now_ms: The moment shown.
         time_span: The time span that is shown.
-        y_span: The y values of the bottom and the top of the lines.
+        top: The y value of the top of the lines.
         lane_height: The height of a lane, in units of the y axis.
     """
     rectangles = list[Rectangle]()
+    opacity = fault_opacity(sum(y < top for y in lanes_by_y))
     tints = list[Rectangle]()
     for y, lane in lanes_by_y.items():
         for band in lane:
             left = max(band.begin_ms, time_span[0])
             right = min(band.end_ms, time_span[1])
             if _is_fault(band):
-                fill = pale(RED, 0.12)
-                tints.append(Rectangle(sum(y_span) / 2, left, right, fill=pale(RED, 0.06)))
+                fill = CLEAR  # Its tint shows it, and this rectangle only has the tooltip.
+                middle = (top + y - lane_height / 2) / 2
+                tints.append(Rectangle(middle, left, right, fill=pale(GREY, opacity)))
             else:
                 fill = SHADE if band.term is None else term_tint(band.term)
             end_text = f"to {band.end_ms:,.0f} ms" if band.end_ms <= now_ms else "ms on"
-            hover = f"{plain(band.labels[0])}<br>from {band.begin_ms:,.0f} {end_text}"
+            hover = f"{plain(band.title)}<br>from {band.begin_ms:,.0f} {end_text}"
             rectangles.append(Rectangle(y, left, right, "", hover, fill))
-    yield boxes("tints of faults", tints, y_span[1] - y_span[0], hoverinfo="skip")
+    tint_trace = boxes("tints of faults", tints, 0, hoverinfo="skip")
+    tint_trace.data["width"] = [2 * (top - tint.y) for tint in tints]
+    yield tint_trace
     yield boxes("leaders and faults", rectangles, 0.9 * lane_height)
 
 
@@ -216,13 +251,15 @@ def _band_labels(
     pixel_ms = (time_span[1] - from_ms) / width_px * room.text_px / SMALLEST_TEXT_PX
     props: Props = {"x": [], "y": [], "text": [], "textfont.color": []}
     for y, lane in lanes_by_y.items():
-        labels = place_labels(lane, lambda at_ms: max(at_ms - from_ms, 0) / pixel_ms, to_ms)
-        for band, (start, label) in zip(lane, labels, strict=True):
-            props["x"].append(from_ms + start * pixel_ms)
+        for band in lane:
+            left = max(band.begin_ms, from_ms)
+            right = min(band.end_ms, to_ms)
+            label = fitting_label(band.labels, (right - left) / pixel_ms - 1)
+            props["x"].append((left + right) / 2)
             props["y"].append(y)
             props["text"].append(plain(label))
             props["textfont.color"].append(RED if _is_fault(band) else GREY)
-    style = {"type": "scatter", "mode": "text", "textposition": "middle right", "hoverinfo": "skip"}
+    style = {"type": "scatter", "mode": "text", "hoverinfo": "skip"}
     return PlotlyTrace("labels", style, props)
 
 
@@ -258,26 +295,24 @@ def server_labels(
     """
     end_ms = max(line[-1][0] for line in lines.values())
     commits = {name: int(line[-1][1]) for name, line in lines.items() if not isnan(line[-1][1])}
-    digits = len(str(max(commits.values(), default=0)))
     units_per_label_px = units_per_px * text_px / SMALLEST_TEXT_PX
     props: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
     # `commit_labels` works in pixels that grow downwards, with 0 at the index `low`.
-    for label in commit_labels(commits, lambda index: (low - index) / units_per_label_px, bottom=0):
+    for label in commit_labels(
+        commits, len(lines), lambda index: (low - index) / units_per_label_px, bottom=0
+    ):
         middle = label.y + ROW_PX * (len(label.rows) - 1) / 2
         props["x"].append(end_ms)
         props["y"].append(low - middle * units_per_label_px)
-        props["text"].append(_label_text(label, digits))
+        props["text"].append(_label_text(label))
     return label_trace(props, weight=400)
 
 
-def _label_text(label: CommitLabel, digits: int) -> str:
-    """A label in plotly's markup. Spaces as wide as a digit align the names of all rows."""
-    rows = []
-    for row, names in enumerate(label.rows):
-        number = str(label.index) if row == 0 else ""
-        column = number.rjust(digits, "\N{FIGURE SPACE}")
-        rows.append(f"\N{NO-BREAK SPACE}<b>{column}</b> {plain(' '.join(names))}")
-    return "<br>".join(rows)
+def _label_text(label: CommitLabel) -> str:
+    """A label in plotly's markup."""
+    rows = [plain(" ".join(names)) for names in label.rows]
+    rows[0] = f"<b>{label.index}</b> {rows[0]}"
+    return "<br>".join(f"\N{NO-BREAK SPACE}{row}" for row in rows)
 
 
 def restart_rings(lines: dict[str, Line]) -> PlotlyTrace:
@@ -293,11 +328,3 @@ def restart_rings(lines: dict[str, Line]) -> PlotlyTrace:
     marker = {"symbol": "circle-open", "size": 7, "color": GREY, "line": {"width": 1.5}}
     style = {"type": "scatter", "mode": "markers", "marker": marker, "hoverinfo": "text"}
     return PlotlyTrace("restarts", {**style, "cliponaxis": False}, props)
-
-
-def _ticks(low: float, high: float) -> list[int]:
-    """Up to five round numbers for the y axis. Plotly's own ticks would extend into the lanes."""
-    # The step is the smallest of 1, 2, 5, 10, 20 … that covers the range in four steps.
-    power = 10 ** int(log10((high - low) / 4))
-    step = next(power * factor for factor in (1, 2, 5, 10) if 4 * power * factor >= high - low)
-    return list(range(ceil(low / step) * step, int(high) + 1, step))

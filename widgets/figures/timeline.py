@@ -30,7 +30,7 @@ from widgets.figures.canvas import (
 )
 from widgets.figures.commit_index import restart_rings, server_labels, server_traces, step_line
 from widgets.figures.panels import pale
-from widgets.models.commit_labels import NAMES_PX, number_px
+from widgets.models.commit_labels import labels_px
 from widgets.models.series import OperationSpan, TimelineSeries, series_of
 from widgets.models.timeline import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 from widgets.palette import term_colour, term_tint
@@ -99,7 +99,7 @@ def timeline(run: Run) -> Figure:
         ],
         "",
         height=height_px + 80,
-        margin={"t": 8, "r": number_px(highest_commit(series)) + NAMES_PX, "b": 72},
+        margin={"t": 8, "r": labels_px(highest_commit(series)) + 8, "b": 72},
         showlegend=True,
         legend=LEGEND,
         xaxis={**TIME_AXIS, "nticks": 6, "range": [0, end_ms]},

@@ -318,16 +318,17 @@ interface CommitLineState {
   restarts: [number, number][];
 }
 
-/** A bar above the plot, for a leader or a fault (see models/commit_bars.py).
+/** The bar of a leader or a fault (see models/commit_bars.py).
 
 Attributes:
     end_ms: None if the bar has not ended yet.
-    labels: Alternative labels. The first one that fits is shown.
+    labels: Alternative labels, and the width that each needs. The first that fits is shown.
     term, leader: None for a fault. */
 interface CommitBarState {
   begin_ms: number;
   end_ms: number | null;
-  labels: string[];
+  title: string;
+  labels: Record<string, number>;
   term: number | null;
   leader: string | null;
 }
@@ -336,21 +337,22 @@ interface CommitBarState {
 
 Attributes:
     span_ms: The longest time that the plot shows.
+    quiet: The periods that may be cut short (see models/commit_time.py).
     has_commit_indexes: Whether the servers report them. If not, the lines show lastApplied. */
 interface CommitLinesState {
   span_ms: number;
+  quiet: ([number, number | null])[];
   lines: CommitLineState[];
   lanes: CommitBarState[][];
   has_commit_indexes: boolean;
 }
 
-/** The moment shown, the run's end, and the running servers' commit indexes at that moment.
+/** The moment shown, and the running servers' commit indexes at that moment.
 
 Attributes:
     drawing: A number that changes whenever new lines are sent. */
 interface CommitPlotState {
   at_ms: number;
-  end_ms: number;
   commits: Record<string, number>;
   drawing: number;
 }

@@ -30,6 +30,7 @@ from widgets.jupyter.boxes import LayoutLike
 from widgets.live_plot.plain_lines import LinesPicture, PlainLines, lines_problem
 from widgets.live_plot.state import LivePlotState
 from widgets.models.choices import chosen_indexes, chosen_keys
+from widgets.models.commit_time import SPAN_MS
 from widgets.models.samples import (
     Measure,
     Sample,
@@ -43,7 +44,6 @@ from widgets.play.pacer import start_pacer
 from widgets.play.player import LIFECYCLE_LOCK, Player, paused_players, players_showing
 from widgets.text.error_text import error_text
 from widgets.views.base import View
-from widgets.views.commit_plot.commit_lines import SPAN_MS
 from widgets.views.log.log_svg import log_svg
 from widgets.views.presence import presence
 from widgets.views.stores.stores_svg import stores_svg
@@ -72,7 +72,7 @@ class LivePlot(View):
     "commit_index" and functions are drawn as plain lines, without zoom, `figure` and `data`. A
     saved notebook keeps a simpler picture of the same data, for readers without a kernel.
 
-    Commit indexes are shown for the last five simulated seconds, until you click **Whole run**.
+    Commit indexes are shown for the last five seconds of activity, until you click **Whole run**.
 
     Args:
         run: A cluster or a recording.
@@ -213,8 +213,7 @@ class LivePlot(View):
         """The last few seconds up to the frame's moment; None if the plot shows the whole run."""
         if self._shows_whole_run or not self._has_long_commit_lines(frame):
             return None
-        to_ms = max(frame.view.at_ms, SPAN_MS)
-        return to_ms - SPAN_MS, to_ms
+        return self._lines_picture.recent_span(frame)
 
     def _height_px(self) -> int | None:
         """The height that the user has given the plot, if that is in pixels."""

@@ -9,12 +9,14 @@ from math import isnan, nan
 from typing import NoReturn
 
 from widgets.models.commit_history import BandReader
+from widgets.models.commit_time import QUIET_MS, TimeAxis
 from widgets.models.samples import Measure, Sample, Sampler, Span, commit_indexes, failure_text
 from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
 from widgets.views import svg
-from widgets.views.commit_plot.commit_lines import sampled_lines
+from widgets.views.commit_plot.commit_lines import RecentLines, sampled_lines
 from widgets.views.commit_plot.commit_svg import commit_svg
+from widgets.views.commit_plot.state import CommitLinesState
 
 WIDTH = 520
 ROW_PX = 18
@@ -35,18 +37,37 @@ class LinesPicture:
     def __init__(self, measure: Measure) -> None:
         self._measure = measure
         self._bands = BandReader()
+        self._recent: RecentLines | None = None
         self.draw: Callable[[], str] = lambda: ""
 
     def update(self, frame: Frame, samples: list[Sample], span: Span | None) -> None:
-        if self._measure is commit_indexes:
+        if self._measure is commit_indexes and span:
+            self.draw = partial(commit_svg, self._recent_lines(frame), frame.view)
+        elif self._measure is commit_indexes:
             series = self._bands.up_to(frame.trace, frame.view.at_ms)
-            lines = sampled_lines(samples, series, frame.view, span)
+            lines = sampled_lines(samples, series, frame.view)
             self.draw = partial(commit_svg, lines, frame.view)
         else:
             self.draw = partial(lines_svg, samples, frame.end_ms)
 
+    def _recent_lines(self, frame: Frame) -> CommitLinesState:
+        recent = self._recent or RecentLines(frame.trace, frame.view.at_ms)
+        self._recent = recent.moved_to(frame.trace, frame.view.at_ms)
+        return self._recent.lines
+
+    def recent_span(self, frame: Frame) -> Span:
+        """The time that the lab's commit plot shows, without most of a quiet period at its end."""
+        at_ms = frame.view.at_ms
+        quiet = self._recent_lines(frame)["quiet"]
+        last_change_ms, _ = quiet[-1]
+        begin_ms = TimeAxis(quiet, at_ms).begin_ms
+        # In a long span the samples are far apart, and some must follow the last change.
+        tail_ms = max(QUIET_MS, (last_change_ms - begin_ms) / 20)
+        return begin_ms, min(max(at_ms, 1), last_change_ms + tail_ms)
+
     def forget(self) -> None:
         self._bands.forget()
+        self._recent = None
 
 
 class PlainLines:

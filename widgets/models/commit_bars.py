@@ -1,18 +1,19 @@
-"""The bars for leaders and faults above the lines of every commit plot."""
+"""The bars of every commit plot: leaders above the lines, and faults behind them."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from msgspec import Struct
 
 from raftcore.trace.leaderships import Leadership
 from raftcore.vocabulary.basic_types import ServerId, Term
-from widgets.models.series import STOPS, TimelineSeries
+from widgets.models.series import STOPS, FaultBand, TimelineSeries
 
-SYMBOLS = {"crash": "✕", "halt": "✕", "pause": "‖"}
-WARNING = "⚠\ufe0e"
-LETTER_PX = 6.4
-"""The average width of a label's letters at 11 pixels, in a wide font."""
-INSET_PX = 3
+LETTER_PX = (
+    dict.fromkeys(" ,.·|fijlt", 3.7)
+    | {"r": 4.6, "c": 6.0, "s": 6.0}
+    | dict.fromkeys("mw%×→↔", 10.0)
+)
+"""The widths of letters at 11 pixels in a wide font. The others are about as wide as a digit."""
 
 
 class CommitBar(Struct, frozen=True):
@@ -20,6 +21,7 @@ class CommitBar(Struct, frozen=True):
 
     Attributes:
         end_ms: Infinite while it lasts.
+        title: The full description, which is shown on hover.
         labels: Complete labels, longest first. A plot shows the first that fits.
         term: The leader's term; None for a fault.
         leader: The leader's name; None for a fault.
@@ -27,6 +29,7 @@ class CommitBar(Struct, frozen=True):
 
     begin_ms: float
     end_ms: float
+    title: str
     labels: tuple[str, ...]
     term: Term | None = None
     leader: ServerId | None = None
@@ -54,53 +57,66 @@ def leader_bars(series: TimelineSeries) -> list[CommitBar]:
 def _leader_bar(leadership: Leadership) -> CommitBar:
     labels = (
         f"{leadership.leader} leads term {leadership.term}",
-        f"{leadership.leader} leads",
+        f"{leadership.leader}, term {leadership.term}",
         leadership.leader,
     )
     return CommitBar(
-        leadership.from_ms, leadership.to_ms, labels, leadership.term, leadership.leader
+        leadership.from_ms, leadership.to_ms, labels[0], labels, leadership.term, leadership.leader
     )
 
 
 def _faults(series: TimelineSeries) -> Iterator[CommitBar]:
     """The bars of all faults. Servers that stopped and resumed together share a bar."""
     for fault in series.faults.bands:
-        yield CommitBar(fault.begin_ms, fault.end_ms, (fault.label, fault.summary, WARNING))
+        labels = _fault_labels(fault, series.servers)
+        yield CommitBar(fault.begin_ms, fault.end_ms, fault.label, labels)
     names_by_stop: dict[tuple[float, float, str], list[ServerId]] = {}
     for name, server in series.servers.items():
         for stop in server.stops:
             names_by_stop.setdefault((stop.from_ms, stop.to_ms, stop.kind), []).append(name)
     for (begin_ms, end_ms, kind), names in names_by_stop.items():
         server_names = " ".join(names)
-        symbol = SYMBOLS[kind]
-        yield CommitBar(
-            begin_ms, end_ms, (f"{server_names} {STOPS[kind]}", f"{symbol} {server_names}", symbol)
-        )
+        title = f"{server_names} {STOPS[kind]}"
+        state = "down" if kind == "crash" else STOPS[kind]
+        yield CommitBar(begin_ms, end_ms, title, _named_labels(server_names, state))
 
 
-def place_labels(
-    lane: Sequence[CommitBar], x: Callable[[float], float], now_ms: float
-) -> Iterator[tuple[float, str]]:
-    """Yield each bar's longest label that fits, with its x position, as plot_geometry.js does.
-
-    A leader's label stays inside its bar. A fault's may use the free space on both sides, so that
-    a short fault has a name too. `x` gives a moment's distance from the axis's start, in pixels.
-    """
-    # `free_x` is where the previous bar and its label end. A bar's limit is where the next begins.
-    free_x = 0.0
-    limits = [*(bar.begin_ms for bar in lane[1:]), now_ms]
-    for bar, limit_ms in zip(lane, limits, strict=False):
-        left = x(bar.begin_ms)
-        right = x(min(bar.end_ms, now_ms))
-        room_left, room_right = (left, right) if bar.leader else (free_x, x(limit_ms))
-        label = next((text for text in bar.labels if _width(text) <= room_right - room_left), "")
-        start = min(left, room_right - _width(label))
-        free_x = max(right, start + _width(label))
-        yield start + INSET_PX, label
+def _fault_labels(fault: FaultBand, servers: Collection[ServerId]) -> tuple[str, ...]:
+    words = fault.brief.split()
+    names = " ".join(name for name in servers if name in words)
+    if not names or "|" in words:  # An even split singles out no server.
+        return fault.brief, fault.summary
+    if "·" in words:  # These are several faults.
+        return fault.brief, names
+    state = "cut off" if fault.summary == "partition" else fault.summary
+    return fault.brief, *_named_labels(names, state)
 
 
-def _width(label: str) -> float:
-    return LETTER_PX * len(label) + 2 * INSET_PX
+def _named_labels(names: str, state: str) -> tuple[str, ...]:
+    return f"{names} {state}", f"{names}\n{state}", names
+
+
+def label_px(label: str) -> float:
+    """The width that a label needs in a wide font, with a gap on both sides."""
+    return 2 + max(sum(LETTER_PX.get(letter, 7.0) for letter in row) for row in label.split("\n"))
+
+
+def fitting_label(labels: Sequence[str], width_px: float) -> str:
+    """The first label that fits in one row of a bar of this width, or ""."""
+    rows = (label for label in labels if "\n" not in label)
+    return next((row for row in rows if label_px(row) <= width_px), "")
+
+
+def fault_opacity(lane_count: int) -> float:
+    """The opacity of a fault's band. Overlapping bands add up, and must not hide the lines."""
+    return 0.2 / max(2, lane_count)
+
+
+def restart_legend(servers: Collection[ServerId]) -> str:
+    """What the rings on the lines of these servers mean."""
+    if len(servers) == 1:
+        return f"○ {min(servers)} restarts"
+    return "○ restarts" if servers else ""
 
 
 def in_lanes(periods: list[CommitBar]) -> tuple[tuple[CommitBar, ...], ...]:

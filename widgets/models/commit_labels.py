@@ -1,7 +1,7 @@
 """The labels at the ends of a commit plot's lines, placed as in plot_geometry.js.
 
-A label is a commit index and the servers that have it. Names that wrap stay to the right of the
-number, so that they don't look like another value.
+A label is a commit index and the servers that have it. One name is beside the number, and several
+are below it, which leaves the width to the lines.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -11,15 +11,12 @@ from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Index, ServerId
 
-NAMES_PER_ROW = 3
 ROW_PX = 14
 DIGIT_PX = 8
-NAMES_PX = 62
-"""The width of a row of names, with the gaps on both sides of the number."""
 
 
 class CommitLabel(Struct, frozen=True):
-    """A commit index, the rows of its servers' names, and the y of the first row's middle."""
+    """A commit index, rows of names from the number's row down, and the y of that row's middle."""
 
     index: Index
     rows: list[list[ServerId]]
@@ -27,14 +24,14 @@ class CommitLabel(Struct, frozen=True):
 
 
 def commit_labels(
-    commits: Mapping[ServerId, Index], y: Callable[[Index], float], bottom: float
+    commits: Mapping[ServerId, Index], server_count: int, y: Callable[[Index], float], bottom: float
 ) -> Iterator[CommitLabel]:
     """The labels from the top down, each as near its line as the others allow.
 
     `y` gives a line's position in pixels, which grow downwards. No row is below `bottom`.
     """
     rows_by_index = {
-        index: _rows([name for name in commits if commits[name] == index])
+        index: _rows([name for name in commits if commits[name] == index], server_count)
         for index in sorted(set(commits.values()), reverse=True)
     }
     remaining_rows = sum(map(len, rows_by_index.values()))
@@ -48,13 +45,17 @@ def commit_labels(
         remaining_rows -= len(rows)
 
 
-def number_px(index: float) -> int:
-    """The width of a label's number."""
-    return DIGIT_PX * len(f"{index:.0f}")
+def labels_px(highest_index: float) -> int:
+    """The width of the labels, with the gap before them."""
+    return max(65, DIGIT_PX * len(f"{highest_index:.0f}") + 32)
 
 
-def _rows(names: list[ServerId]) -> list[list[ServerId]]:
+def _rows(names: list[ServerId], server_count: int) -> list[list[str]]:
     """Split the names into rows of about equal length: four names make two rows of two."""
-    row_count = ceil(len(names) / NAMES_PER_ROW)
-    row_length = ceil(len(names) / row_count)
-    return [names[start : start + row_length] for start in range(0, len(names), row_length)]
+    if len(names) == 1:
+        return [names]
+    if len(names) == server_count:
+        return [[], ["all servers"]]
+    names_per_row = 2 if any(len(name) > len("S9") for name in names) else 3
+    length = ceil(len(names) / ceil(len(names) / names_per_row))
+    return [[], *(names[start : start + length] for start in range(0, len(names), length))]

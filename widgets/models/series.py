@@ -112,12 +112,14 @@ class FaultBand(Struct, frozen=True, gc=False):
 
     Attributes:
         summary: A word or two, for where `label` does not fit. It names no server.
+        brief: Like `label`, but of a partition it names only those outside the largest group.
     """
 
     begin_ms: float
     end_ms: float
     label: str
     summary: str
+    brief: str
 
 
 class OperationSpan(Struct, frozen=True, gc=False):
@@ -307,7 +309,12 @@ class FaultSeries:
         if self._open and at_ms > self._open.begin_ms:
             self._ended.append(replace(self._open, end_ms=at_ms))
         summary = summary_by_text[parts[0]] if len(parts) == 1 else f"{len(parts)} faults"
-        self._open = FaultBand(at_ms, inf, label, summary) if label else None
+        brief = label
+        *smaller_groups, largest_group = sorted(groups, key=len)
+        if smaller_groups and len(smaller_groups[-1]) < len(largest_group):
+            cut_off = " ".join(name for name in self._servers if name not in largest_group)
+            brief = label.replace(" · ".join(partition_texts(groups)), f"{cut_off} cut off")
+        self._open = FaultBand(at_ms, inf, label, summary, brief) if label else None
         forget_before(at_ms - self._retention.window_ms, self._ended)
 
     def _link_faults(self) -> dict[Direction, list[str]]:

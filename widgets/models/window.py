@@ -23,29 +23,26 @@ from widgets.models.series import (
     Band,
     Condition,
     OperationSpan,
+    Retention,
     ServerSeries,
     TimelineSeries,
 )
 
 MARGIN_MS = 6_000.0
-"""How far a window reaches on each side of its moment, at least. The commit plot needs this."""
+"""How far a window reaches on each side of its moment, at least."""
 
 
 class Window:
     """The timeline series for the part of a run around `at_ms`.
 
     A window that reaches the end of the run follows it as it grows. Its cost depends on the events
-    in the window, not on the length of the run. If `at_ms` and its margin lie in the last
-    `recent_ms` of the run, only that part is read at first.
+    in the window, not on the length of the run.
     """
 
-    def __init__(
-        self, trace: Trace, at_ms: float, end_ms: float, recent_ms: float = WINDOW_MS
-    ) -> None:
+    def __init__(self, trace: Trace, at_ms: float, end_ms: float) -> None:
         # A window that follows the run begins at `latest_begin_ms`. If the moment is too early for
         # that, the window is centred on the moment instead, and has a fixed end.
-        is_recent = at_ms - MARGIN_MS >= end_ms - recent_ms
-        latest_begin_ms = max(0.0, end_ms - (recent_ms if is_recent else WINDOW_MS))
+        latest_begin_ms = max(0.0, end_ms - WINDOW_MS)
         is_near_end = max(0.0, at_ms - MARGIN_MS) >= latest_begin_ms
         self.begin_ms = latest_begin_ms if is_near_end else max(0.0, at_ms - WINDOW_MS / 2)
         self._until_ms = inf if is_near_end else self.begin_ms + WINDOW_MS
@@ -72,15 +69,17 @@ class Window:
         self._position = max(self._position, end)
 
 
-def series_from(trace: Trace, at_ms: float, position: int) -> TimelineSeries:
+def series_from(
+    trace: Trace, at_ms: float, position: int, retention: Retention = LIVE_RETENTION
+) -> TimelineSeries:
     """A series that begins at this moment, before which `position` events had happened."""
     view = trace.view_after(position)
-    series = TimelineSeries(view.servers, view.config, begin_ms=at_ms)
+    series = TimelineSeries(view.servers, view.config, retention, begin_ms=at_ms)
     series.known = view.known
     if not position:
         return series
     for server in view.servers.values():
-        series.servers[server.id] = server_series(server, at_ms)
+        series.servers[server.id] = server_series(server, at_ms, retention)
         for event in events_of_periods(server, at_ms):
             series.track_periods(event)
     for (source, target), link in sorted(view.links.items()):
@@ -108,9 +107,9 @@ def events_of_periods(server: ServerView, at_ms: float) -> Iterator[Event]:
         yield DiskChanged(at_ms, server.id, server.disk)
 
 
-def server_series(server: ServerView, at_ms: float) -> ServerSeries:
+def server_series(server: ServerView, at_ms: float, retention: Retention) -> ServerSeries:
     """One server's series, which begins with its state at this moment."""
-    series = ServerSeries(at_ms, LIVE_RETENTION, server.commit_index if server.alive else None)
+    series = ServerSeries(at_ms, retention, server.commit_index if server.alive else None)
     if not server.alive:
         condition = Condition.CRASHED
     elif server.paused:

@@ -7,7 +7,10 @@
 
 export const COMMIT_PLOT = {
   title: "Commit index",
-  restart: "○ restart",
+  /** @param {string[]} servers */
+  restarts: (servers) => (servers.length === 1 ? `○ ${servers[0]} restarts` : "○ restarts"),
+  all: "all servers",
+  cut: "A dotted line skips time in which this plot did not change.",
   gap: "down",
   wholeRun: "Whole run",
   click: "Click to go to this moment.",

@@ -51,4 +51,4 @@ def test_it_says_when_earlier_faults_are_left_out():
         cluster.run_for(10)
     bands = trace(commit_index(cluster), "leaders and faults").hovertext
     assert sum("crashed" in text for text in bands) <= MAX_BANDS + 1
-    assert "not shown" in bands[-1]
+    assert any("not shown" in text for text in bands)

@@ -3,6 +3,8 @@ with the run.
 """
 
 import re
+from contextlib import closing
+from random import Random
 
 import pytest
 from helpers.mentions import Mentions
@@ -12,9 +14,9 @@ from helpers.seeds import seeds
 from raftcore import Cluster, Config
 from widgets import CommitPlot, LivePlot
 from widgets.figures import commit_index, timeline
+from widgets.models.commit_time import SPAN_MS, TimeAxis
 from widgets.models.series import STEP_MS, Step
 from widgets.play.frame import Frame
-from widgets.views.commit_plot.commit_lines import SPAN_MS
 from widgets.views.commit_plot.state import CommitBarState
 
 
@@ -26,7 +28,7 @@ def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
 
 
 def label(bar: CommitBarState) -> str:
-    return bar["labels"][0]
+    return bar["title"]
 
 
 def index_at(steps: list[Step], at_ms: float) -> int | None:
@@ -84,7 +86,47 @@ def test_two_leaders_and_the_partition_have_the_same_bars_in_lab_picture_and_fig
     (drawn,) = commit_index(cluster).select_traces({"name": "leaders and faults"})
     for bar, hover in zip(bars, drawn.hovertext, strict=True):
         assert label(bar) in re.sub("</?b>", "", hover)
-        assert any(f">{it}<" in plot.static_svg(cluster.view) for it in bar["labels"][:2])
+        assert any(f">{it}<" in plot.static_svg(cluster.view) for it in bar["labels"])
+
+
+@pytest.mark.parametrize("wait_ms", [6_000, 70_000])
+@pytest.mark.parametrize("writes_after", [0, 1])
+def test_no_plot_forgets_while_nothing_happens(wait_ms: float, writes_after: int):
+    cluster = partitioned()  # The isolated server campaigns in vain all the time.
+    cluster.run_for(wait_ms)
+    for _ in range(writes_after):
+        cluster.client("C1").set("x", 3)
+    picture = plotted(cluster).static_svg(cluster.view)
+    assert ">0 ms<" in picture
+    assert "…" in picture
+    with closing(LivePlot(cluster, "commit_index")) as live:
+        assert picture in live.static_svg(cluster.view)
+        span = live.figure.layout.xaxis.autorangeoptions
+        assert span.minallowed == 0
+        assert (span.maxallowed == cluster.now_ms) == bool(writes_after)
+
+
+@pytest.mark.parametrize("seed", seeds(2, weekly=6))
+def test_playing_and_jumping_give_the_same_picture_and_no_cut_hides_a_change(seed: int):
+    random = Random(seed)
+    cluster = Cluster(size=3, seed=seed)
+    for _ in range(8):
+        cluster.client().set("x", 1)
+        name = random.choice(cluster.server_ids)
+        for action in (cluster.crash, cluster.restart):
+            action(name)
+            cluster.run_for(random.choice([300, 1_200, 6_000]))
+    plot = CommitPlot()
+    for at_ms in range(0, int(cluster.now_ms), 470):
+        view = cluster.trace.view_at(at_ms)
+        plot.show(Frame(view=view, trace=cluster.trace, end_ms=cluster.now_ms))
+        assert plot.static_svg(view) == plotted(cluster, at_ms).static_svg(view)
+        for cut in TimeAxis(plot.drawing["quiet"], at_ms).cuts:
+            before, after = (
+                [(it.alive, it.commit_index) for it in cluster.trace.view_at(ms).servers.values()]
+                for ms in cut
+            )
+            assert before == after
 
 
 def test_servers_that_agree_share_a_line():
@@ -116,7 +158,7 @@ def test_a_restarted_server_begins_at_0_in_every_plot(down_ms: float):
     assert "<circle" not in plot.static_svg(cluster.trace.view_at(crashed_ms - 1))
 
 
-def test_in_the_static_picture_close_faults_each_have_a_label_or_a_symbol():
+def test_in_the_static_picture_close_faults_name_their_servers():
     cluster = Cluster(seed=2)
     cluster.run_for(4_000)
     cluster.partition(["S1", "S4"], ["S2", "S3", "S5"])
@@ -128,22 +170,22 @@ def test_in_the_static_picture_close_faults_each_have_a_label_or_a_symbol():
     cluster.isolate("S4")
     cluster.run_for(300)
     texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
-    assert {"partition S1 S4 | S2 S3 S5", "✕ S2", "S3 paused", "S4 isolated"} <= set(texts)
+    assert {"S1 S4", "S2 down", "S3 paused", "S4 cut off"} <= set(texts)
 
 
 def test_in_the_past_the_labels_are_those_of_that_moment():
     assert set(plotted(partitioned(), at_ms=100).state["commits"].values()) == {0}
 
 
-def test_only_the_seconds_around_the_moment_are_sent():
+def test_only_the_seconds_before_the_moment_are_sent():
     cluster = Cluster(size=3, seed=1)
     for _ in range(60):
         cluster.client("C1").set("x", 1)
         cluster.run_for(500)
     for line in plotted(cluster, at_ms=15_000).drawing["lines"]:
-        (first_ms, _), (second_ms, _), *_, (last_ms, _) = line["commits"]
-        assert first_ms <= 15_000 - SPAN_MS < second_ms
-        assert 15_000 + SPAN_MS - 600 < last_ms <= 16_000 + SPAN_MS
+        (first_ms, _), *_, (last_ms, _) = line["commits"]
+        assert 15_000 - 2 * SPAN_MS < first_ms <= 15_000 - SPAN_MS
+        assert 15_000 - 600 < last_ms <= 15_000
 
 
 def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
@@ -155,7 +197,7 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
         "4",
         "0 ms",
         "200 ms",
-        "S1 isolated",
+        "S1 cut off",
         "S1",
         "S2 S3",
         "S4 S5",
@@ -163,9 +205,7 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
 
 
 @pytest.mark.parametrize("first_ms, then_ms", [(10_000, 59_500), (100_000, 71_000)])
-def test_in_a_long_run_the_lines_are_right_on_both_sides_of_the_moment(
-    first_ms: float, then_ms: float
-):
+def test_in_a_long_run_the_lines_are_right_after_a_jump(first_ms: float, then_ms: float):
     cluster = Cluster(size=1, seed=1)
     while cluster.now_ms < 130_000:
         cluster.client("C1").set("x", 1)
@@ -174,7 +214,7 @@ def test_in_a_long_run_the_lines_are_right_on_both_sides_of_the_moment(
     plot.show(
         Frame(view=cluster.trace.view_at(then_ms), trace=cluster.trace, end_ms=cluster.now_ms)
     )
-    for at_ms in (then_ms - SPAN_MS + 1_000, then_ms + SPAN_MS):
+    for at_ms in (then_ms - SPAN_MS + 1_000, then_ms):
         assert (
             index_at(plot.drawing["lines"][0]["commits"], at_ms)
             == cluster.trace.view_at(at_ms).servers["S1"].commit_index

@@ -21,13 +21,13 @@ def first_message(cluster: Cluster) -> int:
     return next(iter(cluster.view.messages))
 
 
-# Each fault, and the servers that a label must name if it names any.
+# Each fault, and the servers that a label must name.
 FAULTS = {
     "crash": (lambda it: it.crash("S2"), "S2"),
     "crashes": (lambda it: it.crash("S2", "S4"), "S2 S4"),
     "pause": (lambda it: it.pause("S2"), "S2"),
     "isolation": (lambda it: it.isolate("S2"), "S2"),
-    "partition": (lambda it: it.partition({"S1", "S2"}), "S1 S2 S3 S4 S5"),
+    "partition": (lambda it: it.partition({"S1", "S2"}), "S1 S2"),
     "cut": (lambda it: it.cut("S1", "S2"), "S1 S2"),
     "cuts": (lambda it: [it.cut(other, "S2") for other in OTHERS[:3]], "S2"),
     "deaf": (links_to_s2(up=False), "S2"),
@@ -62,7 +62,7 @@ def red_marks(cluster: Cluster) -> int:
 
 
 @pytest.mark.parametrize("kind", FAULTS)
-def test_a_fault_is_marked_and_each_label_names_its_servers_or_none(kind: str):
+def test_a_fault_is_marked_and_each_label_names_its_servers(kind: str):
     cause, servers = FAULTS[kind]
     cluster = Cluster(seed=8)
     cause(cluster)
@@ -71,7 +71,7 @@ def test_a_fault_is_marked_and_each_label_names_its_servers_or_none(kind: str):
     plot.show(Frame(view=cluster.view, trace=cluster.trace, end_ms=cluster.now_ms))
     ((bar,),) = plot.drawing["lanes"]
     named = [" ".join(sorted(re.findall(r"S\d", label))) for label in bar["labels"]]
-    assert set(named) == {servers, ""}
+    assert set(named) == {servers}
     assert red_marks(cluster)
 
 

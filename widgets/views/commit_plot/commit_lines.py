@@ -2,30 +2,99 @@
 
 commit_plot.js paints it in the lab and in an exported page, and commit_svg.py as a static picture.
 
-The plot has a line for each server's commit index. Above the lines are rows ("lanes") of bars,
+The plot has a line for each server's commit index. It also has rows ("lanes") of bars,
 which show who led and which faults were active.
 """
 
+from math import inf
+
+from raftcore.trace.selection import EventTypes
+from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes
+from raftcore.vocabulary.events import Committed, NodeStarted, SnapshotInstalled
+from widgets.models.commit_bars import CommitBar, commit_bars, in_lanes, label_px
 from widgets.models.commit_history import sampled_steps
-from widgets.models.samples import Sample, Span
-from widgets.models.series import ServerSeries, TimelineSeries
+from widgets.models.commit_time import QUIET_MS, SPAN_MS, TimeAxis, quiet_periods
+from widgets.models.samples import Sample
+from widgets.models.series import (
+    BAND_EVENTS,
+    BANDS,
+    STEP_MS,
+    Retention,
+    ServerSeries,
+    TimelineSeries,
+)
 from widgets.models.timeline import finite_end
+from widgets.models.window import series_from
 from widgets.views.commit_plot.state import CommitBarState, CommitLinesState, CommitLineState
 
-SPAN_MS = 5_000.0
-"""The longest span of time that the plot shows.
+PLOT_EVENTS: EventTypes = BAND_EVENTS | {Committed, NodeStarted, SnapshotInstalled}
+RETENTION = Retention(inf, BANDS, STEP_MS)
+RENEWAL_MS = 30_000.0
+"""How far a series follows a run before it is replaced, which bounds its size."""
 
-Over a longer span, a follower's delay of one heartbeat would be less than a pixel wide.
-"""
+SEARCH_LENGTH = 5_000
+"""How many events at a time are searched for earlier commits."""
+
+
+class RecentLines:
+    """Reads the part of a run that the plot shows, however long ago its last commits were."""
+
+    def __init__(self, trace: Trace, at_ms: float) -> None:
+        self._trace = trace
+        self._at_ms = at_ms
+        self._renewal_ms = at_ms + RENEWAL_MS
+        self._begin_ms = _earliest_shown_ms(trace, at_ms)
+        self._position = trace.position_before(self._begin_ms)
+        self._series = series_from(trace, self._begin_ms, self._position, RETENTION)
+        self._absorb(at_ms)
+        self.lines = self._current_lines()
+        """A new object whenever the lines have changed."""
+
+    def moved_to(self, trace: Trace, at_ms: float) -> "RecentLines":
+        """The lines up to this moment: these, continued, if possible."""
+        if trace is not self._trace or not self._at_ms <= at_ms <= self._renewal_ms:
+            return RecentLines(trace, at_ms)
+        if self._absorb(at_ms):
+            self.lines = self._current_lines()
+        return self
+
+    def _absorb(self, at_ms: float) -> int:
+        """Read the events up to this moment, and return how many concern the plot."""
+        end = self._trace.position_at(at_ms)
+        events = self._trace.select(PLOT_EVENTS, self._position, end)
+        self._series.absorb(*events)
+        self._position = end
+        self._at_ms = at_ms
+        return len(events)
+
+    def _current_lines(self) -> CommitLinesState:
+        lines = commit_lines(self._series, self._begin_ms, self._at_ms)
+        # The margin keeps a quiet period at the start of the axis as long as it is.
+        axis = TimeAxis(lines["quiet"], self._at_ms, SPAN_MS + QUIET_MS)
+        self._begin_ms = max(self._begin_ms, axis.begin_ms)
+        return lines
+
+
+def _earliest_shown_ms(trace: Trace, at_ms: float) -> float:
+    """A moment from which the commits alone fill the axis that ends at `at_ms`, or 0."""
+    shown_ms = 0.0
+    for end in range(trace.position_at(at_ms), 0, -SEARCH_LENGTH):
+        for event in reversed(trace.select(PLOT_EVENTS, max(0, end - SEARCH_LENGTH), end)):
+            if type(event) is Committed:
+                shown_ms += min(at_ms - event.at_ms, QUIET_MS)
+                at_ms = event.at_ms
+                if shown_ms > SPAN_MS + QUIET_MS:
+                    return at_ms
+    return 0.0
 
 
 def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> CommitLinesState:
     """The lines and the bars between two moments, in simulated milliseconds."""
     return {
         "span_ms": SPAN_MS,
+        "quiet": quiet_periods(series, begin_ms, end_ms),
         "has_commit_indexes": series.has_commit_indexes,
         "lines": [
             server_line(name, server, begin_ms, end_ms) for name, server in series.servers.items()
@@ -35,28 +104,25 @@ def commit_lines(series: TimelineSeries, begin_ms: float, end_ms: float) -> Comm
 
 
 def sampled_lines(
-    samples: list[Sample], series: TimelineSeries, view: ClusterView, span: Span | None
+    samples: list[Sample], series: TimelineSeries, view: ClusterView
 ) -> CommitLinesState:
-    """The lines and the bars up to `view`, from samples of `commit_indexes`.
-
-    The plot begins at the start of `span`. Without a span, it begins at the start of the run.
-    """
-    begin_ms = span[0] if span else 0.0
+    """The whole run up to `view`, to scale, from samples of `commit_indexes`."""
     return {
-        "span_ms": max(view.at_ms - begin_ms, 1.0),
+        "span_ms": view.at_ms,
+        "quiet": [],
         "has_commit_indexes": view.reports_logs,
         "lines": [
             {"server": name, "commits": steps, "restarts": list(series.servers[name].restarts)}
             for name, steps in sampled_steps(samples, series).items()
         ],
-        "lanes": lane_states(series, begin_ms, view.at_ms),
+        "lanes": lane_states(series, 0.0, view.at_ms),
     }
 
 
 def lane_states(
     series: TimelineSeries, begin_ms: float, end_ms: float
 ) -> list[list[CommitBarState]]:
-    """The rows of bars above the plot. Bars of different kinds never share a row."""
+    """The rows of bars. Bars of different kinds never share a row."""
     bars_by_kind = commit_bars(series, begin_ms, end_ms)
     return [[bar_state(bar) for bar in lane] for bars in bars_by_kind for lane in in_lanes(bars)]
 
@@ -75,7 +141,8 @@ def bar_state(bar: CommitBar) -> CommitBarState:
     return {
         "begin_ms": bar.begin_ms,
         "end_ms": finite_end(bar.end_ms),
-        "labels": list(bar.labels),
+        "title": bar.title,
+        "labels": {label: label_px(label) for label in bar.labels},
         "leader": bar.leader,
         "term": bar.term,
     }

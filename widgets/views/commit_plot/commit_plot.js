@@ -1,4 +1,4 @@
-// The commit plot: a step line for each server's commit index, below bars for leaders and faults.
+// The commit plot: a step line for each server's commit index, up to the moment shown.
 // The leader's line is dark. Hovering highlights a line, and a click goes to that moment.
 // Lengths are multiples of --rl-px.
 //
@@ -10,39 +10,37 @@ import {
   html,
   reconcile,
   setAttributes,
-  setChildren,
   svg,
   termClass,
   unitOf,
 } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { APPLIED, COMMIT_PLOT } from "../../text/views.js";
-import { roomFor, roundNumbers, TimeWindow } from "../timeline/time_window.js";
+import { roundNumbers } from "../timeline/time_window.js";
 import {
   DIGIT_PX,
   indexRange,
-  laneEdges,
+  LANE_PX,
   placeBars,
   placeLabels,
   ROW_PX,
+  shareHeight,
   stepPath,
   stepsBetween,
-  timeTicks,
 } from "./plot_geometry.js";
+import { TimeAxis } from "./time_axis.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
 /** @import { Label, Step } from "./plot_geometry.js" */
 
-const NAMES_PX = 60; // The width of the servers' names beside a line's end, with the gaps.
+const NAMES_PX = 65; // The width of a row of names at a line's end, with the gap.
+const NAME_PX = 32; // The same for one name beside a number.
 const BOLD_DIGIT_PX = 8;
 const AXIS_PX = 17; // The height of the time axis, below the lines.
-const LANES_SHARE = 0.55; // The lanes of bars take at most this share of the height.
 const MARGIN_PX = 7; // The gap between the outermost lines and the edge.
 const TICK_PX = 22; // The minimum distance between two grid lines.
+const NARROW_PX = 300; // On a shorter axis, faults get a second row for their labels.
 const NEAR_PX = 8; // A line is highlighted if the pointer is this close.
-const SHORTEST_MS = 400;
-// When the moment shown leaves the window, it reappears at this share of the width.
-const FOLLOW_SHARE = 0.7;
 const withCommas = new Intl.NumberFormat("en");
 
 class CommitPlot {
@@ -52,34 +50,37 @@ class CommitPlot {
   /** @param {HTMLElement} root @param {Send} send @param {Model} model */
   constructor(root, send, model) {
     this.model = model;
-    this.time = new TimeWindow();
+    this.time = new TimeAxis([], 0, 0);
     this.size = { width: 0, height: 0 };
     this.scale = 1;
     this.left = 0; // The x at which the time axis begins, right of the index labels.
-    this.axesKey = ""; // The inputs from which the axes were last drawn.
     this.y = (/** @type {number} */ index) => index; // The y of a commit index; `draw` sets it.
     /** @type {string | undefined} The server whose line or name is under the pointer. */
     this.hoveredServer = undefined;
-    this.tint = svg("path", { class: "rl-fault-tint" });
-    this.bars = svg("g");
-    this.axes = svg("g");
+    this.faults = svg("g", { class: "rl-fault" });
+    this.leaders = svg("g");
+    this.grid = svg("path", { class: "rl-grid" });
+    this.cuts = svg("path", { class: "rl-time-cut" });
+    this.indexLabels = svg("g", { "text-anchor": "end" });
+    this.timeLabels = svg("g", { "text-anchor": "middle" });
     this.lines = svg("g");
     this.restarts = svg("g");
     this.title = html("b");
     this.legend = html("small");
-    this.futureShade = svg("rect", { class: "rl-later" });
-    this.cursor = svg("line", { class: "rl-cursor" });
+    this.ends = svg("g");
     this.labels = svg("g", { class: "rl-labels" });
     this.plot = svg(
       "g",
       {},
-      this.tint,
-      this.bars,
-      this.axes,
+      this.faults,
+      this.leaders,
+      this.grid,
+      this.cuts,
+      this.indexLabels,
+      this.timeLabels,
       this.lines,
+      this.ends,
       this.restarts,
-      this.futureShade,
-      this.cursor,
       this.labels,
     );
     this.track = html(
@@ -114,11 +115,6 @@ class CommitPlot {
     return this.model.get("drawing");
   }
 
-  /** The right edge, measured from where time begins. */
-  get right() {
-    return this.size.width - this.left;
-  }
-
   /** The leader with the highest term at the moment shown. */
   get leader() {
     const bars = this.lanesBetween(this.state.at_ms, this.state.at_ms).flat();
@@ -131,11 +127,7 @@ class CommitPlot {
     const title = this.drawing.has_commit_indexes ? COMMIT_PLOT.title : APPLIED.plot;
     setAttributes(this.title, { text: title });
     setAttributes(this.track, { "aria-label": title.toLowerCase() });
-    const { time } = this;
-    time.span = Math.min(roomFor(Math.max(state.end_ms, SHORTEST_MS)), this.drawing.span_ms);
-    if (state.end_ms <= time.span) time.begin = 0;
-    const earliestMs = 0; // The window never begins before the run does.
-    time.follow(state.at_ms, FOLLOW_SHARE, earliestMs);
+    this.time = new TimeAxis(this.drawing.quiet, state.at_ms, this.drawing.span_ms);
     setAttributes(this.track, { "aria-description": commitsText(Object.entries(state.commits)) });
     this.draw();
   }
@@ -143,7 +135,7 @@ class CommitPlot {
   draw() {
     const { time, state, size } = this;
     if (!state || !size.width) return;
-    const end = Math.min(state.end_ms, time.begin + time.span);
+    const { end } = time;
     const lines = this.drawing.lines.map(({ server, commits, restarts }) => ({
       server,
       commits: stepsBetween(commits, time.begin, end),
@@ -153,21 +145,20 @@ class CommitPlot {
     const bottom = size.height - AXIS_PX;
     this.left = 6 + DIGIT_PX * Math.max(2, withCommas.format(high).length);
     const numberPx = BOLD_DIGIT_PX * Math.max(2, String(high).length);
-    time.width = Math.max(1, size.width - this.left - numberPx - NAMES_PX);
+    time.width = Math.max(1, size.width - this.left - Math.max(NAMES_PX, numberPx + NAME_PX));
     setAttributes(this.plot, { transform: `scale(${this.scale}) translate(${this.left} 0)` });
-    const top = this.drawBars(end, bottom);
-    const pxPerIndex = Math.max(1, bottom - top - 2 * MARGIN_PX) / (high - low);
-    const y = (/** @type {number} */ index) => bottom - MARGIN_PX - (index - low) * pxPerIndex;
+    const [top, floor] = this.drawBars(bottom);
+    const pxPerIndex = Math.max(1, floor - top - 2 * MARGIN_PX) / (high - low);
+    const y = (/** @type {number} */ index) => floor - MARGIN_PX - (index - low) * pxPerIndex;
     this.y = y;
-    this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / pxPerIndex)), y, bottom);
+    this.drawAxes(roundNumbers(low, high, Math.max(1, TICK_PX / pxPerIndex)), bottom);
+    setAttributes(this.cuts, {
+      d: time.cuts.map(([ms]) => `M${time.x(ms)} ${top}V${floor}`).join(""),
+    });
     this.drawLines(lines, end, y);
     this.drawRestarts(lines, y);
-    this.drawMoment(placeLabels(state.commits, y, ROW_PX / 2, bottom - ROW_PX / 2), bottom);
-  }
-
-  /** @param {number} ms */
-  x(ms) {
-    return Math.max(0, this.time.x(ms));
+    const serverCount = lines.filter((line) => line.commits.length).length;
+    this.drawEnds(placeLabels(state.commits, serverCount, y, ROW_PX / 2, bottom - ROW_PX / 2));
   }
 
   /** The lanes that have bars between two moments. @param {number} begin @param {number} end */
@@ -178,72 +169,82 @@ class CommitPlot {
   }
 
   /**
-   * Draws the lanes of bars, and returns the y of their bottom.
-   * @param {number} end
+   * Draws the leaders and faults, and returns the top and bottom of the room left for the lines.
    * @param {number} bottom
    */
-  drawBars(end, bottom) {
-    const lanes = this.lanesBetween(this.time.begin, end);
-    const count = Math.max(1, lanes.length); // One lane is reserved even without a leader.
-    const edges = laneEdges(count, LANES_SHARE * bottom);
-    const bars = lanes.flatMap((lane, row) =>
-      placeBars(lane, this.x.bind(this), this.state.at_ms, end).map((bar, place) => ({
-        ...bar,
-        row,
-        place,
-      })),
+  drawBars(bottom) {
+    const { time } = this;
+    const lanes = this.lanesBetween(time.begin, time.end);
+    const leaderLanes = lanes.filter(([bar]) => bar.leader);
+    const faultLanes = lanes.filter(([bar]) => !bar.leader);
+    const wantsWrap = faultLanes.length === 1 && time.width < NARROW_PX;
+    const { edges, top, faultRows } = shareHeight(
+      leaderLanes.length,
+      wantsWrap ? 2 : faultLanes.length,
+      this.size.height,
     );
+    const floor = bottom - faultRows * ROW_PX;
+    const rowsPerLane = wantsWrap ? faultRows : 1;
+    const opacity = 0.2 / Math.max(2, faultLanes.length); // as in commit_bars.py
     reconcile(
-      this.bars,
-      bars,
-      ({ row, place }) => `${row} ${place}`,
+      this.leaders,
+      placeBars(leaderLanes, time.x),
+      (bar) => bar.key,
       () => svg("g", {}, svg("rect", { rx: 2 }), svg("text")),
-      (node, { left, width, text, textLeft, term, row }) => {
-        const height = edges[row + 1] - edges[row] - 1;
+      (node, { left, width, text, term, row }) => {
+        const height = edges[row + 1] - edges[row];
         const [box, label] = node.children;
-        setAttributes(node, { class: term === null ? "rl-fault" : `rl-led ${termClass(term)}` });
-        setAttributes(box, { x: left, y: edges[row], width, height });
+        setAttributes(node, { class: `rl-led ${termClass(term ?? 0)}` });
+        setAttributes(box, { x: left, y: edges[row], width, height: height - 1 });
         setAttributes(label, {
-          x: textLeft,
-          y: edges[row] + 11.5,
-          text: height < ROW_PX ? "" : text,
+          x: left + 2,
+          y: edges[row] + 11,
+          text: height < LANE_PX ? "" : text,
         });
       },
     );
-    // Behind the lines, tint the time during which each fault is active.
-    const tints = bars
-      .filter(({ term }) => term === null)
-      .map(({ left, width }) => `M${left} ${edges[count]}h${width}V${bottom - MARGIN_PX}H${left}z`);
-    setAttributes(this.tint, { d: tints.join("") });
-    return edges[count];
+    reconcile(
+      this.faults,
+      placeBars(faultLanes, time.x, rowsPerLane > 1),
+      (bar) => bar.key,
+      () => svg("g", {}, svg("rect"), svg("text"), svg("text")),
+      (node, { left, width, text, row }) => {
+        // A band ends below its own label, which tells overlapping faults apart.
+        const hasRow = row < faultRows;
+        const edge = hasRow ? floor + (row + rowsPerLane) * ROW_PX : floor;
+        const texts = hasRow ? text.split("\n") : [];
+        const [box, ...labels] = node.children;
+        const height = Math.max(0, edge - top);
+        setAttributes(box, { x: left, y: top, width, height, "fill-opacity": opacity });
+        for (const [place, label] of labels.entries()) {
+          const y = floor + (row + place + 1) * ROW_PX - 3;
+          setAttributes(label, { x: left + width / 2, y, text: texts[place] ?? "" });
+        }
+      },
+    );
+    return [top, floor];
   }
 
-  /** @param {number[]} indexes @param {(index: number) => number} y @param {number} bottom */
-  drawAxes(indexes, y, bottom) {
-    const { time } = this;
-    const key = `${indexes} ${y(0)} ${y(1)} ${bottom} ${time.begin} ${time.span} ${time.width}`;
-    if (key === this.axesKey) return;
-    this.axesKey = key;
-    const last = time.begin + time.span;
-    // A time label needs room for the last whole second, such as "12 s", and for decimals or a gap.
-    const lastSecondText = secondsText(Math.ceil(last / 1000) * 1000);
-    const spareCharacters = 3;
-    const labelPx = DIGIT_PX * (lastSecondText.length + spareCharacters);
-    // Ticks are at least 100 ms, an eighth of the window, and one label's width apart.
-    const minStep = Math.max(100, time.span / 8, (time.span * labelPx) / time.width);
-    // Labels are centred, so leave out any that would reach beyond the left edge.
-    const moments = timeTicks(time.begin, last, minStep).filter(
-      (ms) => (DIGIT_PX * secondsText(ms).length) / 2 <= this.left + time.x(ms),
+  /** @param {number[]} indexes @param {number} bottom */
+  drawAxes(indexes, bottom) {
+    const { time, y } = this;
+    setAttributes(this.grid, {
+      d: indexes.map((index) => `M0 ${y(index)}H${time.width}`).join(""),
+    });
+    reconcile(
+      this.indexLabels,
+      indexes,
+      (index) => index,
+      (index) => svg("text", { x: -5 }, withCommas.format(index)),
+      (node, index) => setAttributes(node, { y: y(index) + 4 }),
     );
-    setChildren(this.axes, [
-      ...indexes.flatMap((index) => [
-        svg("line", { class: "rl-grid", x1: 0, x2: time.width, y1: y(index), y2: y(index) }),
-        svg("text", { x: -5, y: y(index) + 4, "text-anchor": "end" }, withCommas.format(index)),
-      ]),
-      ...moments.map((ms) =>
-        svg("text", { x: time.x(ms), y: bottom + 11, "text-anchor": "middle" }, secondsText(ms)),
-      ),
-    ]);
+    reconcile(
+      this.timeLabels,
+      [...time.labels(this.left).entries()],
+      ([place]) => place,
+      () => svg("text"),
+      (node, [, label]) => setAttributes(node, { ...label, y: bottom + 12 }),
+    );
   }
 
   /**
@@ -264,7 +265,7 @@ class CommitPlot {
       (line) => svg("path", { class: "rl-commit-line", "data-line": line.server }),
       (node, { server, commits }) =>
         setAttributes(node, {
-          d: stepPath(commits, end, this.x.bind(this), y),
+          d: stepPath(commits, end, this.time.x, y),
           "data-leads": server === leader,
           "data-pointed": server === this.hoveredServer,
         }),
@@ -281,43 +282,39 @@ class CommitPlot {
       marks,
       ({ place, at }) => `${place} ${at}`,
       () => svg("circle", { class: "rl-restart", r: 3 }),
-      (node, { at, index }) => setAttributes(node, { cx: this.x(at), cy: y(index) }),
+      (node, { at, index }) => setAttributes(node, { cx: this.time.x(at), cy: y(index) }),
     );
-    setAttributes(this.legend, { text: marks.length ? COMMIT_PLOT.restart : "" });
+    const servers = lines.filter((line) => line.restarts.length).map((line) => line.server);
+    setAttributes(this.legend, { text: marks.length ? COMMIT_PLOT.restarts(servers) : "" });
   }
 
-  /**
-   * Draws the cursor and the labels at the moment shown. A label is a commit index and the servers
-   * that have it, such as "7 S1 S2 S3", and may take several rows. Only its first row has the
-   * index. The other rows are indented, so that they don't look like further values.
-   * @param {Label[]} labels @param {number} bottom
-   */
-  drawMoment(labels, bottom) {
-    const { at_ms, end_ms } = this.state;
-    const x = this.x(at_ms);
-    // The cursor, and the shade over what comes later, are shown only while looking at the past.
-    const showsPast = at_ms < end_ms;
-    setAttributes(this.futureShade, {
-      x,
-      width: showsPast ? Math.max(0, this.right - x) : 0,
-      height: Math.max(0, bottom - 3),
-    });
-    setAttributes(this.cursor, { x1: x, x2: x, y2: showsPast ? bottom : 0 });
-    const highestIndex = labels[0]?.index ?? 0; // The labels are sorted, highest index first.
-    const numberPx = BOLD_DIGIT_PX * String(highestIndex).length;
-    setAttributes(this.labels, { transform: `translate(${(x + 8 + numberPx).toFixed(1)} 0)` });
+  /** Draws a dot and a label where lines end. @param {Label[]} labels */
+  drawEnds(labels) {
+    const { width } = this.time;
+    setAttributes(this.labels, { transform: `translate(${width + 7} 0)` });
     // Without a leader this is undefined, since no server has the name "".
     const leaderCommitIndex = this.state.commits[this.leader ?? ""];
-    const makeNumber = () => svg("tspan", { class: "rl-commit-number", x: -5 });
-    // A row's first name starts at x = 0. The others have no x, so each follows the one before.
-    const makeName = (/** @type {string} */ server, /** @type {number} */ place) =>
-      svg("tspan", { "data-line": server, x: place === 0 ? 0 : null }, `${server} `);
+    reconcile(
+      this.ends,
+      [...labels.filter(({ row }) => row === 0).entries()],
+      ([place]) => place,
+      () => svg("circle", { class: "rl-line-end", r: 2.5 }),
+      (node, [, { index }]) =>
+        setAttributes(node, {
+          cx: width,
+          cy: this.y(index),
+          "data-leads": index === leaderCommitIndex,
+        }),
+    );
+    const makeNumber = () => svg("tspan", { class: "rl-commit-number" });
+    const makeName = (/** @type {string} */ server) =>
+      svg("tspan", { "data-line": server }, ` ${server}`);
     reconcile(
       this.labels,
-      labels,
-      ({ servers }) => servers.join(),
-      ({ servers }) => svg("text", {}, makeNumber(), ...servers.map(makeName)),
-      (node, { index, servers, row, y }) => {
+      [...labels.entries()],
+      ([place, { servers }]) => servers.join() || place,
+      ([, { servers }]) => svg("text", {}, makeNumber(), ...servers.map(makeName)),
+      (node, [, { index, servers, row, y }]) => {
         const [numberNode, ...nameNodes] = node.children;
         setAttributes(numberNode, { text: row === 0 ? String(index) : "" });
         setAttributes(node, { y: y + 4, "data-leads": index === leaderCommitIndex });
@@ -349,7 +346,7 @@ class CommitPlot {
   /** @param {MouseEvent} event */
   momentOf(event) {
     const x = (event.clientX - this.track.getBoundingClientRect().left) / this.scale - this.left;
-    return Math.min(this.state.end_ms, this.time.ms(Math.max(0, x)));
+    return this.time.ms(x);
   }
 
   /** @param {number} ms */
@@ -357,20 +354,16 @@ class CommitPlot {
     const commits = this.drawing.lines.flatMap(({ server, commits }) =>
       stepsBetween(commits, ms, ms).map(([, index]) => [server, index ?? COMMIT_PLOT.gap]),
     );
-    const bars = this.lanesBetween(ms, ms).map(([bar]) => bar.labels[0]);
+    const bars = this.lanesBetween(ms, ms).map(([bar]) => bar.title);
+    const notes = this.time.cuts.length ? [COMMIT_PLOT.cut] : [];
     setAttributes(this.track, {
-      title: [clockText(ms), commitsText(commits), ...bars, COMMIT_PLOT.click].join("\n"),
+      title: [clockText(ms), commitsText(commits), ...bars, ...notes, COMMIT_PLOT.click].join("\n"),
     });
   }
 
   stop() {
     this.resizeObserver.disconnect();
   }
-}
-
-/** @param {number} ms */
-function secondsText(ms) {
-  return `${ms / 1000} s`;
 }
 
 /** @param {(string | number)[][]} commits Servers with their commit indexes. */

@@ -1,6 +1,6 @@
-"""The commit plot: each server's commit index over time, below the leaders and the faults.
+"""The commit plot: each server's commit index over time, with the leaders and the faults.
 
-Only the seconds around the moment shown are sent, so the cost does not grow with the run.
+Only the seconds before the moment shown are sent, so the cost does not grow with the run.
 """
 
 from raftcore.trace.run import Run
@@ -8,24 +8,19 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.window import MARGIN_MS, Window
+from widgets.models.commit_time import SPAN_MS
 from widgets.play.frame import Frame
 from widgets.views.base import View, json_dict
-from widgets.views.commit_plot.commit_lines import SPAN_MS, commit_lines
+from widgets.views.commit_plot.commit_lines import RecentLines
 from widgets.views.commit_plot.commit_svg import commit_svg
 from widgets.views.commit_plot.state import CommitLinesState, CommitPlotState
 
 FRAMES_PER_UPDATE = 2
-AHEAD_MS = 1_000.0
-"""How far the lines extend beyond the plot, so that they need not be sent with every frame."""
-
-RECENT_MS = MARGIN_MS + 2 * AHEAD_MS
-"""How much of a run's end the plot reads when it first sees the run, such as after Undo."""
 
 
 @public_class
 class CommitPlot(View):
-    """Each server's commit index over time. Click to go to a moment.
+    """Each server's commit index over time. Click to go back to a moment.
 
     Args:
         run: The cluster or recording to follow. Only a lab omits it, for its own views.
@@ -37,13 +32,12 @@ class CommitPlot(View):
     _css = read_assets("views/commit_plot/commit_plot.css")
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
-        self._window: Window | None = None
-        self._line_inputs: object = None
-        """What the lines were computed from. They are sent again only when that changes."""
+        self._recent: RecentLines | None = None
         self._drawing_count = 0
         """How many times the lines have been sent."""
         self._lines: CommitLinesState = {
             "span_ms": SPAN_MS,
+            "quiet": [],
             "lines": [],
             "lanes": [],
             "has_commit_indexes": True,
@@ -58,19 +52,11 @@ class CommitPlot(View):
                 super().show(frame)
 
     def _draw(self, frame: Frame) -> None:
-        at_ms = frame.view.at_ms
-        if self._window is None or not self._window.covers(frame.trace, at_ms, frame.end_ms):
-            self._window = Window(frame.trace, at_ms, frame.end_ms, RECENT_MS)
-        self._window.follow(frame.end_ms)
-        # Round the moment down, so that the range of the lines moves only once every AHEAD_MS.
-        middle_ms = at_ms // AHEAD_MS * AHEAD_MS
-        inputs = (self._window, self._window.series.changes, middle_ms)
-        if inputs != self._line_inputs:
-            self._line_inputs = inputs
+        recent = self._recent or RecentLines(frame.trace, frame.view.at_ms)
+        self._recent = recent.moved_to(frame.trace, frame.view.at_ms)
+        if self._recent.lines is not self._lines:
+            self._lines = self._recent.lines
             self._drawing_count += 1
-            self._lines = commit_lines(
-                self._window.series, middle_ms - SPAN_MS, middle_ms + AHEAD_MS + SPAN_MS
-            )
             self.drawing = dict(self._lines)
 
     def view_state(self, frame: Frame) -> CommitPlotState:
@@ -79,15 +65,13 @@ class CommitPlot(View):
         }
         return {
             "at_ms": frame.view.at_ms,
-            "end_ms": frame.end_ms,
             "commits": commits,
             "drawing": self._drawing_count,
         }
 
     def release_trace(self) -> None:
         super().release_trace()
-        self._window = None
-        self._line_inputs = None
+        self._recent = None
 
     def static_svg(self, view: ClusterView) -> str:
         return commit_svg(self._lines, view)

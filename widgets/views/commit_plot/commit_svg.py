@@ -1,16 +1,17 @@
 """The static picture of the commit plot.
 
-It has a line for each server's commit index, below rows ("lanes") of bars for leaders and faults. A
+It has a line for each server's commit index, and rows ("lanes") of bars for leaders and faults. A
 line is a list of steps: pairs of a time and the index from then on, which is None while the server
 is down.
 """
 
 from collections.abc import Iterator, Sequence
-from math import ceil, floor, inf, log10
+from math import inf
 
 from raftcore.trace.view import ClusterView
-from widgets.models.commit_bars import CommitBar, place_labels
-from widgets.models.commit_labels import NAMES_PX, ROW_PX, commit_labels, number_px
+from widgets.models.commit_bars import fault_opacity, fitting_label, label_px, restart_legend
+from widgets.models.commit_labels import DIGIT_PX, ROW_PX, commit_labels, labels_px
+from widgets.models.commit_time import TimeAxis, round_numbers
 from widgets.models.series import Step
 from widgets.palette import SERVER_LINE, term_tint
 from widgets.text.labels import commit_title
@@ -41,22 +42,8 @@ def commit_svg(lines: CommitLinesState, view: ClusterView) -> str:
     return StaticPlot(lines, view).svg()
 
 
-def ticks(low: float, high: float) -> range:
-    """At most six round whole numbers between two numbers.
-
-    >>> list(ticks(0, 7)), list(ticks(1_250, 6_250))
-    ([0, 2, 4, 6], [2000, 3000, 4000, 5000, 6000])
-    """
-    min_step = max((high - low) / 5, 1)
-    power = 10 ** floor(log10(min_step))
-    step = next(factor * power for factor in (1, 2, 5, 10) if factor * power >= min_step)
-    return range(ceil(low / step) * step, floor(high) + 1, step)
-
-
-def _bar(state: CommitBarState) -> CommitBar:
-    end_ms = inf if state["end_ms"] is None else state["end_ms"]
-    labels = tuple(state["labels"])
-    return CommitBar(state["begin_ms"], end_ms, labels, state["term"], state["leader"])
+def _end_ms(bar: CommitBarState) -> float:
+    return inf if bar["end_ms"] is None else bar["end_ms"]
 
 
 class StaticPlot:
@@ -65,20 +52,18 @@ class StaticPlot:
     def __init__(self, lines: CommitLinesState, view: ClusterView) -> None:
         self._lines = lines
         self._view = view
-        self._end_ms = max(view.at_ms, 1.0)
-        self._begin_ms = max(0.0, self._end_ms - lines["span_ms"])
+        self._time = TimeAxis(lines["quiet"], max(view.at_ms, 1.0), max(lines["span_ms"], 1.0))
         steps = [step for line in lines["lines"] for step in self._steps_in_view(line["commits"])]
         indexes = [index for _, index in steps if index is not None]
         self._low = min(indexes, default=0)
         self._high = max([self._low + 3, *indexes])  # The axis spans at least three indexes.
-        self._right = WIDTH - NAMES_PX - number_px(self._high)
-        self._lanes: list[list[CommitBar]] = []
-        for lane in lines["lanes"]:
-            visible_bars = [bar for bar in map(_bar, lane) if self._is_bar_in_view(bar)]
-            if visible_bars:
-                self._lanes.append(visible_bars)
-        self._top = TOP + LANE_PX * len(self._lanes)
-        self._bottom = self._top + LINES_PX
+        self._right = WIDTH - labels_px(self._high)
+        lanes = [list(filter(self._is_bar_in_view, lane)) for lane in lines["lanes"]]
+        self._leader_lanes = [lane for lane in lanes if lane and lane[0]["leader"]]
+        self._fault_lanes = [lane for lane in lanes if lane and not lane[0]["leader"]]
+        self._top = TOP + LANE_PX * len(self._leader_lanes)
+        self._lines_px = max(LINES_PX, 2 * LANE_PX * sum(map(bool, lanes)))
+        self._bottom = self._top + self._lines_px + ROW_PX * len(self._fault_lanes)
 
     def svg(self) -> str:
         title = text(
@@ -90,7 +75,7 @@ class StaticPlot:
             anchor="start",
         )
         restarts = list(self._restarts())
-        legend_text = "○ restart" if restarts else ""
+        legend_text = restart_legend({server for server, _ in restarts})
         legend = text(self._right, 18, legend_text, size=11, fill=SOFT, anchor="end")
         return picture(
             WIDTH,
@@ -99,58 +84,81 @@ class StaticPlot:
             legend,
             *self._bars(),
             *self._axes(),
+            *self._time_labels(),
             *self._paths(),
-            *restarts,
+            *(ring for _, ring in restarts),
             *self._labels(),
         )
 
     def _x(self, at_ms: float) -> float:
-        share = (at_ms - self._begin_ms) / (self._end_ms - self._begin_ms)
-        return LEFT + min(max(share, 0.0), 1.0) * (self._right - LEFT)
+        return LEFT + self._time.share(at_ms) * (self._right - LEFT)
 
     def _y(self, index: float) -> float:
         share = (index - self._low) / (self._high - self._low)
-        return self._bottom - 8 - share * (LINES_PX - 24)
+        return self._top + 8 + (1 - share) * (self._lines_px - 16)
 
     def _steps_in_view(self, steps: Sequence[Step]) -> list[Step]:
         """The steps on the time axis, and the last one before it."""
-        earlier_steps = [step for step in steps if step[0] < self._begin_ms]
-        later_steps = [step for step in steps if self._begin_ms <= step[0] <= self._view.at_ms]
+        earlier_steps = [step for step in steps if step[0] < self._time.begin_ms]
+        later_steps = [step for step in steps if self._time.begin_ms <= step[0] <= self._view.at_ms]
         return earlier_steps[-1:] + later_steps
 
-    def _is_bar_in_view(self, bar: CommitBar) -> bool:
-        return bar.begin_ms <= self._view.at_ms and bar.end_ms > self._begin_ms
+    def _is_bar_in_view(self, bar: CommitBarState) -> bool:
+        return bar["begin_ms"] <= self._view.at_ms and _end_ms(bar) > self._time.begin_ms
 
     def _bars(self) -> Iterator[str]:
-        """The lanes, and a tint behind the lines during each fault."""
-        for row, lane in enumerate(self._lanes):
-            y = TOP + row * LANE_PX
-            labels = place_labels(lane, lambda at_ms: self._x(at_ms) - LEFT, self._end_ms)
-            for bar, (start, label) in zip(lane, labels, strict=True):
-                left = self._x(bar.begin_ms)
-                width = max(self._x(bar.end_ms) - left - 1, 2)
-                if bar.term is None:  # Only the bar of a fault has no term.
-                    yield box(left, y, width, LANE_PX - 1, fill=BAD, fill_opacity=0.12)
-                    yield box(left, self._top, width, LINES_PX - 8, fill=BAD, fill_opacity=0.06)
+        opacity = fault_opacity(len(self._fault_lanes))
+        for row, lane in (*enumerate(self._leader_lanes), *enumerate(self._fault_lanes)):
+            for bar in lane:
+                left = self._x(bar["begin_ms"])
+                width = max(self._x(_end_ms(bar)) - left - 1, 2)
+                label = fitting_label(list(bar["labels"]), width)
+                if bar["term"] is None:  # Only the bar of a fault has no term.
+                    bottom = self._top + self._lines_px + (row + 1) * ROW_PX
+                    height = bottom - self._top
+                    yield box(left, self._top, width, height, fill=SOFT, fill_opacity=opacity)
+                    yield text(left + width / 2, bottom - 3, label, size=11, fill=BAD)
                 else:
-                    yield box(left, y, width, LANE_PX - 1, fill=term_tint(bar.term), rx=2)
-                ink = INK if bar.leader else BAD
-                yield text(LEFT + start, y + 11.5, label, size=11, fill=ink, anchor="start")
+                    y = TOP + row * LANE_PX
+                    yield box(left, y, width, LANE_PX - 2, fill=term_tint(bar["term"]), rx=2)
+                    yield text(left + 2, y + 11, label, size=11, anchor="start")
 
-    def _restarts(self) -> Iterator[str]:
+    def _restarts(self) -> Iterator[tuple[str, str]]:
+        """The server and the ring of each restart."""
         for line in self._lines["lines"]:
             for at_ms, index in line["restarts"]:
-                if self._begin_ms <= at_ms <= self._view.at_ms:
+                if self._time.begin_ms <= at_ms <= self._view.at_ms:
                     x = self._x(at_ms)
                     y = self._y(index)
-                    yield circle(x, y, 3, fill=PANEL, stroke=SOFT, stroke_width=1.5)
+                    yield line["server"], circle(x, y, 3, fill=PANEL, stroke=SOFT, stroke_width=1.5)
 
     def _axes(self) -> Iterator[str]:
-        for index in ticks(self._low, self._high):
+        for index in round_numbers(self._low, self._high, (self._high - self._low) / 5):
             yield stroke((LEFT, self._y(index)), (self._right, self._y(index)), stroke=LINE)
             yield text(LEFT - 6, self._y(index) + 4, f"{index:,}", size=11, fill=SOFT, anchor="end")
-        for at_ms in ticks(self._begin_ms, self._end_ms):
-            yield text(self._x(at_ms), self._bottom + 16, f"{at_ms:,} ms", size=11, fill=SOFT)
+        for at_ms, _ in self._time.cuts:
+            x = self._x(at_ms)
+            bottom = self._top + self._lines_px
+            yield stroke((x, self._top), (x, bottom), stroke=SOFT, stroke_dasharray="1 3")
+
+    def _time_labels(self) -> Iterator[str]:
+        """The end, and the round moments that have room. The first after a cut begins with "…"."""
+        time = self._time
+        edges = [time.begin_ms, *(at_ms for cut in time.cuts for at_ms in cut), time.end_ms]
+        room_px = label_px(f"… {time.end_ms:,.0f} ms") + 8
+        y = self._bottom + 16
+        free_x = 0.0
+        prefix = ""
+        for from_ms, to_ms in zip(edges[::2], edges[1::2], strict=True):
+            if from_ms > time.begin_ms:
+                prefix = "… "
+            for at_ms in round_numbers(from_ms, to_ms, time.length_ms / 6):
+                x = self._x(at_ms)
+                if free_x <= x <= self._right - room_px:
+                    yield text(x, y, f"{prefix}{at_ms:,} ms", size=11, fill=SOFT)
+                    free_x = x + room_px
+                    prefix = ""
+        yield text(self._right, y, f"{prefix}{time.end_ms:,.0f} ms", size=11, fill=SOFT)
 
     def _paths(self) -> Iterator[str]:
         """The leader's line is dark, and covers the others."""
@@ -165,7 +173,7 @@ class StaticPlot:
         path = ""
         is_drawing = False
         # The extra step at the end extends the line to the right edge.
-        for at_ms, index in [*self._steps_in_view(steps), (self._end_ms, None)]:
+        for at_ms, index in [*self._steps_in_view(steps), (self._time.end_ms, None)]:
             if is_drawing:
                 path += f"H{self._x(at_ms):.1f}"
             if index is not None:
@@ -177,11 +185,13 @@ class StaticPlot:
     def _labels(self) -> Iterator[str]:
         servers = self._view.servers.values()
         commits = {server.id: server.commit_index for server in servers if server.alive}
-        x = self._right + 4 + number_px(self._high)
-        for label in commit_labels(commits, self._y, self._bottom - 4):
-            has_leader = any(self._view.leader in names for names in label.rows)
-            ink = INK if has_leader else SOFT
-            yield text(x, label.y + 4, str(label.index), size=11, fill=ink, bold=True, anchor="end")
+        x = self._right + 7
+        for label in commit_labels(commits, len(servers), self._y, self._bottom - 4):
+            ink = INK if label.index == commits.get(self._view.leader or "") else SOFT
+            number = str(label.index)
+            yield box(self._right - 2.5, self._y(label.index) - 2.5, 5, 5, fill=ink, rx=2.5)
+            yield text(x, label.y + 4, number, size=11, fill=ink, bold=True, anchor="start")
             for row, names in enumerate(label.rows):
+                left = x if row else x + DIGIT_PX * len(number) + 3
                 y = label.y + 4 + row * ROW_PX
-                yield text(x + 5, y, " ".join(names), size=11, fill=ink, anchor="start")
+                yield text(left, y, " ".join(names), size=11, fill=SOFT, anchor="start")

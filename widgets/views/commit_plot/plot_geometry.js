@@ -1,9 +1,9 @@
 // The arithmetic of the commit plot: which indexes it shows, the paths of its lines, and where
 // their labels stand.
 //
-// Above the lines are rows ("lanes") of bars for leaders and faults.
+// The bars of leaders and faults lie in rows, called lanes.
 
-import { roundNumbers } from "../timeline/time_window.js";
+import { COMMIT_PLOT } from "../../text/views.js";
 
 /**
  * @typedef {[at_ms: number, index: number | null]} Step The index from this moment on, or null
@@ -16,13 +16,9 @@ import { roundNumbers } from "../timeline/time_window.js";
 
 export const ROW_PX = 13;
 export const DIGIT_PX = 7;
-const LETTER_PX = 6.4; // The average width of a letter in a wide font.
-const INSET_PX = 3; // The padding of a label inside its bar.
-const LANE_PX = 16;
-const THIN_LANE_PX = 3;
-const NAMES_PER_ROW = 3;
+export const LANE_PX = 15;
+const THIN_LANE_PX = 4;
 const FEWEST_INDEXES = 3;
-const FINE_DIVISIONS = 5;
 
 /**
  * The steps between two moments, and the last one before.
@@ -38,20 +34,6 @@ export function indexRange(steps) {
   const indexes = steps.flatMap(([, index]) => (index === null ? [] : [index]));
   const low = indexes.length ? Math.min(...indexes) : 0;
   return [low, Math.max(low + FEWEST_INDEXES, ...indexes)];
-}
-
-/**
- * The moments to label on the time axis, at least `minStep` apart. A single label gives no scale,
- * so a narrow axis gets the first and last tick of a finer division.
- * @param {number} begin @param {number} end @param {number} minStep
- */
-export function timeTicks(begin, end, minStep) {
-  const ticks = roundNumbers(begin, end, minStep);
-  if (ticks.length > 1) return ticks;
-  const fineTicks = roundNumbers(begin, end, (end - begin) / FINE_DIVISIONS);
-  const first = Math.min(...fineTicks);
-  const last = Math.max(...fineTicks);
-  return last - first >= minStep ? [first, last] : ticks;
 }
 
 /**
@@ -75,24 +57,34 @@ export function stepPath(steps, end, x, y) {
   return path;
 }
 
+/** @param {string[]} names @param {number} serverCount */
+function nameRows(names, serverCount) {
+  if (names.length === 1) return [names];
+  if (names.length === serverCount) return [[], [COMMIT_PLOT.all]];
+  const namesPerRow = names.some((name) => name.length > "S9".length) ? 2 : 3;
+  const rowCount = Math.ceil(names.length / namesPerRow);
+  const length = Math.ceil(names.length / rowCount);
+  const starts = Array.from({ length: rowCount }, (_, row) => row * length);
+  return [[], ...starts.map((start) => names.slice(start, start + length))];
+}
+
 /**
  * The rows of names for each commit index, as in commit_labels.py. The first row is at the height
  * of its line. Rows keep clear of each other, with their middles between `top` and `bottom`.
  * @param {Record<string, number>} commits
+ * @param {number} serverCount Including those that are down.
  * @param {(index: number) => number} y
  * @param {number} top
  * @param {number} bottom
  * @returns {Label[]}
  */
-export function placeLabels(commits, y, top, bottom) {
+export function placeLabels(commits, serverCount, y, top, bottom) {
   const indexes = [...new Set(Object.values(commits))].sort((a, b) => b - a);
   const labels = indexes.flatMap((index) => {
     const names = Object.keys(commits).filter((server) => commits[server] === index);
-    const rowCount = Math.ceil(names.length / NAMES_PER_ROW);
-    const rowLength = Math.ceil(names.length / rowCount);
-    return Array.from({ length: rowCount }, (_, row) => ({
+    return nameRows(names, serverCount).map((servers, row) => ({
       index,
-      servers: names.slice(row * rowLength, (row + 1) * rowLength),
+      servers,
       row,
       y: y(index),
     }));
@@ -126,29 +118,31 @@ export function laneEdges(count, room) {
 }
 
 /**
- * The bars of a lane, each with the longest label that fits, as in commit_bars.py. A leader's label
- * stays inside its bar. A fault's may use the free space on both sides, so that a short fault has a
- * name too.
- * @param {CommitBarState[]} lane
- * @param {(ms: number) => number} x
- * @param {number} now The moment shown. Labels end there, since the servers' names follow.
- * @param {number} end The last moment that is drawn.
+ * Shares a third of the height between the leaders' lanes and the rows of the faults' labels. One
+ * of each is always reserved, so that the first leader or fault does not move the lines.
+ * @param {number} leaderLanes @param {number} wantedRows @param {number} height
  */
-export function placeBars(lane, x, now, end) {
-  const widthOf = (/** @type {string} */ label) => LETTER_PX * label.length + 2 * INSET_PX;
-  let nextFreeX = 0;
-  return lane.map(({ begin_ms, end_ms, labels, term }, place) => {
-    const left = x(begin_ms);
-    const right = x(Math.min(end_ms ?? end, end));
-    const isFault = term === null;
-    // The label may use the space from `minX` to `maxX`.
-    const minX = isFault ? nextFreeX : left;
-    const nextBegin = lane[place + 1]?.begin_ms ?? now;
-    const maxX = Math.min(x(now), isFault ? x(nextBegin) : right);
-    const room = begin_ms <= now ? maxX - minX : 0;
-    const text = labels.find((label) => widthOf(label) <= room) ?? "";
-    const start = Math.min(left, maxX - widthOf(text));
-    nextFreeX = Math.max(right, start + widthOf(text));
-    return { left, width: Math.max(2, right - left - 1), text, textLeft: start + INSET_PX, term };
-  });
+export function shareHeight(leaderLanes, wantedRows, height) {
+  const room = height / 3;
+  const edges = laneEdges(Math.max(1, leaderLanes), room - ROW_PX);
+  const top = edges[edges.length - 1];
+  const faultRows = Math.max(1, Math.min(wantedRows, Math.floor((room - top) / ROW_PX)));
+  return { edges, top, faultRows };
+}
+
+/**
+ * The bars of these lanes, each with the first label that fits inside it.
+ * @param {CommitBarState[][]} lanes @param {(ms: number) => number} x
+ * @param {boolean} canWrap Whether a label may take two rows.
+ */
+export function placeBars(lanes, x, canWrap = false) {
+  return lanes.flatMap((lane, row) =>
+    lane.map(({ begin_ms, end_ms, labels, term }, place) => {
+      const left = x(begin_ms);
+      const width = Math.max(2, x(end_ms ?? Infinity) - left - 1);
+      const choices = Object.keys(labels).filter((label) => canWrap || !label.includes("\n"));
+      const text = choices.find((label) => labels[label] <= width) ?? "";
+      return { key: `${row} ${place}`, row, left, width, text, term };
+    }),
+  );
 }

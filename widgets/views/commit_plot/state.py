@@ -19,17 +19,18 @@ class CommitLineState(TypedDict):
 
 
 class CommitBarState(TypedDict):
-    """A bar above the plot, for a leader or a fault (see models/commit_bars.py).
+    """The bar of a leader or a fault (see models/commit_bars.py).
 
     Attributes:
         end_ms: None if the bar has not ended yet.
-        labels: Alternative labels. The first one that fits is shown.
+        labels: Alternative labels, and the width that each needs. The first that fits is shown.
         term, leader: None for a fault.
     """
 
     begin_ms: float
     end_ms: float | None
-    labels: list[str]
+    title: str
+    labels: dict[str, float]
     term: Term | None
     leader: ServerId | None
 
@@ -39,23 +40,24 @@ class CommitLinesState(TypedDict):
 
     Attributes:
         span_ms: The longest time that the plot shows.
+        quiet: The periods that may be cut short (see models/commit_time.py).
         has_commit_indexes: Whether the servers report them. If not, the lines show lastApplied.
     """
 
     span_ms: float
+    quiet: list[tuple[float, float | None]]
     lines: list[CommitLineState]
     lanes: list[list[CommitBarState]]
     has_commit_indexes: bool
 
 
 class CommitPlotState(TypedDict):
-    """The moment shown, the run's end, and the running servers' commit indexes at that moment.
+    """The moment shown, and the running servers' commit indexes at that moment.
 
     Attributes:
         drawing: A number that changes whenever new lines are sent.
     """
 
     at_ms: float
-    end_ms: float
     commits: dict[ServerId, Index]
     drawing: int

@@ -395,14 +395,14 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     expect(lines.locator("[data-value]")).to_have_text(["second", "first"])
     expect(lines.first.locator("[data-has]")).to_have_count(3)
     expect(lines.last.locator("[data-has]")).to_have_count(2)
-    expect(stores.locator("footer")).to_contain_text("S1 and S2")
+    expect(stores).to_contain_text("S1 and S2")
     for cell in (newest, stores.get_by_text("second").last):
         expect(cell).to_be_in_viewport(ratio=0.99)
         assert cell.evaluate("cell => cell.scrollWidth <= cell.clientWidth")
     newest.click()
     expect(page.locator(".rl-log .rl-detail")).to_contain_text("SET total second")
     page.keyboard.press("Escape")
-    stores.get_by_role("button", name="1 differs").click()
+    stores.get_by_role("button", name="differs").click()
     expect(stores.get_by_role("listitem")).to_have_count(1)
 
 

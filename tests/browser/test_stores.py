@@ -1,5 +1,6 @@
 """Scrolling and filtering kvStore, which works alike in a docked lab and in an exported page."""
 
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -12,6 +13,8 @@ from browser.screen import moments
 from browser.screen.screen import LAPTOP, LARGE, Screen, Size
 from raftcore import Cluster
 from widgets import to_html
+from widgets.models.store_rows import heading, key_row
+from widgets.models.stores import StoreKeys
 
 TOP_KEY = """(box) => {
     const { left, top } = box.getBoundingClientRect();
@@ -20,7 +23,6 @@ TOP_KEY = """(box) => {
 }"""
 HOLDS_PLACEHOLDER = """(input) => {
     input.value = input.placeholder;
-    input.nextElementSibling.style.display = "block";
     return input.scrollWidth <= input.clientWidth;
 }"""
 LINE_ENDS = """(key) => {
@@ -33,6 +35,15 @@ LINE_ENDS = """(key) => {
     }));
     return letters.filter((it, place) => letters[place + 1]?.top > it.top).map((it) => it.letter);
 }"""
+MARKS = """(lines) => lines.map((line) => [...line.querySelectorAll("[data-server]")].map((dot) => {
+    const sign = getComputedStyle(dot, "::before").content;
+    if (sign !== "none") return sign[1];
+    return getComputedStyle(dot).backgroundColor === "rgba(0, 0, 0, 0)" ? "○" : "●";
+}).join(""))"""
+KEYS_IN_SIGHT = """(keys) => keys.filter((key) => {
+    const { x, y, height } = key.getClientRects()[0];
+    return key.contains(document.elementFromPoint(x + 4, y + height / 2));
+}).map((key) => key.textContent)"""
 LINES = """(box) => {
     const row = box.querySelector("[role=listitem]");
     return Math.floor(box.clientHeight / row.getBoundingClientRect().height);
@@ -76,11 +87,11 @@ def test_any_key_is_found_by_scrolling_or_filtering(stores: Locator):
     expect_in_sight(stores, "user:1001:plan")
 
     names = stores.get_by_role("listitem").get_by_role("button")
-    stores.get_by_role("button", name="3 differ").click()
+    stores.get_by_role("button", name="3 of 100").click()
     expect(names).to_have_text([f"user:{it}:plan" for it in (1007, 1050, 1080)], timeout=LIMIT_MS)
     stores.get_by_role("textbox").fill("R:108")
     expect(names).to_have_text(["user:1080:plan"], timeout=LIMIT_MS)
-    stores.get_by_role("button", name="1 differs").click()
+    stores.get_by_role("button", name="1 of 10 ").click()
     expect_in_sight(stores, "user:1083:plan")
     key(stores, "user:1083:plan").click()
     expect(stores.page.locator(".rl-kv .rl-detail")).to_contain_text('"trial": 1083')
@@ -93,7 +104,7 @@ def test_the_table_follows_the_latest_key_until_the_user_scrolls(notebook: Page)
 
     def write(name: str, differing: int) -> None:
         put(notebook, f"stage.lab.cluster.client().set({name!r}, 'long ' * 500); stage.flush()")
-        expect(stores.get_by_role("button", name=f"{differing} differ")).to_be_visible(
+        expect(stores.get_by_role("button", name=f"{differing} of 10")).to_be_visible(
             timeout=LIMIT_MS
         )
 
@@ -167,3 +178,63 @@ def test_a_narrow_table_has_a_whole_placeholder_and_wraps_keys_at_separators(
         ends = key(stores, name).evaluate(LINE_ENDS)
         assert ends
         assert set(ends) <= set("/:-")
+
+
+@pytest.mark.parametrize("size", [3, 5, 9])
+def test_the_table_has_the_heading_and_the_marks_of_the_pictures(
+    browser: Browser, tmp_path: Path, size: int
+):
+    cluster = moments.six_keys(size)
+    first, second, *_ = cluster.followers
+    with browser.new_page() as page:
+
+        def compare() -> None:
+            keys = StoreKeys()
+            keys.follow(cluster.view)
+            to_html(cluster, tmp_path / "run.html")
+            page.goto((tmp_path / "run.html").as_uri())
+            expect(page.locator(".rl-kv [data-store=S1]")).to_be_visible(timeout=LIMIT_MS)
+            page.keyboard.press("End")
+            expect(page.locator("[data-do=differing]")).to_have_text(heading(keys))
+            marks = [line for name in keys.all for line in key_row(name, keys)["marks"] if line]
+            assert page.locator(".rl-kv [data-key]").evaluate_all(MARKS) == marks
+            lefts = [it.bounding_box()["x"] for it in page.locator(".rl-kv [data-value]").all()]
+            assert max(lefts) - min(lefts) < 3
+
+        compare()
+        cluster.isolate(first)
+        for command in ("DELETE city", "SET plan pro", "SET color green"):
+            cluster.client().run(command)
+        cluster.crash(second)
+        compare()
+
+
+def test_the_keys_out_of_sight_are_counted(stores: Locator):
+    differing = {f"user:{it}:plan" for it in (1007, 1050, 1080)}
+
+    def is_counted() -> bool:
+        seen = stores.locator("[role=listitem] [role=button]").evaluate_all(KEYS_IN_SIGHT)
+        numbers = re.findall(r"\d+", stores.locator(".rl-more-keys").text_content())
+        return numbers[:2] == [str(100 - len(seen)), str(len(differing - set(seen)))]
+
+    expect_in_sight(stores, "user:1050:plan")
+    wait_until(stores.page, is_counted)
+    scroll_to(stores, 0)
+    expect_in_sight(stores, "user:1001:plan")
+    wait_until(stores.page, is_counted)
+
+
+def test_compared_runs_show_their_stores_below_the_logs_while_there_is_room(notebook: Page):
+    screen = Screen(notebook, Size(1920, 950, ring_px=220))
+    screen.open("5 servers")
+    screen.fork()
+    stores = notebook.locator(".rl-kv:visible")
+    expect(stores).to_have_count(2, timeout=LIMIT_MS)
+    expect(notebook.locator(".rl-log:visible")).to_have_count(2)
+    expect(notebook.locator("[data-do=compare-stores]")).to_be_hidden()
+    screen.check("both parts")
+    assert not screen.defects, screen.report()
+
+    notebook.set_viewport_size({"width": 1920, "height": LAPTOP.height})
+    expect(stores).to_have_count(0, timeout=LIMIT_MS)
+    expect(notebook.locator("[data-do=compare-stores]")).to_be_visible()

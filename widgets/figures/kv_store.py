@@ -29,9 +29,9 @@ COMPACT_LINES = 8
 def kv_store(run: Run, at_ms: float | None = None, *, keys: Iterable[str] | None = None) -> Figure:
     """Plot each server's key-value store at one moment.
 
-    The figure has a row for each key, and a column for each server. Each value that some server
-    holds is written once, and a full dot marks the servers that have it. Of many keys, the figure
-    shows those that differ or changed last, and says how many it leaves out.
+    The figure has a row for each key, and a column for each server. A full dot marks the servers
+    that have a line's value, and a dash those that lack the key. Of many keys, the figure shows
+    those that differ or changed last, and says how many it leaves out.
 
     Args:
         run: A cluster or a recording.

@@ -1,4 +1,4 @@
-"""A figure of panels, one below the other, each of which draws a moment of a run.
+"""A figure of panels, each of which draws a moment of a run.
 
 A static figure is updated once, and a live plot again and again. An update changes only data, so
 the styles that the user gave the figure stay. Panels return plain data, since plotly's validation
@@ -36,6 +36,11 @@ HEADING_PX = 48  # for a title that the user gives the whole figure
 DEFAULT_WIDTH_PX = 500
 """Half of a notebook. A static figure is laid out for this width, since it can't know its own."""
 
+SIDE_BY_SIDE_FROM_PX = 700
+COLUMNS = (0.0, 0.55), (0.57, 1.0)
+"""The edges of two panels side by side, in shares of the width."""
+CORNER_PX = 16  # keeps the right panel's title below a live plot's time and buttons
+
 SMALLEST_TEXT_PX = 11
 LARGER_TEXT_FROM_PX = 520, 800, 1_100
 """The widths of a figure at which its text grows by a pixel."""
@@ -57,7 +62,6 @@ LAYOUT: Props = {
 }
 CAPTION: Props = {
     "xref": "paper",
-    "x": 0,
     "xanchor": "left",
     "align": "left",
     "showarrow": False,
@@ -71,11 +75,13 @@ class Room(Struct, frozen=True):
 
     Attributes:
         height_px: The maximum height of an elastic panel, or None if the figure has no set height.
+        shares_row: Whether the panel stands beside another. Then the width is its own.
     """
 
     width_px: int
     text_px: float
     height_px: int | None = None
+    shares_row: bool = False
 
     @property
     def line_px(self) -> int:
@@ -160,7 +166,10 @@ class Panel(ABC):
 
 
 class PanelFigure:
-    """A figure with panels from top to bottom, each as high as its content needs."""
+    """A figure with panels from top to bottom, each as high as its content needs.
+
+    In a wide figure, two elastic panels at the top stand side by side.
+    """
 
     def __init__(self, *panels: Panel) -> None:
         self._panels = panels
@@ -198,7 +207,7 @@ class PanelFigure:
         if height_px is None and not self._is_automatic("height"):
             height_px = int(self.figure.layout.height)
         if height_px is None:
-            drawings = [panel.draw(frame, zoom, room) for panel in self._panels]
+            drawings = [self._draw(panel, frame, zoom, room) for panel in self._panels]
         else:
             drawings = self._draw_within(height_px, frame, zoom, room)
         layout = self._arrange(drawings, room, height_px)
@@ -245,6 +254,20 @@ class PanelFigure:
             self._text_px = text_px
         return Room(width_px, layout.font.size)
 
+    def _columns(self, room: Room) -> dict[Panel, Span]:
+        """The panels that stand side by side, with their edges."""
+        pair = [panel for panel in self._panels[:2] if panel.is_elastic]
+        if room.width_px < SIDE_BY_SIDE_FROM_PX or len(pair) < len(COLUMNS):
+            return {}
+        return dict(zip(pair, COLUMNS, strict=True))
+
+    def _draw(self, panel: Panel, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
+        columns = self._columns(room)
+        if panel in columns:
+            left, right = columns[panel]
+            room = replace(room, width_px=round((right - left) * room.width_px), shares_row=True)
+        return panel.draw(frame, zoom, room)
+
     def _draw_within(
         self, height_px: int, frame: Frame, zoom: Span | None, room: Room
     ) -> list[PanelDrawing]:
@@ -255,8 +278,12 @@ class PanelFigure:
             for panel in self._panels
             if panel not in elastic_panels
         }
-        free_px = height_px - self._heading_px() - (TITLE_PX + GAP_PX) * len(self._panels)
+        free_px = height_px - self._heading_px(room) - (TITLE_PX + GAP_PX) * len(self._panels)
         free_px -= sum(drawing.height_px + panel.axis_px for panel, drawing in drawings.items())
+        if self._columns(room):
+            row = replace(room, height_px=free_px + TITLE_PX + GAP_PX)
+            drawings |= {panel: self._draw(panel, frame, zoom, row) for panel in elastic_panels}
+            return [drawings[panel] for panel in self._panels]
         for place, panel in enumerate(elastic_panels):
             share_px = free_px // (len(elastic_panels) - place)
             drawings[panel] = panel.draw(frame, zoom, replace(room, height_px=share_px))
@@ -268,8 +295,10 @@ class PanelFigure:
             drawings[first_panel] = first_panel.draw(frame, zoom, replace(room, height_px=share_px))
         return [drawings[panel] for panel in self._panels]
 
-    def _heading_px(self) -> int:
-        return HEADING_PX if self.figure.layout.title.text else 0
+    def _heading_px(self, room: Room) -> int:
+        if self.figure.layout.title.text:
+            return HEADING_PX
+        return CORNER_PX if self._columns(room) else 0
 
     def _arrange(self, drawings: list[PanelDrawing], room: Room, height_px: int | None) -> Props:
         """The size of the figure, and the places of the panels with their titles."""
@@ -278,18 +307,21 @@ class PanelFigure:
         layout: Props = {"margin.r": right_px, "uniformtext.minsize": room.text_px}
         spans: list[Span] = []  # in pixels below the first title
         used_px = 0
+        columns = self._columns(room)
         for place, (panel, drawing) in enumerate(zip(self._panels, drawings, strict=True)):
             layout[f"annotations[{place}].text"] = drawing.title
             layout[f"annotations[{place}].font.size"] = room.text_px + 1
             left = (panel.left_px - self._left_px) / area_px
             right = 1 - (drawing.right_px - right_px) / area_px
             # However wide the margins are, the panel keeps a tenth of the width.
-            layout[f"xaxis{self._axis_suffixes[place]}.domain"] = [min(left, 0.4), max(right, 0.5)]
-            top_px = used_px + (TITLE_PX if place else 0)
+            edges = columns.get(panel, (min(left, 0.4), max(right, 0.5)))
+            layout[f"xaxis{self._axis_suffixes[place]}.domain"] = list(edges)
+            layout[f"annotations[{place}].x"] = edges[0] if panel in columns else 0
+            top_px = used_px + TITLE_PX if place and panel not in columns else 0
             bottom_px = top_px + max(drawing.height_px, 1)
             spans.append((top_px, bottom_px))
-            used_px = bottom_px + panel.axis_px + GAP_PX
-        title_px = TITLE_PX + self._heading_px()
+            used_px = max(used_px, bottom_px + panel.axis_px + GAP_PX)
+        title_px = TITLE_PX + self._heading_px(room)
         spare_px = max((height_px or 0) - title_px - used_px, 0)
         used_px += spare_px
         # Spare height stretches the last panel, or else goes to the bottom margin.

@@ -5,7 +5,7 @@ from typing import ClassVar
 
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, FAINT, GREY, RED, Props, Span, plain
-from widgets.figures.panels import FIXED_AXIS, Panel, PanelDrawing, PlotlyTrace, Room
+from widgets.figures.panels import FIXED_AXIS, SHADE, Panel, PanelDrawing, PlotlyTrace, Room
 from widgets.models.shapes import OUTLINES, Box, Colour, Disc, Picture, Space, Text
 from widgets.play.frame import Frame
 
@@ -13,9 +13,19 @@ SOFT = "#7d8894"
 PAPER = "#fefefe"
 """live_plot.css replaces GREY, SOFT and PAPER with the colours of the theme."""
 
-COLOURS = {"ink": GREY, "soft": SOFT, "bad": RED, "line": FAINT, "paper": PAPER, "none": CLEAR}
+COLOURS = {
+    "ink": GREY,
+    "soft": SOFT,
+    "bad": RED,
+    "line": FAINT,
+    "shade": SHADE,
+    "paper": PAPER,
+    "none": CLEAR,
+}
 POSITIONS = {"start": "middle right", "middle": "middle center", "end": "middle left"}
 SCATTER: Props = {"type": "scatter", "hoverinfo": "skip"}
+LINES_GAINED = 10
+"""Panels that stand side by side have this many more lines in about the same height."""
 
 
 class ShapesPanel(Panel):
@@ -38,7 +48,8 @@ class ShapesPanel(Panel):
         """The shapes of this moment."""
 
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
-        space = Space(room.width_px, room.text_px, self._lines, room.height_px)
+        lines = self._lines + (LINES_GAINED if room.shares_row else 0)
+        space = Space(room.width_px, room.text_px, lines, room.height_px)
         picture = self.picture(frame.view, space)
         height_px = round(picture.height)
         return PanelDrawing(

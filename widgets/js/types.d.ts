@@ -1026,7 +1026,7 @@ Attributes:
         A long beginning that it shares with another value of the key is left out.
     detail: What a click shows, or None if the key is absent.
     condition: "current" for the reference's value. Otherwise it describes the stores that have
-        this value, and is written before it, as in "stale: 3". "different" means that stores
+        this value, and is written before it, as in "stale 3". "different" means that stores
         have diverged, and does not say which value is right. */
 interface StoreValue {
   label: string;
@@ -1038,13 +1038,18 @@ interface StoreValue {
 
 Attributes:
     label: The key as it is written.
-    values: Each distinct value once, that of the reference first. Each gets a line.
-    cells: For each server, a position in `values`, or None if it is down and has no store. */
+    values: Each distinct value once, that of the reference first.
+    cells: For each server, a position in `values`, or None if it is down and has no store.
+    marks: For each value, a character for each server, or "" if the value gets no line.
+    look: "plain" unless a stale store differs, or stores have diverged ("different").
+        The usual lag changes only marks, since shades and lines would flicker under load. */
 interface KeyRow {
   key: string;
   label: string;
   values: StoreValue[];
   cells: (number | null)[];
+  marks: string[];
+  look: "plain" | "differs" | "different";
 }
 
 /** The heading of a server's column. */

@@ -13,7 +13,7 @@ from typing import Literal, TypeAlias
 from msgspec import Struct
 
 Colour: TypeAlias = str
-"""A CSS colour, "none", or "ink", "soft", "bad", "line" or "paper", which depend on the theme."""
+"""A CSS colour, "none", or the theme's "ink", "soft", "bad", "line", "shade" or "paper"."""
 
 Anchor: TypeAlias = Literal["start", "middle", "end"]
 

@@ -1,7 +1,7 @@
 """Turns the stores of one moment into shapes, for plots and static pictures.
 
-A key is written whole, and each value that some server holds is written once, with a dot for each
-server. A wide picture has several tables side by side. Only the keys that are shown are read.
+A key is written whole, and each of its lines has a value and a mark for each server. A wide picture
+has several tables side by side. Only the keys that are shown are read.
 
 A block is the part of a table for one key. Each value has a condition, such as "current" or "stale"
 (store_rows.py), and the current value comes first.
@@ -16,7 +16,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raftcore._support.natural_order import natural_sort_key
-from raftcore.statemachine.display_text import excerpts
+from raftcore.statemachine.display_text import excerpts, key_text
 from raftcore.vocabulary.wording import counted
 from widgets.models.shapes import (
     MARGIN_PX,
@@ -28,12 +28,24 @@ from widgets.models.shapes import (
     Space,
     Text,
 )
-from widgets.models.store_rows import KeyRow, StoreValue, key_row, remark
+from widgets.models.store_rows import (
+    HAS_VALUE,
+    NO_KEY,
+    OTHER_VALUE,
+    KeyRow,
+    StoreValue,
+    heading,
+    key_row,
+    remark,
+)
 from widgets.models.stores import StoreKeys
 
-NO_STORE = "\N{MULTIPLICATION SIGN}"
-LEGEND = "A full dot: that server has this value."
+LEGEND = f"{HAS_VALUE} has this value, {OTHER_VALUE} another, {NO_KEY} not set"
 
+KEYS_SHARE = 0.8
+"""A key that takes more of the width for keys and values does not widen the keys' column."""
+MIN_KEYS_EM = 4.5
+GAP_PX = 8
 NARROW_TEXT_EM = 18
 """With less width for keys and values, the servers are headed by their numbers alone."""
 TABLE_TEXT_EM = 24
@@ -55,12 +67,13 @@ class Block(Struct, frozen=True):
     """A key and its values.
 
     Attributes:
-        texts: For each value, its lines, placed from the block's top left corner.
+        texts: The texts of each value that has a line, by its position in the row.
+            They are placed from the block's top left corner.
         lines: The total number of lines.
     """
 
     row: KeyRow
-    texts: list[list[Text]]
+    texts: dict[int, list[Text]]
     lines: int
 
 
@@ -84,6 +97,7 @@ class StoreLayout:
         self._lines_per_table = max(
             space.lines_beside((1 + NOTE_LINES) * space.line_px + PADDING_PX), 1
         )
+        self._keys_px = self._key_column_px()
         if chosen_keys and space.height_px is None:
             self._lines_per_table = sum(self._block(key).lines for key in chosen_keys)
         blocks = self._fitting_blocks()
@@ -105,9 +119,16 @@ class StoreLayout:
         self._table_px = (space.inner_px + TABLE_GAP_PX) / self._table_count - TABLE_GAP_PX
         self._column_px = self._dots_px() / len(self._headings)
         self._text_px = self._table_px - self._dots_px()
+        self._indented_px = self._text_px - PADDING_PX - space.text_px
 
     def _dots_px(self) -> float:
         return len(self._headings) * (max(map(self._space.measure, self._headings)) + PADDING_PX)
+
+    def _key_column_px(self) -> float:
+        keys = islice(_unique(self._candidates()), self._lines_per_table * self._table_count)
+        widths = (PADDING_PX + self._space.measure(key_text(key, None)) + GAP_PX for key in keys)
+        fitting_widths = (width for width in widths if width <= KEYS_SHARE * self._text_px)
+        return max([MIN_KEYS_EM * self._space.text_px, *fitting_widths])
 
     # ---- which keys
 
@@ -171,44 +192,97 @@ class StoreLayout:
         return block
 
     def _block_with(self, row: KeyRow, value_lines: int) -> Block:
-        space = self._space
-        right = self._text_px - PADDING_PX
-        current_label, *other_labels = self._labels(row, right - space.text_px, value_lines)
-        texts = [
-            space.flow(f"{row['label']} ", current_label, (0, right), 0, value_lines=value_lines)
-        ]
-        if any(value["condition"] == "different" for value in row["values"]):
-            texts[0] = [replace(text, colour="bad") for text in texts[0]]
-        y = texts[0][-1].y
-        for value, excerpt in zip(row["values"][1:], other_labels, strict=True):
-            colour = "bad" if value["condition"] == "different" else "soft"
-            label = f"{value['condition']}: {excerpt}"
-            texts.append([])
-            for words in space.cut(label, right - space.text_px, value_lines):
-                y += space.line_px
-                texts[-1].append(Text(space.text_px, y, space.text_px, words, colour=colour))
-        return Block(row, texts, sum(map(len, texts)))
+        texts = {}
+        lines = 0
+        for number, label in self._labels(row, value_lines).items():
+            if number:
+                line_texts = self._other_value(row["values"][number], label, value_lines)
+            else:
+                line_texts = self._key_and_value(row, label, value_lines)
+            # If stores have diverged, the first value is no more right than the others.
+            look = row["values"][number]["condition"] if number else row["look"]
+            if look == "different":
+                line_texts = [replace(text, colour="bad") for text in line_texts]
+            middle = (lines + 0.5) * self._space.line_px
+            texts[number] = [replace(text, y=middle + text.y) for text in line_texts]
+            lines += len({text.y for text in line_texts})
+        return Block(row, texts, lines)
 
-    def _labels(self, row: KeyRow, width_px: float, value_lines: int) -> tuple[str, ...]:
-        """The labels of a key's values. If any is too long, excerpts that show how they differ."""
-        labels = tuple(value["label"] for value in row["values"])
+    def _key_and_value(self, row: KeyRow, label: str, value_lines: int) -> list[Text]:
+        """A key with its current value beside or below it. The first line is at y = 0."""
+        space = self._space
+        size = space.text_px
+        is_bold = row["look"] != "plain"
+        key_lines = space.wrap(row["label"], self._text_px - 2 * PADDING_PX)
+        texts = [
+            Text(PADDING_PX, line * space.line_px, size, words)
+            for line, words in enumerate(key_lines)
+        ]
+        left = self._value_left(
+            row["label"], space.measure("", label) if is_bold else space.measure(label)
+        )
+        parts = space.cut(label, self._indented_px, value_lines, is_bold=is_bold)
+        for line, part in enumerate(parts, start=0 if left else len(key_lines)):
+            words, strong = ("", part) if is_bold else (part, "")
+            texts.append(Text(left or size, line * space.line_px, size, words, strong))
+        return texts
+
+    def _other_value(self, value: StoreValue, label: str, value_lines: int) -> list[Text]:
+        """A value after the reason why it differs. The first line is at y = 0."""
+        space = self._space
+        size = space.text_px
+        reason = value["condition"]
+        left = self._value_left(reason, space.measure(label))
+        if left:
+            return [
+                Text(left - GAP_PX, 0, size, reason, colour="soft", anchor="end"),
+                Text(left, 0, size, label, colour="soft"),
+            ]
+        parts = space.cut(f"{reason}: {label}", self._indented_px, value_lines)
+        return [
+            Text(size, line * space.line_px, size, part, colour="soft")
+            for line, part in enumerate(parts)
+        ]
+
+    def _value_left(self, name: str, value_px: float) -> float | None:
+        """The place nearest to the values' column at which a value fits after `name`, if any."""
+        min_left = PADDING_PX + self._space.measure(name) + GAP_PX
+        max_left = self._text_px - PADDING_PX - value_px
+        return max(min_left, min(self._keys_px, max_left)) if min_left <= max_left else None
+
+    def _labels(self, row: KeyRow, value_lines: int) -> dict[int, str]:
+        """The labels of the values with a line. If any is too long, excerpts that differ."""
+        labels = {
+            number: value["label"]
+            for number, value in enumerate(row["values"])
+            if row["marks"][number]
+        }
         if len(labels) == 1:
             return labels
         # For each label that must be cut, the number of its characters that fit.
         lengths = []
-        for number, value in enumerate(row["values"]):
-            prefix = f"{value['condition']}: " if number else ""
-            text = prefix + value["label"]
-            visible_text = "".join(self._space.cut(text, width_px, value_lines, is_bold=not number))
+        for number, label in labels.items():
+            prefix = f"{row['values'][number]['condition']}: " if number else ""
+            text = prefix + label
+            visible_text = "".join(
+                self._space.cut(text, self._indented_px, value_lines, is_bold=not number)
+            )
             if visible_text != text:
                 lengths.append(max(len(visible_text) - len(prefix) - len("…"), 0))
-        return excerpts(labels, min(lengths)) if lengths else labels
+        if not lengths:
+            return labels
+        return dict(zip(labels, excerpts(tuple(labels.values()), min(lengths)), strict=True))
 
     # ---- shapes
 
     def _draw(self, blocks: list[Block]) -> Picture:
         space = self._space
         shapes: list[Shape] = []
+        if blocks:
+            (words,) = space.cut(heading(self._stores), self._indented_px, 1)
+            shapes.append(
+                Text(MARGIN_PX + PADDING_PX, space.line_px / 2, space.text_px, words, colour="soft")
+            )
         bottom = 0
         for table_number, table in enumerate(self._split_into_tables(sorted(blocks, key=_order))):
             left = MARGIN_PX + table_number * (self._table_px + TABLE_GAP_PX)
@@ -219,7 +293,7 @@ class StoreLayout:
                 top += block.lines * space.line_px
             bottom = max(bottom, top + PADDING_PX)
         sentences = [self._omission_note(blocks), remark(self._stores)]
-        notes = space.notes([" ".join(sentences).strip() or LEGEND], bottom)
+        notes = space.notes([" ".join(sentences).strip(), LEGEND if blocks else ""], bottom)
         height = bottom + len(notes) * space.line_px
         return Picture("kvStore", space.width_px, height, [*shapes, *notes])
 
@@ -238,20 +312,20 @@ class StoreLayout:
         size = self._space.text_px
         line_px = self._space.line_px
         yield Box(left, top, self._table_px, 1, "line")
-        colour = "ink" if len(block.texts) > 1 else "soft"
-        for number, texts in enumerate(block.texts):
+        if block.row["look"] != "plain":
+            yield Box(left, top, self._table_px, block.lines * line_px, "shade")
+        for number, texts in block.texts.items():
             yield from (replace(text, x=left + text.x, y=top + text.y) for text in texts)
             y = top + texts[0].y
+            height = texts[-1].y - texts[0].y + line_px
             hover = _hover(block.row["values"][number])
-            yield Box(
-                left, y - line_px / 2, self._text_px, len(texts) * line_px, "none", hover=hover
-            )
-            for column, value_number in enumerate(block.row["cells"]):
+            yield Box(left, y - line_px / 2, self._text_px, height, "none", hover=hover)
+            for column, mark in enumerate(block.row["marks"][number]):
                 x = self._column_middle(left, column)
-                if value_number is None:
-                    yield Text(x, y, size, NO_STORE, colour="soft", anchor="middle")
+                if mark in (HAS_VALUE, OTHER_VALUE):
+                    yield Disc(x, y, DOT_EM * size, "soft", is_filled=mark == HAS_VALUE)
                 else:
-                    yield Disc(x, y, DOT_EM * size, colour, is_filled=value_number == number)
+                    yield Text(x, y, size, mark, colour="soft", anchor="middle")
 
     def _omission_note(self, blocks: list[Block]) -> str:
         """How many keys are not shown, and how many of those differ between servers."""
@@ -261,8 +335,9 @@ class StoreLayout:
         shown_keys = [block.row["key"] for block in blocks]
         omitted_count = len(stores.all) - sum(map(stores.has, shown_keys))
         differing_count = len(stores.differing) - sum(map(stores.differs, shown_keys))
-        verdict = f"{differing_count:,} different" if differing_count else "no differences"
-        return f"Not shown: {counted(omitted_count, 'key')}, {verdict}." if omitted_count else ""
+        verb = "differs" if differing_count == 1 else "differ"
+        verdict = f", of which {differing_count:,} {verb}" if differing_count else ""
+        return f"{counted(omitted_count, 'more key')}{verdict}." if omitted_count else ""
 
 
 def _hover(value: StoreValue) -> str:

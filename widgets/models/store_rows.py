@@ -4,11 +4,11 @@ The lab, the plots and the static pictures all draw these rows, and the remark b
 are compared with a reference store, usually that of the server that has applied the most entries.
 """
 
-from collections.abc import Iterable
 from functools import lru_cache
 from typing import Literal, TypeAlias, TypedDict
 
 from raftcore.statemachine.display_text import excerpts, first_differences, key_text, value_text
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.models.stores import Condition, StoreKeys
 from widgets.text.format import LONGEST_DETAIL, clip
@@ -21,6 +21,12 @@ VISIBLE_LABEL = 60
 """The number of characters that fit in three lines of a narrow table."""
 
 ValueCondition: TypeAlias = Literal["current", "behind", "stale", "different"]
+Look: TypeAlias = Literal["plain", "differs", "different"]
+
+HAS_VALUE = "●"
+OTHER_VALUE = "○"
+NO_KEY = "\N{EN DASH}"
+NO_STORE = "\N{MULTIPLICATION SIGN}"
 
 
 class StoreValue(TypedDict):
@@ -31,7 +37,7 @@ class StoreValue(TypedDict):
             A long beginning that it shares with another value of the key is left out.
         detail: What a click shows, or None if the key is absent.
         condition: "current" for the reference's value. Otherwise it describes the stores that have
-            this value, and is written before it, as in "stale: 3". "different" means that stores
+            this value, and is written before it, as in "stale 3". "different" means that stores
             have diverged, and does not say which value is right.
     """
 
@@ -45,14 +51,19 @@ class KeyRow(TypedDict):
 
     Attributes:
         label: The key as it is written.
-        values: Each distinct value once, that of the reference first. Each gets a line.
+        values: Each distinct value once, that of the reference first.
         cells: For each server, a position in `values`, or None if it is down and has no store.
+        marks: For each value, a character for each server, or "" if the value gets no line.
+        look: "plain" unless a stale store differs, or stores have diverged ("different").
+            The usual lag changes only marks, since shades and lines would flicker under load.
     """
 
     key: str
     label: str
     values: list[StoreValue]
     cells: list[int | None]
+    marks: list[str]
+    look: Look
 
 
 def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
@@ -62,16 +73,23 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
     distinct_values = tuple(dict.fromkeys([reference_value, *value_by_server.values()]))
     texts = _labels_and_details(distinct_values, is_opened=is_opened)
     values: list[StoreValue] = []
+    marks = []
+    look: Look = "plain"
     for value, (label, detail) in zip(distinct_values, texts, strict=True):
-        conditions = (
+        conditions = {
             keys.standings[name].condition
             for name in value_by_server
             if value_by_server[name] == value
-        )
-        condition: ValueCondition = (
-            "current" if value == reference_value else _common_condition(conditions)
-        )
+        }
+        is_current = value == reference_value
+        condition: ValueCondition = "current" if is_current else _common_condition(conditions)
         values.append({"label": label, "detail": detail, "condition": condition})
+        stands_out = not is_current and conditions != {"behind"}
+        if stands_out and look != "different":
+            look = "different" if condition == "different" else "differs"
+        has_line = is_current or (stands_out and value is not None)
+        line_marks = (_mark(name, value, value_by_server) for name in keys.standings)
+        marks.append("".join(line_marks) if has_line else "")
     return {
         "key": key,
         "label": key_text(key, None),
@@ -80,15 +98,24 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
             distinct_values.index(value_by_server[name]) if name in value_by_server else None
             for name in keys.standings
         ],
+        "marks": marks,
+        "look": look,
     }
 
 
-def _common_condition(conditions: Iterable[Condition]) -> ValueCondition:
+def _mark(name: ServerId, value: str | None, value_by_server: dict[ServerId, str | None]) -> str:
+    if name not in value_by_server:
+        return NO_STORE
+    if value_by_server[name] is None:
+        return NO_KEY
+    return HAS_VALUE if value_by_server[name] == value else OTHER_VALUE
+
+
+def _common_condition(conditions: set[Condition]) -> ValueCondition:
     """The most exact word that is true of all these stores. A stale store is also behind."""
-    distinct_conditions = set(conditions)
-    if distinct_conditions == {"stale"}:
+    if conditions == {"stale"}:
         return "stale"
-    return "behind" if distinct_conditions <= {"behind", "stale"} else "different"
+    return "behind" if conditions <= {"behind", "stale"} else "different"
 
 
 @lru_cache(maxsize=512)  # every frame shows the same values, which may be long
@@ -123,6 +150,18 @@ def _details(values: list[str], *, is_opened: bool) -> dict[str | None, str]:
     return details
 
 
+def heading(keys: StoreKeys) -> str:
+    """How many keys there are, and how many differ. text/views.js has the same words."""
+    total = counted(len(keys.all), "key")
+    count = len(keys.differing)
+    if count and len(keys.all) == 1:
+        return f"{total} differs"
+    if count:
+        return f"{count:,} of {total} {'differs' if count == 1 else 'differ'}"
+    store_count = len(keys.standings) - len(keys.servers_in("crashed"))
+    return f"{total}, all agree" if keys.all and store_count > 1 else total
+
+
 def remark(keys: StoreKeys) -> str:
     """Sentences about the stores that are diverged, stale or down; "" if there are none."""
     sentences = []
@@ -136,7 +175,7 @@ def remark(keys: StoreKeys) -> str:
     stale_servers = keys.servers_in("stale")
     if stale_servers:
         lags = {keys.standings[name].behind for name in stale_servers}
-        entries = counted(max(lags), "committed entry", "committed entries")
+        entries = counted(max(lags), "entry", "entries")
         lag = entries if len(lags) == 1 else f"up to {entries}"
         verb = "has" if len(stale_servers) == 1 else "have"
         sentences.append(f"{join_with_and(stale_servers)} {verb} not applied {lag}.")

@@ -191,7 +191,7 @@ def packed_stores(stores: StoreHistory) -> ReplayData:
         if row is None:
             return rows[None]
         numbers = tuple(values[tuple(value.items())] for value in row["values"])
-        return rows[numbers, tuple(row["cells"])]
+        return rows[numbers, tuple(row["cells"]), tuple(row["marks"]), row["look"]]
 
     keys = [
         {

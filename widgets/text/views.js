@@ -110,22 +110,41 @@ export const ENTRY = {
   },
 };
 
+/** @param {number} count */
+function countKeys(count, noun = "key") {
+  return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
+}
+
 export const STORES = {
   title: "kvStore",
   about: "Each server's key–value store. Click a key to read its values in full.",
-  legend: "● has this value   ○ does not",
+  legend: "● has this value   ○ another   – not set",
   filter: "Filter",
-  /** @param {number} count */
-  filterKeys: (count) => `Filter ${count.toLocaleString("en")} ${count === 1 ? "key" : "keys"}`,
   aboutFilter: "Filter the keys",
-  /** @param {number} count */
-  differing: (count) => `${count.toLocaleString("en")} ${count === 1 ? "differs" : "differ"}`,
-  /** @param {number} count */
-  differingInShort: (count) => `${count.toLocaleString("en")} ≠`,
-  /** @param {number} count @param {number} total */
-  aboutDiffering: (count, total) =>
-    "Show only the keys that differ between servers " +
-    `(${count.toLocaleString("en")} of ${total.toLocaleString("en")})`,
+  columns: ["key", "value"],
+  /**
+   * The heading, as in models/store_rows.py, and a short form of it.
+   * @param {StoresState} state
+   */
+  headings({ total, differing, servers }) {
+    const keys = countKeys(total);
+    const count = differing.toLocaleString("en");
+    const verb = differing === 1 ? "differs" : "differ";
+    const subject = total === 1 ? keys : `${count} of ${keys}`;
+    if (differing) return [`${subject} ${verb}`, `${count} ${verb}`];
+    const stores = servers.filter(({ condition }) => condition !== "crashed");
+    return [total && stores.length > 1 ? `${keys}, all agree` : keys, keys];
+  },
+  aboutDiffering: "Show only the keys that differ between servers",
+  /** A long and a short form. @param {number} above @param {number} below @param {number} differing */
+  outOfSight(above, below, differing) {
+    const keys = `${above ? "↑" : ""}${below ? "↓" : ""} ${countKeys(above + below, "more key")}`;
+    const verb = differing === 1 ? "differs" : "differ";
+    return [
+      differing ? `${keys}, of which ${differing.toLocaleString("en")} ${verb}.` : `${keys}.`,
+      keys,
+    ];
+  },
   /** @param {string[]} servers */
   holders: (servers) => `On ${servers.join(", ")}`,
   /**

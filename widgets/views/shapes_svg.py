@@ -7,7 +7,15 @@ from widgets.views.svg import BAD, INK, LINE, PANEL, SOFT, attributes, box, circ
 
 TEXT_PX = 11
 TITLE_PX = 18
-COLOURS = {"ink": INK, "soft": SOFT, "bad": BAD, "line": LINE, "paper": PANEL, "none": "none"}
+COLOURS = {
+    "ink": INK,
+    "soft": SOFT,
+    "bad": BAD,
+    "line": LINE,
+    "shade": "#77838f29",
+    "paper": PANEL,
+    "none": "none",
+}
 
 
 def shapes_svg(drawing: Picture) -> str:

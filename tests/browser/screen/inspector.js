@@ -236,7 +236,11 @@ function countLines(node) {
 
 function readStoreLine(line) {
   const value = line.querySelector("[data-value]");
-  const readDot = ({ dataset }) => ({ has: "has" in dataset, isDown: "down" in dataset });
+  const readDot = ({ dataset }) => ({
+    has: "has" in dataset,
+    lacks: "lacks" in dataset,
+    isDown: "down" in dataset,
+  });
   return {
     value: value.textContent,
     height: countLines(value),

@@ -59,24 +59,38 @@ def _keys(run: Reading, view: ClusterView) -> Iterator[str]:
 
 
 def _store_row(row: Reading, view: ClusterView) -> Iterator[str]:
-    """Each value that some server holds has one line, with full dots for exactly its servers."""
+    """A line has full dots for exactly the servers with its value, and dashes for those without
+    the key. A value may lack a line only if its servers are behind and not cut off.
+    """
     key = row["key"]
     if row["label"] != key_text(key, None):
         yield f"store: the key {key} reads {row['label']}"
     values = {name: it.encoded_store.get(key) for name, it in view.servers.items() if it.alive}
-    groups = {tuple(name for name in values if values[name] == it) for it in values.values()}
-    marked = [
-        tuple(name for name, it in line["dots"].items() if it["has"]) for line in row["lines"]
-    ]
-    if sorted(marked) != sorted(groups):
-        yield f"store: the values of {key} are marked for {marked}"
-        return
-    down = {name: not it.alive for name, it in view.servers.items()}
-    for line, (name, *_) in zip(row["lines"], marked, strict=True):
-        if {server: it["isDown"] for server, it in line["dots"].items()} != down:
-            yield f"store: {key} has the wrong servers or crosses"
-        if not _shows_value(line, values[name]):
-            yield f"store: {key} of {name} reads {line['value']:.50}, not {values[name]!s:.50}"
+    signs = {
+        name: (not it.alive, it.alive and key not in it.encoded_store)
+        for name, it in view.servers.items()
+    }
+    shown = []
+    for line in row["lines"]:
+        marked = [name for name, it in line["dots"].items() if it["has"]]
+        value = values.get(marked[0]) if marked else None
+        holders = [name for name, it in values.items() if it is not None and it == value]
+        if marked != holders or value in shown:
+            yield f"store: a value of {key} is marked for {marked}"
+        if {name: (it["isDown"], it["lacks"]) for name, it in line["dots"].items()} != signs:
+            yield f"store: {key} has the wrong servers, crosses or dashes"
+        if not _shows_value(line, value):
+            yield f"store: {key} of {marked} reads {line['value']:.50}, not {value!s:.50}"
+        shown.append(value)
+    applied = max(view.servers[name].last_applied for name in values)
+    leader = view.latest_leader
+    for name, value in values.items():
+        is_cut_off = (
+            leader and name in view.configuration.members and (leader.id, name) in view.cut_ms
+        )
+        needs_line = is_cut_off or view.servers[name].last_applied == applied
+        if needs_line and value not in (None, *shown):
+            yield f"store: {key} of {name} has no line"
 
 
 def _shows_value(line: Reading, value: str | None) -> bool:

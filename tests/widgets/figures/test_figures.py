@@ -302,9 +302,9 @@ def test_stale_and_diverged_stores_look_different_and_say_so():
     drawn.update(Frame(view=view, trace=cluster.trace, end_ms=view.at_ms), None)
     values = trace(drawn.figure, "texts")
     inks = dict(zip(values.text, values.textfont.color, strict=True))
-    assert inks["color <b>green</b>"] == inks["different: ?"] != inks["stale: red"]
+    assert inks["<b>green</b>"] == inks["?"] != inks["red"]
     note = " ".join(texts(drawn.figure).split())
-    assert all(fact in note for fact in ("S5 differ", "S1 and S2", "6 committed entries"))
+    assert all(fact in note for fact in ("S5 differ", "S1 and S2", "6 entries"))
 
 
 def test_long_keys_and_values_that_differ_in_the_middle_look_different():

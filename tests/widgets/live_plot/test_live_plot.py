@@ -153,7 +153,7 @@ def test_the_user_can_choose_keys_and_indexes():
         assert set(plot.data["key"].dropna()) == set(keys)
         assert set(plot.data["index"].dropna()) == set(range(3, 13))
         for shown in (texts(plot), plot.static_svg(cluster.view)):
-            assert all(fact in shown for fact in ("user:0", "8 keys", "13–22"))
+            assert all(fact in shown for fact in ("user:0", "8 more keys", "13–22"))
             assert "user:19" not in shown
     assert "user:19" not in figures.kv_store(cluster, keys=keys).to_json()
     assert "user:19" not in figures.log_grid(cluster, indexes=range(3, 13)).to_json()
@@ -211,7 +211,7 @@ def test_a_snapshot_the_end_of_a_short_log_and_the_hidden_keys_are_shown(cluster
     cluster.take_snapshot(cluster.view.leader)
     cluster.run_for(100)
     plot = resized(LivePlot(cluster), 650)
-    facts = ("snapshot to 15", "SET k11 ", "k11 <b>1</b>", "9 keys, 8 different")
+    facts = ("snapshot to 15", "SET k11 ", "12 of 13 keys", "5 more keys, of which 4")
     assert all(fact in texts(plot) for fact in facts)
 
 
@@ -406,3 +406,19 @@ def test_without_plotly_a_function_is_drawn_as_plain_lines(
     commits = LivePlot(cluster, "commit_index")
     wait_until(lambda: commits.state)
     assert len(ET.fromstring(commits.state["figure"]).findall("{*}path")) == 3
+
+
+@pytest.mark.parametrize("height", [None, "700px"])
+def test_logs_and_stores_stand_side_by_side_while_the_plot_is_wide(cluster: Cluster, height):
+    for number in range(9):
+        write(cluster, f"key{number}", "value")
+    plot = LivePlot(cluster, layout={"height": height})
+    for width_px in (1_900, 600, 720):
+        layout = resized(plot, width_px).figure.layout
+        is_wide = width_px > 700
+        assert (layout.xaxis3.domain[1] < layout.xaxis2.domain[0]) == is_wide
+        assert (layout.yaxis3.domain[0] < layout.yaxis2.domain[1]) == is_wide
+        assert layout.yaxis.domain[1] < min(layout.yaxis2.domain[0], layout.yaxis3.domain[0])
+        assert layout.annotations[1].x == layout.xaxis2.domain[0]
+        assert height in (None, f"{layout.height}px")
+        assert plot.data["key"].nunique() == 10 or not is_wide

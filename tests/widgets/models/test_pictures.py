@@ -21,8 +21,8 @@ from widgets.models.log_layout import FAINT_PERCENT, LogLayout
 from widgets.models.log_lines import log_lines
 from widgets.models.logs import extent, holds
 from widgets.models.shapes import Box, Picture, Space, Text
-from widgets.models.store_layout import NO_STORE, StoreLayout
-from widgets.models.store_rows import key_row, remark
+from widgets.models.store_layout import StoreLayout
+from widgets.models.store_rows import NO_KEY, NO_STORE, key_row, remark
 from widgets.models.stores import StoreKeys
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
@@ -157,7 +157,8 @@ def check_list(layout: LogLayout, view: ClusterView) -> None:
 def check_stores(layout: StoreLayout, view: ClusterView) -> None:
     picture = layout.picture
     servers = list(view.servers.values())
-    rules = [box for box in picture.boxes if not box.hover]
+    lagging = followed(view).servers_in("behind")
+    rules = [box for box in picture.boxes if box.fill == "line"]
     for key, rule, following in zip(layout.keys, rules, [*rules[1:], None], strict=False):
         is_last = following is None or following.left != rule.left
         end = picture.height if is_last else following.top
@@ -165,21 +166,26 @@ def check_stores(layout: StoreLayout, view: ClusterView) -> None:
         inside = [
             it for it in marks if rule.top < it.y < end and 0 <= it.x - rule.left <= rule.width
         ]
-        dots = [it for it in inside if not isinstance(it, Text) or it.words == NO_STORE]
+        dots = [it for it in inside if not isinstance(it, Text) or it.words in (NO_KEY, NO_STORE)]
         texts = [it for it in inside if it not in dots]
         assert written(texts).startswith(key)
         for place, server in enumerate(servers):
             x = sorted({dot.x for dot in dots})[place]
             full = [dot.y for dot in dots if dot.x == x and getattr(dot, "is_filled", False)]
-            assert len(full) == server.alive
+            signs = {dot.words for dot in dots if dot.x == x and isinstance(dot, Text)}
+            if server.alive and key in server.encoded_store:
+                assert not signs
+                assert len(full) == 1 or (not full and server.id in lagging)
+            else:
+                assert signs == {NO_KEY if server.alive else NO_STORE}
             for y in full:
                 below = min((dot.y for dot in dots if dot.y > y), default=end)
-                value = server.encoded_store.get(key, "notset")
+                value = server.encoded_store[key]
                 assert value[:16] in written([text for text in texts if y <= text.y < below])
     assert len(rules) == len(layout.keys)
     held = {key for server in servers if server.alive for key in server.encoded_store}
     more = len(held - set(layout.keys))
-    assert (f"Notshown:{more}key" in written(picture.texts)) == bool(more)
+    assert (f"{more}morekey" in written(picture.texts)) == bool(more)
 
 
 @pytest.mark.parametrize("seed", seeds(3, weekly=30))
@@ -363,7 +369,7 @@ def test_a_long_value_leaves_room_for_other_keys_and_commands():
 
     assert len(StoreLayout(followed(cluster.view), Space(410, 11, 7)).keys) == 5
     assert len(LogLayout(cluster.view, Space(410, 11, 4)).listed) > 1
-    assert "applied 1 committed entry" in remark(followed(cluster.view))  # not the log's lag
+    assert "applied 1 entry" in remark(followed(cluster.view))  # not the log's lag
 
 
 def test_a_key_that_does_not_fit_does_not_keep_out_smaller_ones():

@@ -36,7 +36,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
-from widgets.models.store_rows import ABSENT
+from widgets.models.store_rows import NO_KEY
 from widgets.play.frame import Frame, LabState
 from widgets.text.events import EVENT_TEXTS, event_text
 from widgets.views.base import View
@@ -474,7 +474,7 @@ def test_a_crashed_server_shows_its_log_as_it_was_and_no_store():
     dots = ET.fromstring(stores_svg(view)).findall(".//{*}circle")
     assert dots
     assert all(dot.get("fill") != "none" for dot in dots), "no dot is hollow"
-    assert ABSENT not in stores_svg(view)
+    assert f">{NO_KEY}<" not in stores_svg(view)
 
 
 def test_the_static_ring_shows_learners_and_both_majorities_of_a_joint_configuration():

@@ -1,13 +1,16 @@
 // The name below each run's ring while two runs are compared. The left run is the selected one, so
 // commands, the timeline and the events belong to it. Its title also has the switch between logs
-// and stores.
+// and stores, unless there is room for both.
 
-import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
+import { button, html, icon, setAttributes, setHidden, unitOf } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
 import { RUN_TITLE } from "../../text/views.js";
 
 /** @import { Send } from "../../js/runtime.js" */
+
+/** The height below the title that logs and stores need together, at the lab's smallest size. */
+const BOTH_PARTS_PX = 335;
 
 /** Buttons that choose what both runs show below their rings. @param {HTMLElement} root */
 function makeSwitch(root) {
@@ -64,8 +67,32 @@ function startRunTitle(root, send) {
   const parts = makeSwitch(root);
   root.append(name);
   const refreshTabStop = shareTabStop(root, "[data-do]");
-  const resizeObserver = new ResizeObserver(showName);
+  /** @type {Element | null} */
+  let grid = null;
+  let frame = 0;
+  const resizeObserver = new ResizeObserver(() => {
+    // A change of the layout must wait until all observers have run.
+    cancelAnimationFrame(frame);
+    frame = requestAnimationFrame(fitParts);
+    showName();
+  });
   resizeObserver.observe(root);
+
+  /** Shows both logs and stores if they fit. The selected run's title decides for both runs. */
+  function fitParts() {
+    if (!root.contains(parts[0])) return;
+    if (!grid) {
+      grid = root.closest(".rl-lab-runs");
+      for (const node of [grid, grid?.querySelector(".rl-lab-ring")])
+        if (node) resizeObserver.observe(node);
+    }
+    if (!grid) return;
+    const { bottom, width } = root.getBoundingClientRect();
+    const room = grid.getBoundingClientRect().bottom - bottom;
+    setAttributes(grid, { "data-fits-both": width > 0 && room >= BOTH_PARTS_PX * unitOf(root) });
+    refreshTabStop();
+    showName();
+  }
 
   /** Shows the longest of the names that fits. */
   function showName() {

@@ -1,4 +1,4 @@
-// The lines of one key in the stores' table: one for each value, with a dot for each server.
+// The lines of one key in the stores' table: each has a value, and a mark for each server.
 //
 // `row.values` has the key's distinct values, and a `number` is a position in it. `row.cells` has
 // the number of each server's value, or null if the server is down.
@@ -6,15 +6,29 @@
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
 import { STORES } from "../../text/views.js";
 
-/** @param {HTMLElement} node @param {KeyRow} row @param {string[]} servers */
-export function drawKey(node, row, servers) {
-  setAttributes(node, { class: row.values.length > 1 && "rl-differs" });
+/** @import { TextFitter } from "../../js/text_fitter.js" */
+
+/** @param {HTMLElement} node @param {KeyRow} row @param {string[]} servers @param {TextFitter} fitter */
+export function drawKey(node, row, servers, fitter) {
+  const numbers = [...row.values.keys()].filter((number) => row.marks[number]);
+  const isPlain = row.look === "plain";
+  const widths = numbers.map((number) =>
+    fitter.measure(row.values[number].label, isPlain || number ? 400 : 600),
+  );
+  setAttributes(node, {
+    class: !isPlain && "rl-differs",
+    style: `--value: ${Math.max(...widths)}`,
+  });
   reconcile(
     node,
-    [...row.values.keys()],
-    (number) => `${number} ${servers}`,
+    numbers,
+    (number) => `${numbers.indexOf(number)} ${servers}`,
     (number) => makeLine(number, servers),
-    (line, number) => drawLine(line, row, number, servers),
+    (line, number) => {
+      const name = number === 0 ? row.label : row.values[number].condition;
+      setAttributes(line, { style: `--name: ${fitter.measure(name)}` });
+      drawLine(line, row, number, servers);
+    },
   );
 }
 
@@ -40,17 +54,18 @@ function drawLine(line, row, number, servers) {
   const value = row.values[number];
   const holders = servers.filter((_, place) => row.cells[place] === number);
   // If stores have diverged, the first value is no more right than the others.
-  const isDisputed = number === 0 && row.values.some(({ condition }) => condition === "different");
+  const isDisputed = number === 0 && row.look === "different";
   const look = isDisputed ? "different" : value.condition;
   setAttributes(line, { "data-key": row.key, class: `rl-${look}` });
   if (number === 0) writeKey(name, row.label);
   else setAttributes(name, { text: value.condition });
   setAttributes(text, { text: value.label, "data-absent": value.detail === null });
   setAttributes(dots, { title: STORES.holders(holders) });
-  row.cells.forEach((valueNumber, place) => {
+  [...row.marks[number]].forEach((mark, place) => {
     setAttributes(dots.children[place], {
-      "data-has": valueNumber === number,
-      "data-down": valueNumber === null,
+      "data-has": mark === "●",
+      "data-lacks": mark === "–",
+      "data-down": mark === "×",
     });
   });
 }

@@ -124,6 +124,15 @@ export class KeyScroller {
     this.topOffset = this.position - (nodes[place]?.offsetTop ?? 0);
   }
 
+  /** The positions in the window of the rows whose first line is mostly in view. */
+  rowsInSight() {
+    const bottom = this.position + this.box.clientHeight;
+    return this.nodes().flatMap((row, number) => {
+      const middle = row.offsetTop + this.rowPx / 2;
+      return this.position < middle && middle < bottom ? [number] : [];
+    });
+  }
+
   /** @param {string | undefined} key @returns {HTMLElement | undefined} */
   rowOf(key) {
     return key === undefined ? undefined : this.nodes()[this.keys.indexOf(key)];

@@ -10,6 +10,7 @@ import { button, html, reconcile, setAttributes, unitOf } from "../../js/nodes.j
 import { makeDetail, showDetail } from "../../js/popover.js";
 import { defineView, onActivate } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
+import { TextFitter } from "../../js/text_fitter.js";
 import { STORES } from "../../text/views.js";
 import { drawKey } from "./key_lines.js";
 import { KeyScroller } from "./key_scroller.js";
@@ -18,14 +19,18 @@ import { KeyScroller } from "./key_scroller.js";
 
 /** While the user scrolls, rows for this many times the visible height are ready on each side. */
 const BOXES_AHEAD = 3;
-/** The header's width without the servers' columns. All widths are at the lab's smallest size. */
-const TITLE_AND_FILTER_PX = 150;
+/** The heading's width without its button. All widths are at the lab's smallest size. */
+const TITLE_AND_FILTER_PX = 112;
+/** With less width for keys and values, the servers are headed by their numbers alone. */
+const NARROW_TEXT_PX = 150;
 const NAMED_COLUMN_PX = 17;
 const NUMBERED_COLUMN_PX = 11;
-const LONG_PLACEHOLDER_PX = 90;
-/** The header's width without the servers' columns and the button's text. */
-const NARROWEST_HEAD_PX = 102;
-const LETTER_PX = 6;
+/** The width of the scroll bar and the paddings. */
+const EDGES_PX = 22;
+/** The keys' column follows the rule of models/store_layout.py. */
+const KEYS_SHARE = 0.8;
+const MIN_KEYS_PX = 44;
+const WIDE_GAP_PX = 12;
 
 class KvTable {
   /** @type {StoresState} */
@@ -33,6 +38,12 @@ class KvTable {
   /** The latest request. The state may still answer an earlier one. @type {KeysRequest} */
   request;
   width = 0;
+  /** The notes that stay in sight, after the count of hidden keys. */
+  pinnedNotes = "";
+  /** For keys and values. @type {TextFitter} */
+  fitter;
+  /** For the heading and the notes. @type {TextFitter} */
+  smallFitter;
   /** What each key's lines were drawn from. @type {WeakMap<Element, string>} */
   drawnFrom = new WeakMap();
   /** @type {Map<string, number>} */
@@ -44,33 +55,34 @@ class KvTable {
     this.send = send;
     this.filter = html("input", {
       type: "text",
+      placeholder: STORES.filter,
       "aria-label": STORES.aboutFilter,
       "data-do": "filter",
       oninput: () => this.setFilter({ text: this.filter.value }),
     });
     this.differingButton = button("", {
       "data-do": "differing",
+      title: STORES.aboutDiffering,
       onclick: () => this.setFilter({ only_differing: !this.request.only_differing }),
     });
     this.names = html("span", { class: "rl-dots" });
     const title = html("b", { title: STORES.about }, STORES.title);
-    const head = html(
-      "header",
-      { role: "none" },
-      this.filter,
-      title,
-      this.differingButton,
-      this.names,
-    );
+    const head = html("header", { role: "none" }, title, this.differingButton, this.filter);
+    const labels = STORES.columns.map((label) => html("small", {}, label));
+    const columns = html("div", { class: "rl-key-columns" }, ...labels, this.names);
     this.note = html("footer", { role: "none" });
-    this.scroller = new KeyScroller(this.note, () => this.askForRowsInView());
+    this.lastLine = html("small", { class: "rl-more-keys", hidden: true });
+    this.scroller = new KeyScroller(this.note, () => {
+      this.askForRowsInView();
+      this.drawLastLine();
+    });
     this.refreshTabStop = shareTabStop(this.scroller.rows, "[role=button]");
     this.detail = makeDetail();
     this.detail.addEventListener("toggle", () => {
       if (!this.detail.matches(":popover-open")) this.ask({ opened: null });
     });
     const attributes = { role: "region", "aria-label": STORES.title };
-    this.region = html("div", attributes, head, this.scroller.box);
+    this.region = html("div", attributes, head, columns, this.scroller.box, this.lastLine);
     root.append(this.region, this.detail);
     this.observer = new ResizeObserver(([{ contentRect }]) => this.resize(contentRect.width));
     this.observer.observe(this.region);
@@ -78,7 +90,12 @@ class KvTable {
 
   /** @param {number} width */
   resize(width) {
-    if (width) this.scroller.unit = unitOf(this.region);
+    if (width) {
+      this.scroller.unit = unitOf(this.region);
+      const { fontFamily } = getComputedStyle(this.region);
+      this.fitter = new TextFitter(fontFamily);
+      this.smallFitter = new TextFitter(fontFamily, 11);
+    }
     this.width = width / this.scroller.unit;
     this.draw();
   }
@@ -122,13 +139,15 @@ class KvTable {
   draw() {
     if (!this.state || !this.width) return;
     this.drawHead();
+    this.drawColumns();
     // The rows of an earlier request would move the list away from where the user has put it.
     if (!this.isAnswered && this.scroller.topKey === undefined) return;
     this.drawKeys();
-    this.drawNote();
     this.drawDetail();
     this.refreshTabStop();
+    this.drawNotes();
     this.scroll();
+    this.drawLastLine();
   }
 
   /** Restores the scroll position after drawing, and asks for more rows if they are needed. */
@@ -146,26 +165,31 @@ class KvTable {
   }
 
   drawHead() {
-    const { servers, total, differing } = this.state;
+    const { servers, differing } = this.state;
     const { text, only_differing } = this.request;
-    const spareWidth = this.width - TITLE_AND_FILTER_PX - servers.length * NAMED_COLUMN_PX;
-    const hasNames = spareWidth >= 0;
-    const column = hasNames ? NAMED_COLUMN_PX : NUMBERED_COLUMN_PX;
-    setAttributes(this.region, { style: `--column: ${column}` });
     if (this.filter !== document.activeElement && this.filter.value !== text)
       this.filter.value = text;
-    const hasRoom = spareWidth >= LONG_PLACEHOLDER_PX;
-    setAttributes(this.filter, {
-      placeholder: hasRoom ? STORES.filterKeys(total) : STORES.filter,
-      title: STORES.filterKeys(total),
-    });
-    const label = STORES.differing(differing);
-    const labelRoom = this.width - NARROWEST_HEAD_PX - servers.length * column;
+    const [heading, shortHeading] = STORES.headings(this.state);
+    const fits = this.smallFitter.measure(heading) <= this.width - TITLE_AND_FILTER_PX;
+    const hasTrouble = servers.some(({ condition }) => ["stale", "diverged"].includes(condition));
     setAttributes(this.differingButton, {
-      text: label.length * LETTER_PX <= labelRoom ? label : STORES.differingInShort(differing),
-      "aria-label": label,
-      title: STORES.aboutDiffering(differing, total),
+      text: fits ? heading : shortHeading,
+      class: differing > 0 && hasTrouble && "rl-differs",
+      "aria-label": heading,
       "aria-pressed": String(only_differing),
+    });
+  }
+
+  drawColumns() {
+    const { servers, keys } = this.state;
+    const hasNames = this.width - servers.length * NAMED_COLUMN_PX >= NARROW_TEXT_PX;
+    const column = hasNames ? NAMED_COLUMN_PX : NUMBERED_COLUMN_PX;
+    const room = Math.floor(this.width - EDGES_PX - servers.length * column);
+    const widths = keys.map(({ label }) => this.fitter.measure(label));
+    const widest = Math.max(MIN_KEYS_PX, ...widths.filter((width) => width <= KEYS_SHARE * room));
+    const keysPx = widest + (2 * widest < room ? WIDE_GAP_PX : 0);
+    setAttributes(this.region, {
+      style: `--column: ${column}; --room: ${room}; --keys: ${keysPx}`,
     });
     reconcile(
       this.names,
@@ -182,7 +206,7 @@ class KvTable {
   }
 
   drawKeys() {
-    const { keys, first, latest, total, differing, request } = this.state;
+    const { keys, first, total, differing, request } = this.state;
     const servers = this.state.servers.map(({ id }) => id);
     const names = keys.map(({ key }) => key);
     this.assignNodes(names);
@@ -193,9 +217,8 @@ class KvTable {
       () => this.makeRow(),
       (node, row) => {
         const source = JSON.stringify([row, servers]);
-        if (this.drawnFrom.get(node) !== source) drawKey(node, row, servers);
+        if (this.drawnFrom.get(node) !== source) drawKey(node, row, servers, this.fitter);
         this.drawnFrom.set(node, source);
-        setAttributes(node, { "data-latest": row.key === latest });
       },
     );
     this.scroller.setWindow(names, first, request.only_differing ? differing : total);
@@ -246,15 +269,46 @@ class KvTable {
     return row && STORES.detail(row, this.state.servers);
   }
 
-  drawNote() {
+  /** The notes follow the last key, except for those that fit beside the count of hidden keys. */
+  drawNotes() {
     const { keys, remark, left_out } = this.state;
     const sentences = [
       keys.length ? "" : this.whyEmpty(),
       remark,
       left_out ? STORES.notInPage(left_out) : "",
       keys.length ? STORES.legend : "",
-    ];
-    setAttributes(this.note, { text: sentences.filter(Boolean).join("\n") });
+    ].filter(Boolean);
+    const { rows, box, length } = this.scroller;
+    const hasRoomForAll = rows.offsetHeight <= box.clientHeight + this.lastLine.offsetHeight;
+    // Allow for the longest count, so that scrolling does not change the list's height.
+    const [count] = STORES.outOfSight(1, length, length);
+    this.pinnedNotes = "";
+    while (!hasRoomForAll && sentences.length) {
+      if (!this.fitsLine(`${count}${this.pinnedNotes}   ${sentences[0]}`)) break;
+      this.pinnedNotes += `   ${sentences.shift()}`;
+    }
+    setAttributes(this.lastLine, { hidden: hasRoomForAll });
+    setAttributes(this.note, { text: sentences.join("\n") });
+  }
+
+  drawLastLine() {
+    setAttributes(this.lastLine, { text: this.keysOutOfSight() + this.pinnedNotes });
+  }
+
+  keysOutOfSight() {
+    const { keys, first, differing } = this.state;
+    const numbers = this.scroller.rowsInSight();
+    if (!numbers.length || numbers.length === this.scroller.length) return "";
+    const above = first + numbers[0];
+    const below = this.scroller.length - above - numbers.length;
+    const differingInSight = numbers.filter((number) => keys[number]?.values.length > 1).length;
+    const [text, shortText] = STORES.outOfSight(above, below, differing - differingInSight);
+    return this.fitsLine(text) ? text : shortText;
+  }
+
+  /** @param {string} text */
+  fitsLine(text) {
+    return this.smallFitter.measure(text) <= this.width - EDGES_PX / 2;
   }
 
   whyEmpty() {

@@ -243,9 +243,16 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     section = "§6" if leader.configuration.is_joint else "§5.3"
     return (
         f"{prefix}{leader.id} commits entry {index} once it knows that "
-        f"{majority_needed(leader.configuration)} servers have stored it. "
+        f"{_quorum_has(leader)} stored it. "
         f"{_known_so_far(confirmed_voters)}; {details}. {section}"
     )
+
+
+def _quorum_has(leader: ServerView) -> str:
+    """Who must store an entry, with the verb: "3 of 5 servers have"."""
+    if len(leader.configuration.all_voters) == 1:
+        return "the only voter has"
+    return f"{majority_needed(leader.configuration)} servers have"
 
 
 def _what_raft_requires(view: ClusterView, leader: ServerView, index: Index) -> str:
@@ -257,7 +264,7 @@ def _what_raft_requires(view: ClusterView, leader: ServerView, index: Index) -> 
     ]
     text = (
         f"{leader.id} has not committed entry {index}, and does not report why. Raft requires "
-        f"{majority_needed(leader.configuration)} servers to have stored it; so far "
+        f"that {_quorum_has(leader)} stored it; so far "
         f"{clause(holder_names or ['no server'], 'has done so')}"
     )
     if needed_voters := missing_voters(leader.configuration, holder_names):
@@ -301,8 +308,7 @@ def _of_an_earlier_term(view: ClusterView, leader: ServerView, index: Index) -> 
         f"{leader.id} leads term {leader.current_term}, and counts replicas only for entries from "
         f"that term. It commits entry {index}, from term {leader.log.term_at(index)}, together "
         f"with entry {own_term_index}, "
-        f"once it knows that {majority_needed(leader.configuration)} servers "
-        f"have stored entry {own_term_index}. "
+        f"once it knows that {_quorum_has(leader)} stored entry {own_term_index}. "
         f"{_known_so_far(confirmed_voters)}{details}. §5.4.2, Figure 8"
     )
 

@@ -197,6 +197,8 @@ def majority_needed(configuration: Configuration) -> str:
     counts = [f"{majority(len(voters))} of {len(voters)}" for voters in groups]
     if not groups:  # the server has no configuration yet
         return "a configuration"
+    if len(configuration.all_voters) == 1:
+        return "the only voter"
     if len(groups) == 1:
         return counts[0]
     return " and ".join(

@@ -34,7 +34,7 @@ from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.custom_rule import CustomRule
 from raftcore.vocabulary.events import Event
-from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
+from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply, TimeoutNow
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.messages import (
     AppendEntries,
@@ -164,6 +164,8 @@ def _vote_denied(view: ClusterView, event: ev.VoteDenied) -> ClusterView:
 def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
     view = replace(view, at_ms=event.at_ms, messages=view.messages.set(event.id, event))
     request = event.message
+    if type(request) is TimeoutNow:
+        return _with_void_lease(view, event.source, request.term)
     is_duplicate = event.copy_of != 0
     if type(request) is not ClientRequest or is_duplicate:
         return view
@@ -172,6 +174,13 @@ def _message_sent(view: ClusterView, event: ev.MessageSent) -> ClusterView:
         return view
     operation = replace(operation, request_num=request.sequence_num)
     return replace(view, pending=view.pending.set(request.client_id, operation))
+
+
+def _with_void_lease(view: ClusterView, name: Address, term: Term) -> ClusterView:
+    leader = view.servers.get(name)
+    if leader is None or leader.role is not LEADER or leader.current_term != term:
+        return view
+    return replace(view, servers={**view.servers, name: replace(leader, is_lease_void=True)})
 
 
 def _message_rescheduled(view: ClusterView, event: ev.MessageRescheduled) -> ClusterView:

@@ -48,6 +48,7 @@ def _role_changed(server: ServerView, event: ev.RoleChanged) -> ServerView:
         progress=Map(),
         quorum_heard_ms=None,
         lease_until_ms=None,
+        is_lease_void=False,
         reads=Map(),
         answered=Map(),
         transfer=None,

@@ -130,6 +130,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
         progress: What this leader knows about each follower.
         quorum_heard_ms: When this leader sent the latest message that a majority answered.
         lease_until_ms: When its read lease ends.
+        is_lease_void: Whether this leader has sent a TimeoutNow, and so no longer uses its lease.
         reads: The reads waiting for a heartbeat round, by client and sequence number.
         answered: While reads wait, the latest round that each follower has answered.
         transfer: The leadership transfer in progress, or None.
@@ -176,6 +177,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     progress: Map[ServerId, ProgressView] = Map()
     quorum_heard_ms: float | None = None
     lease_until_ms: float | None = None
+    is_lease_void: bool = False
     reads: Map[tuple[ClientId, int], ReadStarted] = Map()
     answered: Map[ServerId, int] = Map()
     transfer: TransferStarted | None = None

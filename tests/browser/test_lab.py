@@ -74,7 +74,7 @@ def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     )
 
     button(lab, "more-controls").click()
-    for name, level in {"load": "50", "faults": "1000"}.items():
+    for name, level in {"workload": "50", "faults": "1000"}.items():
         control = lab.locator(f"select[data-do={name}]")
         for value in (level, "0"):
             control.select_option(value)

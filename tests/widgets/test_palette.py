@@ -47,6 +47,11 @@ def contrast(one: str, other: str) -> float:
     return (brighter + 0.05) / (darker + 0.05)
 
 
+def tint(colour: str, background: str) -> str:
+    channels = zip(bytes.fromhex(colour[1:]), bytes.fromhex(background[1:]), strict=True)
+    return "#" + bytes(back + (own - back) * TINT_PERCENT // 100 for own, back in channels).hex()
+
+
 def test_neighbouring_terms_have_clearly_different_colours():
     cycle = [*TERMS, TERMS[0]]
     assert [pair for pair in pairwise(cycle) if distance(*pair) < MIN_DISTANCE] == []
@@ -55,9 +60,17 @@ def test_neighbouring_terms_have_clearly_different_colours():
 @pytest.mark.parametrize("background,ink", [("#ffffff", "#1f2933"), ("#111111", "#e4e7eb")])
 def test_ordinary_text_on_each_tint_has_enough_contrast(background, ink):
     for colour in (NO_TERM, *TERMS):
-        channels = zip(bytes.fromhex(colour[1:]), bytes.fromhex(background[1:]), strict=True)
-        tint = bytes(back + (own - back) * TINT_PERCENT // 100 for own, back in channels)
-        assert contrast(f"#{tint.hex()}", ink) >= MIN_CONTRAST
+        assert contrast(tint(colour, background), ink) >= MIN_CONTRAST
+
+
+@pytest.mark.parametrize("background", ["#ffffff", "#111111"])
+def test_the_tints_of_the_first_six_terms_differ(background):
+    tints = [tint(colour, background) for colour in TERMS[:6]]
+    assert [pair for pair in combinations(tints, 2) if distance(*pair) < MIN_DISTANCE / 4] == []
+
+
+def test_each_term_is_visible_in_the_dark_theme():
+    assert [colour for colour in TERMS if contrast(colour, "#111111") < 3] == []
 
 
 def test_the_browser_takes_as_many_colours_in_turn():

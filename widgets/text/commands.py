@@ -199,8 +199,13 @@ def outcome_text(event: events.Completed) -> str:
     """A command and its outcome: "C1 SET x 1 → ok, index 5, 31 ms"."""
     prefix = f"{event.client} {command_text(event.command)} →"
     if event.ok is None:
-        return f"{prefix} unknown: gave up after {event.latency_ms:,.0f} ms"
+        return f"{prefix} {unanswered_text(event)}: gave up after {event.latency_ms:,.0f} ms"
     return f"{prefix} {answer_text(event)}, index {event.index}, {event.latency_ms:,.0f} ms"
+
+
+def unanswered_text(event: events.Completed) -> str:
+    """The outcome for a client that gave up. Without a session, it never sent its command."""
+    return "unknown" if event.attempts else "never sent"
 
 
 def answer_text(event: events.Completed, server: ServerId | None = None) -> str:

@@ -36,7 +36,7 @@ export const CONTROL_TEXTS = {
   isolate: {
     label: "Isolate",
     about:
-      "Cut all its links in both directions; with check-quorum, " +
+      "Cut its links to all other servers, but not to clients; with check-quorum, " +
       "a leader without a majority steps down (thesis 6.2).",
   },
   partition: {
@@ -157,7 +157,7 @@ export const CONTROL_TEXTS = {
   },
   drop_message: {
     label: "Drop",
-    about: "Lose this message; its sender sends it again if necessary (§5.5).",
+    about: "Lose this message; a request without a reply is repeated if necessary (§5.5).",
   },
   duplicate_message: {
     label: "Duplicate",
@@ -202,10 +202,10 @@ export function aboutControl(name, { pre_vote }) {
 /** The reasons for which a control can be disabled. */
 export const REFUSALS = {
   builtInOnly: "only the built-in Raft can do this, and this cluster runs another one",
-  noLeaderForChange: "there is no leader now, and only a leader can do this",
+  noLeaderForChange: "no leader is running now, and only a leader can do this",
   otherChange: "another membership change is in progress",
   noRoom: "the cluster has the maximum number of servers",
-  noLeader: "there is no leader now",
+  noLeader: "no leader is running now",
   oneOnly: "select one server only",
   isLeader: "it is already the leader",
   votersOnly: "only a voter can become leader",

@@ -18,7 +18,7 @@ export const SHORTCUTS = [
   { keys: ["r"], label: "r", about: "restart them", acts: true },
   { keys: ["p"], label: "p", about: "pause or resume them", acts: true },
   { keys: ["t"], label: "t", about: "end their election timeout now", acts: true },
-  { keys: ["i"], label: "i", about: "isolate them: cut all their links", acts: true },
+  { keys: ["i"], label: "i", about: "isolate them from all other servers", acts: true },
   { keys: ["s"], label: "s", about: "make them take a snapshot", acts: true },
   { keys: ["l"], label: "l", about: "make the selected server the leader", acts: true },
   { keys: ["h"], label: "h", about: "heal: restore all links", acts: true },

@@ -11,8 +11,8 @@ export const SHAPES = {
   minority: {
     label: "Minority",
     about:
-      "Put this server on the smaller side. Only the larger side can elect a leader " +
-      "and commit (§5.2).",
+      "Put this server on the smaller side. Only a side with a majority of the voters " +
+      "can elect a leader and commit (§5.2).",
   },
   one_way: {
     label: "One-way",

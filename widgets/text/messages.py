@@ -141,7 +141,7 @@ def message_summary(message: Message) -> str:
             )
         case InstallSnapshotReply():
             progress = (
-                "installed" if message.installed else f"{counted(message.offset, 'byte')} held"
+                "has it all" if message.installed else f"{counted(message.offset, 'byte')} held"
             )
             return f"InstallSnapshot reply: up to entry {message.last_included_index}, {progress}"
         case TimeoutNow():

@@ -83,6 +83,19 @@ def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
     return {leader.id, *view.followers_of(leader).intersection(reachable_names)}
 
 
+def _supporters(view: ClusterView, leader: ServerView) -> set[ServerId]:
+    """The leader's followers. Until they are a quorum, also its voters that can answer it."""
+    followers = true_followers(view, leader)
+    if all(group.is_met for group in quorums(leader.configuration, followers)):
+        return followers
+    voters = {
+        server.id
+        for server in view.servers.values()
+        if server.current_term == leader.current_term and server.voted_for == leader.id
+    }
+    return followers | voters.intersection(reachable_voters(view, leader, leader.configuration))
+
+
 def current_quorums(view: ClusterView) -> CurrentQuorums:
     """The groups of voters that matter now.
 
@@ -95,7 +108,7 @@ def current_quorums(view: ClusterView) -> CurrentQuorums:
         return CurrentQuorums(
             leader.configuration,
             f"support {leader.id}",
-            quorums(leader.configuration, true_followers(view, leader)),
+            quorums(leader.configuration, _supporters(view, leader)),
         )
     candidates = [
         server for server in view.servers.values() if server.alive and server.role is Role.CANDIDATE

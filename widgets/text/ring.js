@@ -195,7 +195,7 @@ export function progressText({ progress, lease, transfer }, now_ms) {
   if (!progress) return "";
   const sending = PROGRESS_NOTES[/** @type {keyof typeof PROGRESS_NOTES} */ (progress.state)];
   return (
-    `Its log matches the leader's up to ${progress.match}; next entry to send: ` +
+    `The leader knows that their logs match up to ${progress.match}; next entry to send: ` +
     `${progress.next}${sending}.`
   );
 }

@@ -171,7 +171,7 @@ export const SESSIONS = {
   session: ({ number, sequence_num }) => `session ${number}, latest command ${sequence_num}`,
   /** @param {SessionState} session */
   details: ({ left_ms, differing }) =>
-    `forgotten in ${(left_ms / 1000).toFixed(1)} s` +
+    (left_ms > 0 ? `expires in ${(left_ms / 1000).toFixed(1)} s` : "expired") +
     (differing.length ? `; differs on ${differing.join(", ")}` : ""),
   none: "The leader's sessions appear here. A client's first write opens one.",
   readsAbout:
@@ -221,7 +221,7 @@ export const PLAYBACK = {
   atBeginning: "this is the beginning",
   forward: "Go to the next event (→)",
   back: "Go back by one event (←)",
-  more: "Recipes, fork, share, load, faults and keys",
+  more: "Recipes, fork, share, workload, faults and keys",
   maximise: "Maximise",
   maximiseAbout: "Fill the window. Escape returns.",
   realTime: "Live servers run in real time. Go to an earlier moment to choose a speed",
@@ -333,7 +333,8 @@ export const COMMANDS = {
   },
   toGuess: {
     text: "client's guess",
-    title: "The server that the client asked last. It follows redirects, and retries elsewhere.",
+    title:
+      "The server that the client takes for the leader. It follows redirects, and retries elsewhere.",
   },
   whyWaiting: "What is it waiting for?",
 };

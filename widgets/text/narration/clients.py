@@ -65,9 +65,10 @@ def read_started(event: events.ReadStarted, context: EventContext) -> Narration 
 
 
 def read_served(event: events.ReadServed, context: EventContext) -> Narration:
-    explanation = READS.get(
-        event.mode, "after a majority has confirmed that it still leads. Thesis 6.4"
-    )
+    # Without a lease, a lease read waits for a majority too.
+    has_waited = (event.client, event.sequence_num) in context.server(event.server).reads
+    mode = ReadMode.READ_INDEX if has_waited else event.mode
+    explanation = READS.get(mode, "after a majority has confirmed that it still leads. Thesis 6.4")
     if not context.after.uses("answer_read", "is_quorum"):
         explanation = f"as of entry {event.index}. §8"
     return Narration(

@@ -86,15 +86,30 @@ def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
             return f"{target} would vote for {source} in term {term}, and says so."
         case TimeoutNow():
             return f"{source}'s TimeoutNow reaches {target}, and changes nothing."
-        case InstallSnapshot(data=b"", done=False):
-            return f"{source}'s heartbeat asks how much of the snapshot {target} has."
         case InstallSnapshot():
-            return f"A piece of {source}'s snapshot reaches {target}."
+            return _snapshot_arrival(event, context, message)
         case ClientRequest():
             return _request_arrival(event, context)
         case ClientReply():
             return _client_reply(event, message)
     return f"{source}'s {message_name(message)} reaches {target}."
+
+
+def _snapshot_arrival(
+    event: events.MessageDelivered, context: EventContext, piece: InstallSnapshot
+) -> str:
+    source = event.source
+    target = event.target
+    if not piece.data and not piece.done:
+        return f"{source}'s heartbeat asks how much of the snapshot {target} has."
+    receiver = context.server(target)
+    if not receiver.node and context.before.uses("answer_install_snapshot"):
+        index = piece.last_included_index
+        if piece.term < receiver.current_term:
+            return f"{target} refuses {source}'s snapshot, since term {piece.term} is over."
+        if index <= receiver.commit_index:
+            return f"{target} ignores {source}'s snapshot: it has already committed entry {index}."
+    return f"A piece of {source}'s snapshot reaches {target}."
 
 
 def _restarts_timer(context: EventContext, server: str) -> bool:
@@ -118,10 +133,10 @@ def _follower_reply(event: events.MessageDelivered, context: EventContext) -> st
                 f"{leader} learns that {follower} refused its message, "
                 f"and sends entry {progress.next_index} next."
             )
-        case AppendEntriesReply(success=False):
+        case AppendEntriesReply(success=False) | InstallSnapshotReply(reason=Reason.STALE_TERM):
             return f"{leader} learns that {follower} refused its message."
-        case InstallSnapshotReply(installed=True):
-            return f"{leader} learns that {follower} has installed its snapshot."
+        case InstallSnapshotReply(installed=True, last_included_index=index):
+            return f"{leader} learns that {follower} has everything up to entry {index}."
         case InstallSnapshotReply(offset=offset):
             return f"{leader} learns that {follower} has {counted(offset, 'byte')} of its snapshot."
     if context.later(events.QuorumHeard, leader) and context.after.uses("is_quorum"):

@@ -17,7 +17,7 @@ from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
 from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
-from widgets.text.commands import answer_text, command_text
+from widgets.text.commands import answer_text, command_text, unanswered_text
 from widgets.text.format import clip
 from widgets.text.tooltips import NO_LEASES, READ_MODES, READS_OF_NODES
 from widgets.views.base import View
@@ -206,7 +206,7 @@ def request_state(view: ClusterView, request: OperationView | Completed) -> Requ
 def answer_phrases(completion: Completed, route: RouteView | None) -> Iterator[str]:
     """The outcome of a command, and then the notes about it."""
     if completion.ok is None:
-        yield "unknown"
+        yield unanswered_text(completion)
         yield f"gave up after {completion.latency_ms:,.0f} ms"
         return
     yield answer_text(completion, route.answered_by if route else None)

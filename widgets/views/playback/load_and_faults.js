@@ -1,4 +1,4 @@
-// Two dropdowns: Load starts and stops a workload, which submits commands by itself, and Faults
+// Two dropdowns: Workload starts and stops clients that submit commands by themselves, and Faults
 // starts and stops a nemesis, which causes random faults.
 
 import { html, setAttributes, setAvailability } from "../../js/nodes.js";
@@ -51,7 +51,7 @@ class LevelSelect {
 /** @param {Send} send */
 export function loadSelect(send) {
   return new LevelSelect(
-    "Load",
+    "Workload",
     PLAYBACK.load,
     [0, 5, 20, 50],
     (rate) => (rate === PROGRAMS ? "programs" : `${Number(rate.toFixed(3))}/s`),

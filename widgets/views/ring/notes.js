@@ -55,12 +55,15 @@ export function updateNotes(layer, notes) {
     layer,
     notes,
     ({ id }) => id,
-    ({ id }) => svg("text", { "data-notes": id }),
+    ({ id }) => svg("g", {}, svg("rect", { rx: 3 }), svg("text", { "data-notes": id })),
     (node, { lines, box }) => {
       const x = box ? middleOf(box).x : 0;
       const top = box ? box.top : 0;
+      const [background, text] = node.children;
+      const { left = 0, width = 0, height = 0 } = box ?? {};
+      setAttributes(background, { x: round(left), y: round(top), width, height });
       reconcile(
-        node,
+        text,
         lines,
         (line) => line,
         (line) => svg("tspan", {}, line),

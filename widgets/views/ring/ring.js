@@ -90,8 +90,8 @@ class Ring {
       this.transfers,
       messages,
       this.clients,
-      this.servers,
       this.notes,
+      this.servers,
     ];
     this.svg = svg(
       "svg",

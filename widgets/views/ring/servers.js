@@ -3,8 +3,9 @@
 import { reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
 import { chanceText, SHAPES, serverText } from "../../text/ring.js";
-import { pathBetween, positionOf, textWidth, translateTo } from "./geometry.js";
+import { distanceBetween, pathBetween, positionOf, textWidth, translateTo } from "./geometry.js";
 
+/** @import { Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
 
 const LONG_PRESS_MS = 500;
@@ -14,6 +15,7 @@ export const PAUSE_MARK = "M-3.2 -4h2v8h-2zM1.2 -4h2v8h-2z";
 /** The circles of a server, and by how much each is larger than its disc. */
 const CIRCLES = { halo: 7, focus: 7, disc: 0 };
 const VOTE_RADII = { held: 3.5, flying: 3.5, refused: 5, none: 2.5 };
+const BADGE_RADIUS = 8;
 const TERM_BASELINE = 10.5;
 const SMALL_DISC = 20; // Below this radius, names are drawn smaller.
 
@@ -27,8 +29,8 @@ export function makeServer(server, select) {
     svg("circle", { class: "disc" }),
     svg("text", { class: "name" }, server.id),
     svg("text", { class: "term", y: TERM_BASELINE }),
-    svg("g", { class: "badge role" }, svg("circle", { r: 8 }), svg("text", { y: 4 })),
-    svg("g", { class: "badge health" }, svg("circle", { r: 8 }), svg("path")),
+    svg("g", { class: "badge role" }, svg("circle", { r: BADGE_RADIUS }), svg("text", { y: 4 })),
+    svg("g", { class: "badge health" }, svg("circle", { r: BADGE_RADIUS }), svg("path")),
     svg("g", { class: "votes" }),
   );
   const wasLongPress = onLongPress(node, () => select(server.id, true));
@@ -101,21 +103,23 @@ export function updateServer(node, server, ring, { selected, violated, highlight
   setAttributes(part("name"), { y: term ? -3 : 4, "font-size": ring.disc < SMALL_DISC ? 11 : 13 });
   setAttributes(part("term"), { text: term });
   const letter = roleLetter(server);
-  // The two badges sit on the disc's rim, diagonally above its middle.
-  const corner = Math.max(12.5, 0.72 * (ring.disc + 3));
+  // The two badges sit on the disc's rim, diagonally above its middle and clear of its name.
+  const corner = Math.max(term ? 15.5 : 12.5, 0.72 * (ring.disc + 3));
+  const roleBadge = { x: corner, y: -corner };
+  const healthBadge = { x: -corner, y: -corner };
   setAttributes(part("role"), {
     display: letter ? null : "none",
-    transform: translateTo({ x: corner, y: -corner }),
+    transform: translateTo(roleBadge),
   });
   setAttributes(part("role").children[1], { text: letter });
   setAttributes(part("health"), {
     display: condition ? null : "none",
-    transform: translateTo({ x: -corner, y: -corner }),
+    transform: translateTo(healthBadge),
   });
   setAttributes(part("health").children[1], {
     d: condition === "paused" ? PAUSE_MARK : CROSS_MARK,
   });
-  updateVotes(part("votes"), server, ring);
+  updateVotes(part("votes"), server, ring, condition ? [roleBadge, healthBadge] : [roleBadge]);
 }
 
 /**
@@ -141,10 +145,10 @@ function roleLetter(server) {
 }
 
 /**
- * One dot for each peer, in the peer's direction.
- * @param {Element} node @param {ServerState} server @param {Layout} ring
+ * One dot for each peer, in the peer's direction. It moves outwards if a badge is in its place.
+ * @param {Element} node @param {ServerState} server @param {Layout} ring @param {Point[]} badges
  */
-function updateVotes(node, server, ring) {
+function updateVotes(node, server, ring, badges) {
   reconcile(
     node,
     server.votes,
@@ -152,9 +156,13 @@ function updateVotes(node, server, ring) {
     (vote) => makeVote(vote.state),
     (dot, vote) => {
       const { unit } = pathBetween(ring, server.id, vote.peer);
-      setAttributes(dot, {
-        transform: translateTo({ x: unit.x * ring.edge, y: unit.y * ring.edge }),
-      });
+      const point = { x: unit.x * ring.edge, y: unit.y * ring.edge };
+      const clearance = BADGE_RADIUS + VOTE_RADII[vote.state] + 1;
+      while (badges.some((badge) => distanceBetween(badge, point) < clearance)) {
+        point.x += unit.x;
+        point.y += unit.y;
+      }
+      setAttributes(dot, { transform: translateTo(point) });
     },
   );
 }

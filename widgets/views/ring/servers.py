@@ -133,6 +133,7 @@ def lease_span(server: ServerView) -> list[float] | None:
         or server.role is not Role.LEADER
         or server.quorum_heard_ms is None
         or server.lease_until_ms is None
+        or server.is_lease_void
     ):
         return None
     return [server.quorum_heard_ms, server.lease_until_ms]

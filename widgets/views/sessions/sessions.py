@@ -88,6 +88,11 @@ def sessions(view: ClusterView, leader: ServerView | None, timeout_ms: float) ->
 def pending_read_text(leader: ServerView, read: ReadStarted) -> str:
     """What a read still waits for (thesis 6.4, steps 2 to 4)."""
     groups = leader.configuration.voter_groups
+    if leader.configuration.all_voters == (leader.id,):
+        return (
+            f"{read.client}'s read {read.sequence_num} waits: the only voter, {leader.id}, answers "
+            f"once it has applied index {read.read_index} (now {leader.last_applied})."
+        )
     tally = " and ".join(
         f"{sum(has_answered(leader, voter, read.round) for voter in voters)} of {len(voters)}"
         for voters in groups
@@ -121,7 +126,7 @@ def leases(view: ClusterView) -> list[LeaseState]:
         return []
     rows: list[LeaseState] = []
     for leader in view.leaders:
-        if leader.quorum_heard_ms is None or leader.lease_until_ms is None:
+        if leader.is_lease_void or leader.quorum_heard_ms is None or leader.lease_until_ms is None:
             continue
         left_ms = max(0.0, leader.lease_until_ms - view.at_ms)
         duration_ms = leader.lease_until_ms - leader.quorum_heard_ms

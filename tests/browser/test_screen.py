@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import Page
 
 from browser.notebook_page import DARK, use_theme
-from browser.screen.scenes import GROUPS, MOMENTS
+from browser.screen.scenes import GROUPS, MOMENTS, RANDOM_MOMENTS
 from browser.screen.screen import LARGE, SIZES, Screen, Size
 
 each_size = pytest.mark.parametrize("size", SIZES, ids=lambda it: f"{it.width}x{it.height}")
@@ -68,6 +68,15 @@ def test_every_scene(notebook: Page, group: str, size: Size):
     assert not screen.defects, screen.report()
 
 
+@each_size
+def test_random_moments_with_faults(notebook: Page, size: Size):
+    screen = Screen(notebook, size)
+    for name in whose_turn(list(RANDOM_MOMENTS), size):
+        screen.open(name)
+        screen.check("as it opens")
+    assert not screen.defects, screen.report()
+
+
 def test_a_docked_lab_has_15_indexes_and_4_commands_and_a_larger_one_no_fewer(notebook: Page):
     screen = Screen(notebook)
     screen.open("7 twenty commands")
@@ -110,6 +119,9 @@ PLANTED = [
     ("overlap", "[data-tab=Links]", "node.style.translate = '-50px'"),
     ("clipped", "[data-tab=Links] span", "node.style = 'display:block;width:9px;overflow:hidden'"),
     ("clipped", "[data-tab=Links]", "node.style.translate = '0 14px'"),
+    ("crossed", ".rl-ring [data-server] .disc", "node.setAttribute('r', 8)"),
+    ("crossed", ".rl-ring [data-server] .disc", "node.style.fill = 'none'"),
+    ("crossed", "[data-tab=Links] span", "node.style = 'display:block;width:9px;background:red'"),
     ("touch", ".rl-ring [data-server] .disc", "node.setAttribute('r', 150)"),
     ("moved", ".rl-ring", "node.style.translate = '2px'"),
     ("low", ".rl-ring", "node.style.scale = '1 0.8'"),

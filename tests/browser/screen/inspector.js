@@ -2,11 +2,15 @@
 
 const SMALLEST_FONT_PX = 11;
 const TOLERANCE_PX = 1;
+const STEP_PX = 3; // Between the points at which an outline is tested.
+const OPAQUE = 0.85; // JupyterLab's black has an opacity of 0.87.
 const ANSWER_LIMIT_MS = 20_000;
 /** The share of the font size that letters fill. The box of a line is higher. */
 const INK = 0.85;
 /** These lie above the lab on purpose, with a background of their own. */
 const OVERLAYS = ":popover-open, .rl-notice";
+/** The timeline's cursor and its faint shading of faults cross all lanes on purpose. */
+const ACROSS_LANES = ".rl-timeline-cursor, .rl-timeline rect[y='0'][fill-opacity]";
 
 function isVisible(node) {
   return node.checkVisibility({ visibilityProperty: true, opacityProperty: true });
@@ -132,6 +136,84 @@ function* textDefects(lab) {
   for (const [one, other] of pairs(lines.filter(({ box }) => hasArea(box)))) {
     if (one.node === other.node || one.layer !== other.layer) continue;
     if (hasArea(intersect(one.box, other.box))) yield `overlap: ${one.name} and ${other.name}`;
+  }
+}
+
+// ---- lines, badges and boxes
+
+/** The opacity of a computed colour. */
+function alphaOf(colour) {
+  if (colour === "none") return 0;
+  const [, alpha = 1] = colour.match(/(?:^rgba.*,|\/) ([\d.]+)\)$/) ?? [];
+  return Number(alpha);
+}
+
+function isInside({ x, y }, { left, right, top, bottom }) {
+  return Math.min(x - left, right - x, y - top, bottom - y) > TOLERANCE_PX;
+}
+
+function meet(one, other) {
+  const { left, right, top, bottom } = intersect(one, other);
+  return left <= right && top <= bottom;
+}
+
+/** A line or figure of an SVG. `crossings` gives the points of its outline within a box. */
+function svgShape(node) {
+  const { fill, fillOpacity, opacity, stroke } = getComputedStyle(node);
+  const fillAlpha = node.matches("line") ? 0 : alphaOf(fill) * fillOpacity * opacity;
+  const toScreen = node.getScreenCTM();
+  const pointAt = (_, step) => node.getPointAtLength(step * STEP_PX).matrixTransform(toScreen);
+  let outline;
+  return {
+    node,
+    box: node.getBoundingClientRect(),
+    isPainted: fillAlpha > 0 || alphaOf(stroke) > 0,
+    hides: (point) =>
+      fillAlpha >= OPAQUE && node.isPointInFill(point.matrixTransform(toScreen.inverse())),
+    crossings(box) {
+      outline ??= Array.from({ length: node.getTotalLength() / STEP_PX + 1 }, pointAt);
+      return outline.filter((point) => isInside(point, box));
+    },
+  };
+}
+
+/** The part that is in sight of each HTML element with a background or a border. */
+function* paintedBoxes(lab) {
+  const known = new Map();
+  for (const node of visible(lab, ":not(svg *)")) {
+    const { backgroundColor, borderTopColor, borderTopWidth } = getComputedStyle(node);
+    const hasBorder = borderTopWidth !== "0px" && alphaOf(borderTopColor) > 0;
+    if (!hasBorder && alphaOf(backgroundColor) === 0) continue;
+    const { box } = clip(node.getBoundingClientRect(), framesOf(node, known));
+    yield { node, box, layer: node.closest(OVERLAYS) };
+  }
+}
+
+function shapeName(node) {
+  return `${node.localName} of "${node.closest("[class]").getAttribute("class")}"`;
+}
+
+/** Text that a line or the edge of a shape runs through, unless a later shape hides that edge. */
+function* crossedTexts(lab) {
+  const shapes = visible(lab, "line, path, polyline, polygon, circle, rect")
+    .filter((node) => !node.closest(`defs, clipPath, ${ACROSS_LANES}`))
+    .map(svgShape)
+    .filter(({ isPainted }) => isPainted);
+  const boxes = [...paintedBoxes(lab)];
+  for (const { name, box, layer } of linesOf(lab)) {
+    if (!hasArea(box)) continue;
+    const nearShapes = shapes.filter(
+      (shape) => meet(shape.box, box) && shape.node.closest(OVERLAYS) === layer,
+    );
+    for (const [place, shape] of nearShapes.entries()) {
+      const isSeen = (point) => !nearShapes.slice(place + 1).some((it) => it.hides(point));
+      if (shape.crossings(box).some(isSeen)) yield `crossed: ${name} by ${shapeName(shape.node)}`;
+    }
+    for (const other of boxes) {
+      if (other.layer !== layer || !hasArea(intersect(box, other.box))) continue;
+      if (exceedsWidth(box, other.box) || exceedsHeight(box, other.box))
+        yield `crossed: ${name} by ${shapeName(other.node)}`;
+    }
   }
 }
 
@@ -339,7 +421,7 @@ async function inspect({ scrollsLogs, ...announced }) {
   for (const animation of lab.getAnimations({ subtree: true })) animation.finish();
   const runs = [...lab.querySelectorAll(".rl-lab-run")];
   return {
-    defects: [...new Set([...textDefects(lab), ...touchingServers(lab)])],
+    defects: [...new Set([...textDefects(lab), ...crossedTexts(lab), ...touchingServers(lab)])],
     ring: ringBox(lab),
     runs: await Promise.all(runs.map((run) => readRun(run, scrollsLogs))),
   };

@@ -1,5 +1,7 @@
 """The runs with which the screen was designed."""
 
+from random import Random
+
 from raftcore import PRODUCTION, RECIPES, Cluster, Config, by_hand
 
 SIX_KEYS = ("mykey myvalue", "name alice", "city Paris", "color red", "balance 1275", "cart tea")
@@ -113,6 +115,37 @@ def nine_under_load() -> Cluster:
     for name in cluster.server_ids:
         cluster.take_snapshot(name)
     cluster.run_for(500)
+    return cluster
+
+
+def random_faults(size: int, seed: int) -> Cluster:
+    """Writes, crashes and partitions at random. An odd seed ends during an election."""
+    random = Random(f"{size} {seed}")
+    cluster = Cluster(size=size, seed=seed)
+    names = list(cluster.server_ids)
+    cluster.run_until_elected()
+    for _ in range(random.randint(2, 7)):
+        for client in ("C1", "C2", "C3"):
+            if client not in cluster.view.pending:
+                cluster.submit(f"SET {random.choice(SIX_KEYS + TWENTY_KEYS)}", client=client)
+        cluster.run_for(random.uniform(10, 200))
+        name = random.choice(names)
+        match random.choice(("power", "partition", "isolate", "heal")):
+            case "power" if cluster.view.servers[name].alive:
+                cluster.crash(name)
+            case "power":
+                cluster.restart(name)
+            case "partition":
+                cluster.partition(random.sample(names, size // 2))
+            case "isolate":
+                cluster.isolate(cluster.leader or name)
+            case "heal":
+                cluster.heal()
+        cluster.run_for(random.uniform(10, 500))
+    followers = [it.id for it in cluster.view.servers.values() if it.alive and it.leader != it.id]
+    if seed % 2 and followers:
+        cluster.time_out(random.choice(followers))
+        cluster.run_for(random.uniform(1, 15))
     return cluster
 
 

@@ -180,6 +180,11 @@ STORES = {
     "odd values": _cluster(screen_runs.odd_values),
     "100 keys": _cluster(moments.many_keys),
 }
+RANDOM_MOMENTS = {
+    f"{size} servers, seed {seed}": _cluster(partial(moments.random_faults, size, seed))
+    for size in (3, 5, 9)
+    for seed in range(9)
+}
 GROUPS = {
     "stores": STORES,
     "labs": {
@@ -194,5 +199,6 @@ GROUPS = {
 SCENES = (
     {"story": Scene(Stage.show_story)}
     | MOMENTS
+    | RANDOM_MOMENTS
     | {name: it for group in GROUPS.values() for name, it in group.items()}
 )

@@ -184,7 +184,22 @@ def _electable_non_holders(view: ClusterView, index: Index, term: Term) -> list[
     return [server for server in _electable_servers(view) if not _holds(server, index, term)]
 
 
+def may_have_lost(server: ServerView, index: Index) -> bool:
+    """Whether the server has crashed before it synced this entry."""
+    return not server.alive and index > server.synced_index
+
+
 # ---- sentences
+
+
+def open_note(view: ClusterView, index: Index, term: Term) -> str:
+    """Why an open entry is not safe, in a few words."""
+    if rivals := _electable_non_holders(view, index, term):
+        return f"can be lost if {rivals[0].id} wins"
+    for server in view.servers.values():
+        if _holds(server, index, term) and index > server.synced_index:
+            return f"open, not synced on {server.id}"
+    return "open, no quorum saved it in its term"
 
 
 def _safe_texts(view: ClusterView, holder: ServerView, index: Index, fate: Fate) -> list[str]:
@@ -202,14 +217,14 @@ def _safe_texts(view: ClusterView, holder: ServerView, index: Index, fate: Fate)
 def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
     term = holder.log.term_at(index)
     opening = f"Entry {index} of {holder.id} is open"
-    if not holder.alive and index > holder.synced_index:
+    if may_have_lost(holder, index):
         # the view does not say whether the power failed or only the process ended
         return [
             f"{opening}: it was not synced, so it is not safe from a power failure.",
             f"{holder.id} is down, and has not synced entry {index}.",
         ]
     holders = _electable_holders(view, index, term)
-    keepers = [server for server in holders if server.alive or index <= server.synced_index]
+    keepers = [server for server in holders if not may_have_lost(server, index)]
     keepers.sort(key=lambda server: server not in view.leaders)  # leaders come first
     rivals = _electable_non_holders(view, index, term)
     if keepers and rivals:
@@ -225,8 +240,15 @@ def _open_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str
 
 
 def _overwritten_texts(view: ClusterView, holder: ServerView, index: Index) -> list[str]:
+    if may_have_lost(holder, index):
+        opening = f"Entry {index} of {holder.id} will never be committed"
+        return [f"{opening}. It was not synced, so the crash may have lost it.", f"{opening}."]
     entry = holder.log[index]
-    names = [server.id for server in view.servers.values() if _holds(server, index, entry.term)]
+    names = [
+        server.id
+        for server in view.servers.values()
+        if _holds(server, index, entry.term) and not may_have_lost(server, index)
+    ]
     if len(names) <= MAX_NAMED_SERVERS:
         holders = join_with_and(names)
         text = f"Entry {index} of {holders} will be overwritten."

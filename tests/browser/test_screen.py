@@ -92,6 +92,13 @@ def test_a_docked_lab_has_15_indexes_and_4_commands_and_a_larger_one_no_fewer(no
     rows = screen.logs_in_view()["rows"].values()
     commands = [cell["command"] for row in rows for cell in row["cells"]]
     assert commands.count("city=Berlin") == 2
+    screen.play(900)
+    screen.check("once the majority has Berlin")
+    assert not screen.logs_in_view()["lines"]
+    screen.fork()
+    screen.compare("logs")
+    screen.check("beside a fork")
+    assert not screen.logs_in_view()["lines"]
     assert not screen.defects, screen.report()
 
 
@@ -119,7 +126,7 @@ PLANTED = [
     ("store", "[data-key=city] [data-has]", "delete node.dataset.has"),
     ("store", "[data-key=city] [role=button]", "node.textContent = 'c…y'"),
     ("log", f"{ENTRY} > div", "node.textContent = '7'"),
-    ("log", "[data-line='8'] b", "node.textContent = 'ale'"),
+    ("log", "[data-line='8'] span + span", "node.textContent = 'ale'"),
     ("log", "[data-column='8'] span", "node.textContent = '7'"),
     ("log", ENTRY, "node.style.visibility = 'hidden'"),
     ("commit", ENTRY, "delete node.dataset.commit"),

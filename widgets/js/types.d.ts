@@ -471,7 +471,7 @@ interface LinksState {
 
 Attributes:
     cell, line: Its command in a cell and in the list. Each has two parts, of which the second
-        is bold: for example ("x=", "1") and ("SET x ", "1").
+        is a value: for example ("x=", "1") and ("SET x ", "1").
     text: Its full description, for tooltips.
     kind: "filler" means a no-op or a made-up command, of which only the term matters. */
 interface EntryState {
@@ -494,7 +494,8 @@ interface SnapshotState {
 Attributes:
     lacks_majority: Whether it is a leader that can't commit.
     commit: Its commit index. For a crashed server, the one that it had before the crash.
-    end_text: What the row says while its log ends left of the columns; "" if no log is longer.
+    end_text: What the row says while its log ends far before others; "" if no log is longer.
+    loss_note: What the row says if its last entry will never be committed, or "".
     match, next: The latest leader's matchIndex and nextIndex for it.
     progress_state: How the leader replicates to it, such as "probe"; "" if not applicable.
     progress_tooltip: The leader's progress for it, in sentences. */
@@ -511,6 +512,7 @@ interface LogRowState {
   snapshot: SnapshotState | null;
   last: number;
   end_text: string;
+  loss_note: string;
   match: number | null;
   next: number | null;
   progress_state: string;

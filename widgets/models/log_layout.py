@@ -8,19 +8,22 @@ wrap into several rows of text. Its fate says what will become of it, such as be
 """
 
 from collections.abc import Iterator
-from itertools import accumulate
+from functools import partial
+from itertools import accumulate, groupby
 from math import ceil
 
 from raftcore.explain.fates import Fate
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role
+from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.wording import join_with_and
-from widgets.models.log_lines import LogLine, end_text, log_lines
+from raftcore.vocabulary.wording import counted, join_with_and
+from widgets.models.log_lines import LogLine, end_text, log_lines, loss_note
 from widgets.models.logs import (
     LogSource,
     extent,
     first_conflicts,
+    is_bookkeeping,
     is_figure,
     is_filler,
     log_source,
@@ -37,7 +40,7 @@ from widgets.models.shapes import (
     Space,
     Text,
 )
-from widgets.palette import term_tint
+from widgets.palette import term_colour, term_tint
 from widgets.text.cluster_status import lacks_majority
 from widgets.text.commands import cell_text, checksum_suffix, line_text
 from widgets.text.format import clip
@@ -57,6 +60,11 @@ FAINT_PERCENT = 12
 LONGEST_HOVER = 100
 COLUMNS_AHEAD = 5
 """How many columns follow the end of the most up-to-date log, if another log is longer."""
+SHORTEST_BAND = 6
+"""The fewest entries of a band. Figure 7 has up to five of one term."""
+LAGGING_COLUMNS = 8
+"""A log that ends this many columns early says so. With fewer, the note would flicker."""
+ROUND_LABEL_STEP = 5
 
 SNAPSHOT = "snapshot"
 STRUCK_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED)
@@ -107,6 +115,8 @@ class LogLayout:
         )
         self._left = self._status_left + space.measure("halted") + PADDING_PX
         self._right = space.width_px - MARGIN_PX
+        self._shrunk_indexes: set[Index] = set()
+        """The columns that show only terms, to leave room for the commands of the others."""
         self._choose_columns()
         self._hovers = [_hover(line) for line in self._lines]
         self._row_px = round(2.5 * space.text_px) if self.has_commands else space.line_px + 1
@@ -137,6 +147,10 @@ class LogLayout:
         self._listable_lines = [line for line in self._lines if not self._is_blank(line.entry)]
         left = self._grid_left(self.indexes)
         widths = self._command_widths(cell_px) if self.indexes == candidates else []
+        if left + sum(widths) > right:
+            command_indexes = {line.index for line in self._lines if not is_bookkeeping(line.entry)}
+            self._shrunk_indexes = set(self.indexes) - command_indexes
+            widths = self._command_widths(cell_px)
         self.has_commands = bool(widths) and left + sum(widths) <= right
         if not self.has_commands:
             widths = [cell_px] * len(self.indexes)
@@ -179,11 +193,11 @@ class LogLayout:
         widths = dict.fromkeys(self.indexes, cell_px)
         has_text = False
         for line in self._lines:
-            upper_text, lower_text = self._cell_text(line.entry)
+            upper_text, lower_text = self._cell_text(line)
             has_text = has_text or bool(upper_text)
             corner_px = CORNER_SCALE * space.measure(_term_text(line.entry))
-            text_px = max(space.measure(upper_text), space.measure("", lower_text))
-            needed_px = ceil(corner_px + text_px + 2 * PADDING_PX + BAR_PX)
+            text_px = max(corner_px + space.measure(upper_text), space.measure("", lower_text))
+            needed_px = ceil(text_px + 2 * PADDING_PX + BAR_PX)
             widths[line.index] = max(widths[line.index], needed_px)
         return list(widths.values()) if has_text else []
 
@@ -191,10 +205,10 @@ class LogLayout:
         """Whether only the term is shown, as in the paper's figures."""
         return self._is_figure and is_filler(entry)
 
-    def _cell_text(self, entry: Entry) -> tuple[str, str]:
-        if self._is_blank(entry):
+    def _cell_text(self, line: LogLine) -> tuple[str, str]:
+        if self._is_blank(line.entry) or line.index in self._shrunk_indexes:
             return "", ""
-        upper_text, lower_text = cell_text(entry.command)
+        upper_text, lower_text = cell_text(line.entry.command)
         return upper_text.rstrip(), lower_text
 
     def _edge_after(self, index: Index) -> float:
@@ -213,12 +227,11 @@ class LogLayout:
             shapes += self._row_shapes(server, top)
             top += self._row_px
         legend = self._legend(shapes)
-        sized_lines = [] if self.has_commands else self._lines_above_notes(legend, top)
-        self.listed = [line for line, _ in sized_lines]
-        top += GAP_PX if sized_lines else 0
-        for line, rows in sized_lines:
+        self.listed = [] if self.has_commands else self._lines_above_notes(legend, top)
+        top += GAP_PX if self.listed else 0
+        for line in self.listed:
             shapes += self._list_item_shapes(line, top)
-            top += rows * space.line_px
+            top += self._rows_of(line) * space.line_px
         notes = space.notes([self._omission_note(self.listed), legend], top + PADDING_PX)
         height = top + PADDING_PX + len(notes) * space.line_px
         return Picture(TITLES[self._source], space.width_px, height, [*shapes, *notes])
@@ -229,6 +242,8 @@ class LogLayout:
         label_px = space.measure(str(self.indexes.stop - 1)) + PADDING_PX
         widths = [self._edge_after(index) - self._edge_after(index - 1) for index in self.indexes]
         step = ceil(label_px / min(widths, default=label_px))
+        if not self.has_commands and 2 * ROUND_LABEL_STEP <= len(widths) < self._held_indexes[-1]:
+            step = ROUND_LABEL_STEP
         for index in self.indexes:
             x = (self._edge_after(index - 1) + self._edge_after(index)) / 2
             if index % step == 0 and x + label_px / 2 <= space.width_px:
@@ -245,18 +260,16 @@ class LogLayout:
         before = range(self._held_indexes.start, self.indexes.start)
         after = range(self.indexes.stop, self._held_indexes.stop)
         parts = [_indexes_text(indexes) for indexes in (before, after) if indexes]
-        if listed_lines and listed_lines[0] is not self._listable_lines[0]:
-            parts.append(f"commands before {listed_lines[0].index:,}")
-        if listed_lines and listed_lines[-1] is not self._listable_lines[-1]:
-            parts.append(f"commands after {listed_lines[-1].index:,}")
+        unlisted_count = len(self._listable_lines) - len(listed_lines)
+        if listed_lines and unlisted_count:
+            parts.append(counted(unlisted_count, "other command"))
         return f"Not shown: {join_with_and(parts)}." if parts else ""
 
     def _legend(self, shapes: list[Shape]) -> str:
         if not self.indexes:
             return ""
         outlines = {shape.outline for shape in shapes if isinstance(shape, Box)}
-        number = "Small number" if self.has_commands else "Number"
-        parts = [f"{number}: term", f"bar: {self._bar_name}"]
+        parts = ["Number: term", f"bar: {self._bar_name}"]
         # The dashes are always explained, so that the height does not change with each entry.
         if self._source in DASH_LEGENDS:
             parts.append(DASH_LEGENDS[self._source])
@@ -266,6 +279,28 @@ class LogLayout:
         return " · ".join(parts)
 
     # ---- rows
+
+    def bands_of(self, server: ServerView) -> list[list[Index]]:
+        """The indexes of each long run of committed entries of one term, none of them marked."""
+
+        def plain_term(line: LogLine) -> int | None:
+            is_marked = _outline(server, line) or isinstance(line.entry.command, Configuration)
+            return None if is_marked else line.entry.term
+
+        if self.has_commands:
+            return []
+        groups = groupby((line for line in self._lines if server.id in line.holders), plain_term)
+        runs = [[line.index for line in run] for term, run in groups if term is not None]
+        return [run for run in runs if len(run) >= SHORTEST_BAND]
+
+    def row_notes(self, server: ServerView) -> list[str]:
+        """The wordings of the note after a log's last entry."""
+        if loss := loss_note(self._view, server):
+            return [loss]
+        last = server.log.last_index
+        if self.has_commands or self.indexes.stop - 1 - last < LAGGING_COLUMNS:
+            return []
+        return [end_text(self._view, server), f"ends at {last}" if last else "empty"]
 
     def _name_shapes(self, server: ServerView, y: float) -> Iterator[Shape]:
         size = self._space.text_px
@@ -291,18 +326,29 @@ class LogLayout:
         elif log.last_index < first or not self.indexes:
             yield self._end_label(server, top)
             return
+        bands = {index: band for band in self.bands_of(server) for index in band}
         for line, hover in zip(self._lines, self._hovers, strict=True):
             if server.id in line.holders:
-                yield from self._cell_shapes(server, line, top, f"{server.id}, {hover}")
-        if self.indexes and log.last_index >= self.indexes.stop:
-            x = self._edges[-1] + PADDING_PX
-            label = _continuation_text(log.last_index)
-            yield Text(x, top + self._row_px / 2, self._space.text_px, label, colour="soft")
+                band = bands.get(line.index, [])
+                box = self._cell_box(server, line, top, hover, is_in_band=bool(band))
+                yield box
+                if line.index not in band[1:-1]:
+                    yield from self._cell_texts(line, box)
+        yield from self._texts_after_log(server, top + self._row_px / 2)
         is_in_view = first - 1 <= server.commit_index < self.indexes.stop
         if server.alive and server.commit_index and is_in_view:
             left = self._edge_after(server.commit_index) - BAR_PX
             hover = f"{server.id}'s {self._bar_name} is {server.commit_index:,}"
             yield Box(left, top + 1, BAR_PX, self._row_px - 2, "ink", hover=hover)
+
+    def _texts_after_log(self, server: ServerView, y: float) -> Iterator[Text]:
+        last = server.log.last_index
+        size = self._space.text_px
+        x = self._edge_after(last) + PADDING_PX
+        if self.indexes and last >= self.indexes.stop:
+            yield Text(x, y, size, _continuation_text(last), colour="soft")
+        elif note := self._first_fitting_label([*self.row_notes(server), ""], self._right - x):
+            yield Text(x, y, size, note, colour="bad" if loss_note(self._view, server) else "soft")
 
     def _snapshot_shapes(self, server: ServerView, top: float, width: float) -> Iterator[Shape]:
         index = server.log.base_index
@@ -325,116 +371,120 @@ class LogLayout:
     def _first_fitting_label(self, labels: list[str], width: float) -> str:
         return next((label for label in labels if self._space.measure(label) <= width), labels[-1])
 
-    def _cell_shapes(
-        self, server: ServerView, line: LogLine, top: float, hover: str
-    ) -> Iterator[Shape]:
+    def _cell_box(
+        self, server: ServerView, line: LogLine, top: float, hover: str, *, is_in_band: bool
+    ) -> Box:
         left = self._edge_after(line.index - 1) + 1
-        width = self._edge_after(line.index) - left - 1
+        width = self._edge_after(line.index) - left - (0 if is_in_band else 1)
         outline = _outline(server, line)
         fill = term_tint(line.entry.term, FAINT_PERCENT) if outline else term_tint(line.entry.term)
-        yield Box(left, top + 1, width, self._row_px - 2, fill, outline, hover)
+        return Box(left, top + 1, width, self._row_px - 2, fill, outline, f"{server.id}, {hover}")
+
+    def _cell_texts(self, line: LogLine, box: Box) -> Iterator[Text]:
         size = self._space.text_px
         term = _term_text(line.entry)
-        middle = top + self._row_px / 2
-        is_struck = line.fate in STRUCK_FATES
-        upper_text, lower_text = self._cell_text(line.entry) if self.has_commands else ("", "")
+        x = box.left + (box.width - 1) / 2
+        y = box.top + box.height / 2
+        centred = partial(Text, anchor="middle", is_struck=line.fate in STRUCK_FATES)
+        upper_text, lower_text = self._cell_text(line) if self.has_commands else ("", "")
         if not upper_text:
-            yield Text(left + width / 2, middle, size, term, anchor="middle", is_struck=is_struck)
+            yield centred(x, y, size, term)
             return
-        yield Text(left + 2, top + 0.7 * size, CORNER_SCALE * size, term, colour="soft")
-        x = left + (CORNER_SCALE * self._space.measure(term) + width) / 2
+        yield Text(box.left + 2, box.top + 0.6 * size, CORNER_SCALE * size, term, colour="soft")
+        upper_x = x + CORNER_SCALE * self._space.measure(term) / 2
         shift = 0.55 * size if lower_text else 0
-        yield Text(x, middle - shift, size, upper_text, anchor="middle", is_struck=is_struck)
-        if lower_text:
-            yield Text(
-                x, middle + shift, size, strong=lower_text, anchor="middle", is_struck=is_struck
-            )
+        yield centred(upper_x, y - shift, size, upper_text, colour=_command_colour(line))
+        if lower_text and is_bookkeeping(line.entry):
+            yield centred(x, y + shift, size, lower_text, colour="soft")
+        elif lower_text:
+            yield centred(x, y + shift, size, strong=lower_text)
 
     # ---- the list
 
-    def _lines_above_notes(self, legend: str, top: float) -> list[tuple[LogLine, int]]:
+    def _lines_above_notes(self, legend: str, top: float) -> list[LogLine]:
         """The lines that fit between `top` and the notes, leaving room for a note on omissions."""
         space = self._space
         # To reserve room for the note on omissions, assume that only one line will be listed.
-        lines_by_priority = sorted(
-            self._listable_lines, key=lambda line: self._priority(line.index)
-        )
-        shortest_list = lines_by_priority[:1]
+        shortest_list = self._listable_lines[:1]
         notes_px = space.line_px * len(space.notes([self._omission_note(shortest_list), legend], 0))
         room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
-        sized_lines = self._fitting_lines(room)
-        if self._chosen_indexes or len(sized_lines) == len(self._listable_lines):
-            return sized_lines
+        lines = self._fitting_lines(room)
+        if self._chosen_indexes or len(lines) == len(self._listable_lines):
+            return lines
         # Not all commands fit, so cut long values: one command gets at most half of the rows.
         self._value_lines = min(max(room // 2 - 1, 1), VALUE_LINES)
         return self._fitting_lines(room)
 
-    def _fitting_lines(self, room: int) -> list[tuple[LogLine, int]]:
-        """The lines of the indexes that fit into `room` rows, each with its number of rows."""
-        by_index: dict[Index, list[LogLine]] = {}
-        for line in self._listable_lines:
-            by_index.setdefault(line.index, []).append(line)
+    def _fitting_lines(self, room: int) -> list[LogLine]:
+        """The lines that fit into `room` rows, chosen in the same order as in log_lines.js."""
         is_unlimited = bool(self._chosen_indexes) and self._space.height_px is None
-        sized_lines: list[tuple[LogLine, int]] = []
-        for index in sorted(by_index, key=self._priority):
-            new_lines = [(line, self._rows_of(line)) for line in by_index[index]]
-            room -= sum(rows for _, rows in new_lines)
-            if room < 0 and sized_lines and not is_unlimited:
-                break
-            sized_lines += new_lines
-        return sorted(sized_lines, key=lambda sized_line: sized_line[0].index)
-
-    def _priority(self, index: Index) -> tuple[bool, int]:
-        """A sort key: the first chosen or the newest index, then earlier ones, then later ones."""
+        if is_unlimited or not self._listable_lines:
+            return self._listable_lines
+        groups = [list(lines) for _, lines in groupby(self._listable_lines, lambda it: it.index)]
         anchor = self.indexes.start if self._chosen_indexes else self._newest_index
-        return index > anchor, abs(index - anchor)
+        earlier = [lines for lines in reversed(groups) if lines[0].index <= anchor]
+        later = groups[len(earlier) :]
+        conflicts = [line for lines in groups if len(lines) > 1 for line in lines]
+        writes_in_conflict = [
+            [line]
+            for line in reversed(conflicts)
+            if not is_bookkeeping(line.entry) and not self._chosen_indexes
+        ]
+        listed = list((earlier or later)[0])
+        room -= sum(map(self._rows_of, listed))
+        for candidates in (writes_in_conflict, earlier, later):
+            for lines in candidates:
+                new_lines = [line for line in lines if line not in listed]
+                rows = sum(map(self._rows_of, new_lines))
+                if rows > room:
+                    break
+                listed += new_lines
+                room -= rows
+        return sorted(listed, key=lambda line: (line.index, -line.entry.term))
 
     def _rows_of(self, line: LogLine) -> int:
         return ceil(max(text.y for text in self._command_texts(line, 0)) / self._space.line_px)
 
-    def _item_edges(self) -> tuple[float, float]:
-        """The right edges of an item's index and of its term."""
-        index_right = MARGIN_PX + self._space.measure(str(self.indexes.stop - 1))
-        term_px = self._space.measure(f"term {self._latest_term}") + 2 * PADDING_PX
-        return index_right, index_right + GAP_PX + term_px
+    @property
+    def _index_right(self) -> float:
+        return MARGIN_PX + self._space.measure(str(self.indexes.stop - 1))
 
     def _list_item_shapes(self, line: LogLine, top: float) -> Iterator[Shape]:
-        size = self._space.text_px
-        index_right, term_right = self._item_edges()
-        left = index_right + GAP_PX
-        y = top + self._space.line_px / 2
-        yield Text(index_right, y, size, str(line.index), colour="soft", anchor="end")
-        tint = term_tint(line.entry.term)
-        yield Box(left, top + 1, term_right - left, self._space.line_px - 2, tint)
-        term = f"term {_term_text(line.entry)}"
-        yield Text((left + term_right) / 2, y, size, term, anchor="middle")
+        space = self._space
+        x = self._index_right
+        y = top + space.line_px / 2
+        yield Text(x, y, space.text_px, str(line.index), colour="soft", anchor="end")
+        height = self._rows_of(line) * space.line_px
+        yield Box(x + PADDING_PX, top, BAR_PX, height, term_colour(line.entry.term))
         yield from self._command_texts(line, top)
 
     def _command_texts(self, line: LogLine, top: float) -> list[Text]:
         """A command, and its note, which takes the next row if it does not fit beside it."""
         space = self._space
-        _, term_right = self._item_edges()
-        left = term_right + GAP_PX
+        left = self._index_right + PADDING_PX + BAR_PX + GAP_PX
+        width = self._right - left
         start, value = line_text(line.entry.command)
-        texts = space.flow(
-            start,
-            value,
-            (left, self._right),
-            top,
-            value_lines=self._value_lines,
-            is_struck=line.fate in STRUCK_FATES,
-        )
+        most_rows = len(space.wrap(start, width)) + self._value_lines
+        styled = partial(Text, colour=_command_colour(line), is_struck=line.fate in STRUCK_FATES)
+        texts = [
+            styled(left, top + (row + 0.5) * space.line_px, space.text_px, words)
+            for row, words in enumerate(space.cut(start + value, width, most_rows))
+        ]
         last_text = texts[-1]
-        end = last_text.x + space.measure(last_text.words, last_text.strong)
+        end = last_text.x + space.measure(last_text.words)
         needed_right = end + GAP_PX + space.measure(line.note)
         is_beside = needed_right <= self._right
         right = min(max(needed_right, NOTES_EM * space.text_px), self._right)
         y = last_text.y if is_beside else last_text.y + space.line_px
         colour = "bad" if line.fate is Fate.WILL_BE_OVERWRITTEN else "soft"
-        for words in space.wrap(line.note, space.inner_px):
+        for words in space.wrap(line.note, width):
             texts.append(Text(right, y, space.text_px, words, colour=colour, anchor="end"))
             y += space.line_px
         return texts
+
+
+def _command_colour(line: LogLine) -> str:
+    return "soft" if is_bookkeeping(line.entry) else "ink"
 
 
 def _term_text(entry: Entry) -> str:

@@ -5,27 +5,21 @@ Committed entries have no note. Any other entry has a note that explains its sta
 or it is open, which means that it can still be either committed or lost.
 """
 
+import re
 from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
 
-from raftcore.explain.fates import Fate, entry_fate
+from raftcore.explain.fates import Fate, entry_fate, open_note
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.wording import counted
-from widgets.models.logs import first_conflict, holds, marked_fate, most_up_to_date
+from widgets.models.logs import first_conflict, holds, loss_text, marked_fate, most_up_to_date
+from widgets.text.commands import server_numbers
 
-MOST_NAMED = 3
-"""A note names at most this many servers, and counts them otherwise."""
-
-FATE_NOTES = {
-    Fate.WILL_BE_OVERWRITTEN: "will be overwritten",
-    Fate.OPEN: "open, can be lost",
-    Fate.SAFE: "safe, can't be lost",
-}
 SKIPPED_NOTE = "skipped as a repeat"
 
 
@@ -71,7 +65,7 @@ def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: 
     if fate is Fate.SKIPPED:
         return SKIPPED_NOTE
     if fate:
-        return f"{_names(holders)}: {FATE_NOTES[fate]}"
+        return f"{_names(holders)}: {_fate_note(view, index, holders, fate)}"
     if any(server.known_committed >= index for server in holders):
         return ""
     if entry_fate(view, holders[0].id, index) is Fate.COMMITTED:
@@ -91,10 +85,27 @@ def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: 
     return f"on {copies} of {len(voters)}; {status}"
 
 
+def _fate_note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: Fate) -> str:
+    if fate is Fate.OPEN:
+        return open_note(view, index, holders[0].log[index].term)
+    if fate is Fate.SAFE:
+        return "safe, can't be lost"
+    return loss_text(view, [(server.id, index) for server in holders])
+
+
 def _names(servers: Sequence[ServerView]) -> str:
-    if len(servers) > MOST_NAMED:
-        return f"on {len(servers)} servers"
-    return " ".join(server.id for server in servers)
+    """Names in little room, such as "S1–S4 S6"."""
+    return re.sub(r"(\d+)", r"S\1", server_numbers(server.id for server in servers))
+
+
+def loss_note(view: ClusterView, server: ServerView) -> str:
+    """The note after a log whose last entry will never be committed; otherwise ""."""
+    term, index = server.log.end
+    history = view.entry_history
+    is_outdated = index > 0 and history is not None and term < history.safe_term
+    if is_outdated and entry_fate(view, server.id, index) is Fate.WILL_BE_OVERWRITTEN:
+        return loss_text(view, [(server.id, index)])
+    return ""
 
 
 def kept_until(server: ServerView) -> Index:
@@ -105,7 +116,7 @@ def kept_until(server: ServerView) -> Index:
 
 
 def end_text(view: ClusterView, server: ServerView) -> str:
-    """The text for a row whose log ends before the first index shown."""
+    """The text for a row whose log ends far before the last index shown."""
     term, last_index = server.log.end
     end = f"ends at {last_index}, term {term or 'unknown'}" if last_index else "empty"
     lag = _lag_text(server, most_up_to_date(view))

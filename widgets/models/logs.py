@@ -12,7 +12,7 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from raftcore.explain.fates import Fate, entry_fate, fate_wordings
+from raftcore.explain.fates import Fate, entry_fate, fate_wordings, may_have_lost
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
@@ -78,6 +78,11 @@ def is_figure(view: ClusterView) -> bool:
 def is_filler(entry: Entry) -> bool:
     """Whether only the term matters: the entry is a no-op, or its command a placeholder."""
     return entry.command is None or _is_placeholder(entry)
+
+
+def is_bookkeeping(entry: Entry) -> bool:
+    """Whether the entry is a no-op or opens a session."""
+    return entry.command is None or isinstance(entry.command, OpenSession)
 
 
 def _is_placeholder(entry: Entry) -> bool:
@@ -190,32 +195,40 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, li
         if entries:
             server, index = min(entries, key=partial(_priority, view, fate))
             if fate is Fate.WILL_BE_OVERWRITTEN and len({index for _, index in entries}) > 1:
-                return fate, _overwritten_wordings(entries)
+                return fate, _overwritten_wordings(view, entries)
             return fate, fate_wordings(view, server, index)
     return None
 
 
-def _overwritten_wordings(entries: Sequence[tuple[ServerId, Index]]) -> list[str]:
+def loss_text(view: ClusterView, entries: Iterable[tuple[ServerId, Index]]) -> str:
+    """The end of entries that conflict with safe ones. A crash may have left none to overwrite."""
+    if any(may_have_lost(view.servers[name], index) for name, index in entries):
+        return "will be lost"
+    return "will be overwritten"
+
+
+def _overwritten_wordings(
+    view: ClusterView, entries: Sequence[tuple[ServerId, Index]]
+) -> list[str]:
     """Describe all overwritten entries, since naming one would suggest that the rest survive."""
     first_indexes: dict[ServerId, Index] = {}
     for name, index in sorted(entries):
         first_indexes.setdefault(name, index)
     names = join_with_and(list(first_indexes))
+    loss = loss_text(view, entries)
     distinct_indexes = set(first_indexes.values())
     if len(distinct_indexes) > 1:
-        sentence = f"The red entries of {names} will be overwritten."
+        sentence = f"The red entries of {names} {loss}."
     else:
         (first,) = distinct_indexes
-        sentence = f"Entry {first} of {names} will be overwritten, and all after it."
-    return [
-        sentence,
-        "The red entries will be overwritten.",
-    ]
+        sentence = f"Entry {first} of {names} {loss}, and all after it."
+    return [sentence, f"The red entries {loss}."]
 
 
 def _priority(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> tuple[bool, int]:
     """A sort key: clients' writes first, then the last safe entry or the first unsafe one."""
     server, index = entry
-    command = view.servers[server].log[index].command
-    is_bookkeeping = command is None or isinstance(command, OpenSession)
-    return is_bookkeeping, -index if fate in (Fate.SAFE, Fate.SKIPPED) else index
+    return is_bookkeeping(view.servers[server].log[index]), -index if fate in (
+        Fate.SAFE,
+        Fate.SKIPPED,
+    ) else index

@@ -93,8 +93,6 @@ def command_text(command: Command | Configuration | None, limit: int = 30) -> st
         return "no-op"
     if isinstance(command, Configuration):
         return configuration_label(command)
-    if isinstance(command, OpenSession):
-        return "open a session"
     if isinstance(command, Call):
         return _call_text(command, limit)
     return format_command(command, key_text, lambda value: value_text(value, limit))
@@ -124,14 +122,12 @@ def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
     (('x=', '1'), ('lock: ', 'ABSENT→C1'), ('DELETE ', 'x'))
     """
     match command:
-        case OpenSession():
-            return "new ", "client"
         case Configuration():
             first, second = _configuration_lines(command)
             return f"{first}, " if command.learners else f"{first} ", second
         case Set() | Append() | Cas():
             return _write_cell_text(command)
-        case Get() | Delete():
+        case OpenSession() | Get() | Delete():
             verb, _, rest = whole_command_text(command).partition(" ")
             return f"{verb} ", rest
     return line_text(command)
@@ -149,7 +145,7 @@ def _write_cell_text(command: Set | Append | Cas) -> tuple[str, str]:
 
 
 def line_text(command: Command | Configuration | None) -> tuple[str, str]:
-    """A whole command in two parts: its verb and key, and its values, which are emphasised.
+    """A whole command in two parts: its verb and key, and its values.
 
     The key is never cut. The values are cut at their end, after LONGEST_DETAIL characters.
 
@@ -157,11 +153,9 @@ def line_text(command: Command | Configuration | None) -> tuple[str, str]:
     (('SET city ', '"New York"'), ('PAY ', 'ada 30'), ('no-op', ''))
     """
     match command:
-        case OpenSession():
-            return "new client", ""
         case None | Configuration():
             return command_text(command), ""
-        case Get() | Delete() | Call(arguments=()):
+        case OpenSession() | Get() | Delete() | Call(arguments=()):
             return whole_command_text(command), ""
         case Call():
             prefix = f"{command.name} "

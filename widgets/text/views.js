@@ -29,6 +29,7 @@ export const STORY = {
 const LOG_SHAPES = [
   "Each row is a server, and each column an index.",
   "The colour and the number of a cell: the term of its entry.",
+  "A band: entries of one term, which is written at its ends.",
   "L: a leader. A hollow L: a leader that can't commit.",
   "Square corners: a configuration. Hatched: a snapshot.",
 ].join("\n");
@@ -37,7 +38,7 @@ export const LOG = {
   title: "Logs",
   legends: [
     "colour and number: term · ▌commit index · dashed: not known to be committed",
-    "small number: term · ▌commit index · dashed: beyond it",
+    "number: term · ▌commit index · dashed: beyond it",
     "number: term · ▌commit index",
     "▌commit index",
   ],
@@ -55,6 +56,8 @@ export const LOG = {
   endsAt: (last) => (last ? `ends at ${last}` : "empty"),
   /** @param {number} last */
   continuation: (last) => `to ${last} ▸`,
+  /** @param {number} count @param {number} term */
+  stretch: (count, term) => `${count} more of term ${term || "?"}`,
   lacksMajority: "This leader can't commit: it does not reach a majority.",
   /** @param {number} index */
   snapshot: (index) => [`snapshot to ${index}`, "snapshot", `to ${index}`],
@@ -95,6 +98,7 @@ export const ENTRY = {
   uncommitted: "not known to be committed",
   unsynced: "not known to be committed, not synced",
   mayBeLost: "not synced: it may be lost in a power failure",
+  ifKept: " otherwise",
   /**
    * The end of an entry's description, for each prediction of what becomes of the entry.
    * @type {Record<string, string>}

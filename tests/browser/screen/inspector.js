@@ -179,14 +179,15 @@ function readLogCell(box, heads) {
   const columns = columnsOf(box, heads);
   if (box.dataset.snapshot) return { columns, snapshot: Number(box.dataset.snapshot) };
   if (box.dataset.end) return { columns, end: box.textContent };
-  const [term, start = "", end = ""] = [...box.childNodes].map((part) => part.textContent);
+  const [term = "", start = "", end = ""] = [...box.childNodes].map((part) => part.textContent);
   return { columns, term, command: start + end, isUncommitted: box.matches(".rl-open") };
 }
 
 function readLogLine(line) {
-  const [index, term, rest] = line.children;
-  const [start, value, note] = [...rest.children].map((part) => part.textContent);
-  return { index: Number(index.textContent), term: term.textContent, command: start + value, note };
+  const [index, , rest] = line.children;
+  const [verb, key, value, note] = [...rest.children].map((part) => part.textContent);
+  const term = line.title.match(/.* — term (\d+)/s)?.[1] ?? "?";
+  return { index: Number(index.textContent), term, command: verb + key + value, note };
 }
 
 /** What is in view, without scrolling. */
@@ -197,7 +198,9 @@ function readLogWindow(logs) {
     return { index: Number(head.dataset.column), label, middle: x + width / 2 };
   });
   const readRow = (row) => ({
-    cells: visible(row, "td > [role=button]").map((box) => readLogCell(box, heads)),
+    cells: visible(row, "td > [role=button], [data-stretch] > div").map((box) =>
+      readLogCell(box, heads),
+    ),
     bars: visible(row, "[data-commit]").map(lastIndex),
   });
   const lines = visible(logs, "[data-line]:not([data-partial])").map(readLogLine);

@@ -75,12 +75,22 @@ def _row(
     blocks = [cell for cell in cells if "snapshot" in cell]
     if blocks != ([{"columns": compacted, "snapshot": log.base_index}] if compacted else []):
         yield f"log: the snapshot of {server.id} ends at {log.base_index}, and is {blocks}"
-    entries = [cell for cell in cells if "term" in cell]
+    entries = list(_entries(cells))
     if [cell["columns"] for cell in entries] != [[it] for it in columns if it in _held(server)]:
         yield f"log: {server.id} has entries in the wrong columns"
         return
     for cell in entries:
         yield from _cell(cell, server, has_list=has_list)
+
+
+def _entries(cells: list[Reading]) -> Iterator[Reading]:
+    """A cell for each entry. Inside a band, the term is the last one that was written."""
+    term = ""
+    for cell in cells:
+        if "term" in cell:
+            term = cell["term"] or term
+            for index in cell["columns"]:
+                yield {**cell, "columns": [index], "term": term}
 
 
 def _cell(cell: Reading, server: ServerView, *, has_list: bool) -> Iterator[str]:
@@ -123,7 +133,7 @@ def _lines(lines: list[Reading], index: int, view: ClusterView) -> Iterator[str]
 
 
 def _is_line_of(line: Reading, entry: Entry) -> bool:
-    if line["term"] != f"term {entry.term or '?'}":
+    if line["term"] != str(entry.term or "?"):
         return False
     if not isinstance(entry.command, KeyCommand | Call):
         return True

@@ -47,7 +47,7 @@ test("the columns have the newest entry, and the index where logs part if that f
       const indexes = layout.columns.map(({ index }) => index);
       assert.ok(indexes.includes(newest));
       assert.equal(indexes.includes(40), newest - 40 < indexes.length);
-      assert.equal(layout.continuationWidth === 0, indexes.includes(99));
+      assert.ok(indexes.includes(99) || layout.spareWidth >= text.measure("to 99 ▸"));
     }
 });
 
@@ -76,7 +76,7 @@ test("the logs fit every box, and the cursor has a column and a line", () => {
           const cell = ["inventory/sku-4411=", "120"];
           const layout = layoutOf({ cell, end, size, width, cursor, showsProgress: true });
           const used = layout.columns.reduce((sum, column) => sum + column.width, 0);
-          assert.ok(used + layout.continuationWidth <= layout.room && layout.rowHeight >= 12);
+          assert.ok(used <= layout.room && layout.rowHeight >= 12);
           assert.ok(layout.columns.some(({ index }) => index === cursor));
           if (layout.hasList)
             assert.ok(new LogLines(layout).around(cursor).some((it) => it.index === cursor));
@@ -182,11 +182,16 @@ test("the first label of an index stays clear of the title", () => {
   assert.ok(layout.fixed.name - overhang >= layout.fixedWidths().name);
 });
 
-test("a value that is struck through needs no room for bold letters", () => {
-  const list = listOf(["1"], 300, 1);
-  list.layout.text = { ...text, measure: (words, weight) => (weight ? 7 : 6) * words.length };
-  const line = { ...list.layout.linesAt(1)[1], fate: "will be overwritten" };
-  const width = text.measure(`SET city Berlin ${line.note}`);
-  assert.equal(list.fit(line, width).rows, 1);
-  assert.equal(list.fit({ ...line, fate: "" }, width).rows, 2);
+test("the columns of sessions shrink before the commands leave the cells", () => {
+  const forms = new Set();
+  for (let width = 700; width > 150; width -= 5) {
+    const layout = unarranged({ cell: ["city=", "Berlin"], end: 6, width });
+    const { entries, cells } = layout.state;
+    entries.push({ term: 1, cell: ["OPEN ", "SESSION"], kind: "session" });
+    for (const id of Object.keys(cells)) cells[id].fill(1, 0, id === "S1" ? 2 : 3);
+    arrange([layout], 6, false);
+    const shrunk = layout.columns.filter(({ isShrunk }) => isShrunk).map(({ index }) => index);
+    forms.add(layout.hasList ? "list" : shrunk.join());
+  }
+  assert.deepEqual([...forms], ["", "1,2", "list"]);
 });

@@ -118,7 +118,11 @@ def check_rows(layout: LogLayout, view: ClusterView) -> None:
             inside = written([text for text in picture.texts if overlap(bounds(text), cell)])
             term = log[index].term
             command = log[index].command
-            if not layout.has_commands:
+            if not inside:  # the term is at the ends of its band
+                assert held[0] < index < held[-1]
+                assert log[index - 1].term == term == log[index + 1].term
+                assert not cell.outline
+            elif not layout.has_commands:
                 assert inside == str(term)
             elif isinstance(command, Set):
                 assert inside == f"{term}{command.key}={command.value}"
@@ -143,13 +147,11 @@ def check_list(layout: LogLayout, view: ClusterView) -> None:
     # An index that all servers have compacted has no command to list.
     held = [it for it in layout.indexes if any(holds(s.log, it) for s in view.servers.values())]
     assert bool(listed) == (bool(held) and not layout.has_commands)
-    for server in view.servers.values():
-        for index in listed:
-            if holds(server.log, index) and isinstance(server.log[index].command, Set):
-                entry = server.log[index]
-                start = f"{index}term{entry.term}SET{entry.command.key}"
-                assert start + entry.command.value[:20] in text
-    has_all_commands = layout.has_commands or listed == set(held)
+    for line in layout.listed:
+        command = view.servers[line.holders[0]].log[line.index].command
+        if isinstance(command, Set):
+            assert f"{line.index}SET{command.key}{command.value[:20]}" in text
+    has_all_commands = layout.has_commands or layout.listed == log_lines(view, held)
     if layout.indexes:
         assert ("Notshown" not in text) == (layout.indexes == extent(view) and has_all_commands)
 

@@ -15,7 +15,7 @@ import { APPLIED, LOG, SAVED_LOG } from "../../text/views.js";
 import { arrange, extentOf, LogLayout, TEXT_PX } from "./log_layout.js";
 import { LogLines } from "./log_lines.js";
 import { updateList } from "./log_list.js";
-import { fateClass, scaled, updateLogRow } from "./log_row.js";
+import { fateClass, indexAt, scaled, updateLogRow } from "./log_row.js";
 import { LogScroll } from "./log_scroll.js";
 
 /** @import { Send } from "../../js/runtime.js" */
@@ -106,7 +106,13 @@ class LogGrid {
   listen() {
     const { body, foot, legend, list, detail } = this;
     const onClick = (/** @type {any} */ event) => {
-      const cell = event.target.closest("[role=button]");
+      let cell = event.target.closest("[role=button]");
+      // A finger does not hover, so the entry that it taps may not have a cell yet.
+      if (event.target.closest("[data-stretch]")) {
+        const row = event.target.closest("tr");
+        this.point(indexAt(event));
+        cell = row.querySelector("[data-pointed] > [role=button]");
+      }
       if (!cell) return;
       event.preventDefault();
       this.activate(cell);
@@ -128,24 +134,26 @@ class LogGrid {
     }
   }
 
-  /** Pointing at a column marks its lines in the list, and pointing at a line marks its column. */
+  /**
+   * Pointing at a column marks its lines in the list, and pointing at a line marks its column.
+   * @param {number | null} index
+   */
+  point(index) {
+    if (index === this.hoveredIndex) return;
+    this.hoveredIndex = index;
+    if (this.layout?.hasList) this.draw();
+  }
+
   listenToPointer() {
-    const point = (/** @type {any} */ target) => {
-      const { index, line } = target?.closest("[data-index], [data-line]")?.dataset ?? {};
-      const pointed = Number(index ?? line) || null; // Null if the target has no index.
-      if (pointed === this.hoveredIndex) return;
-      this.hoveredIndex = pointed;
-      if (this.layout?.hasList) this.draw();
-    };
     for (const part of [this.body, this.list]) {
-      part.addEventListener("pointermove", ({ target }) => point(target));
-      part.addEventListener("pointerleave", () => point(null));
+      part.addEventListener("pointermove", (event) => this.point(indexAt(event)));
+      part.addEventListener("pointerleave", () => this.point(null));
     }
-    this.body.addEventListener("focusin", ({ target }) => point(target));
+    this.body.addEventListener("focusin", (event) => this.point(indexAt(event)));
     // A cell also loses the focus while it is being removed.
     this.body.addEventListener("focusout", () =>
       requestAnimationFrame(() => {
-        if (!this.body.matches(":focus-within, :hover")) point(null);
+        if (!this.body.matches(":focus-within, :hover")) this.point(null);
       }),
     );
   }
@@ -272,7 +280,9 @@ class LogGrid {
     this.layout = layout;
     const isInView = layout.columns.some(({ index }) => index === this.hoveredIndex);
     const pointed = layout.hasList && isInView ? this.hoveredIndex : null;
-    this.drawTable(layout, { highlighted: highlight, pointed });
+    const target = this.body.querySelector(":focus");
+    const focused = target && indexAt({ target });
+    this.drawTable(layout, { highlighted: highlight, pointed, focused });
     const lines = new LogLines(layout);
     // The newest entry of a compared run may be a few columns after the cursor.
     const listsNewest =
@@ -294,11 +304,7 @@ class LogGrid {
     setAttributes(this.title, { text: WORDING[layout.state.source].title });
     reconcile(
       this.head,
-      [
-        ...Object.keys(layout.fixed),
-        ...layout.columns,
-        ...(layout.continuationWidth ? ["continuation"] : []),
-      ],
+      [...Object.keys(layout.fixed), ...layout.columns, "rest"],
       (column) => (typeof column === "string" ? column : column.index),
       (column) => this.makeHead(column),
       (head, column) => updateHead(head, column, layout, marks.pointed),
@@ -314,7 +320,7 @@ class LogGrid {
 
   /**
    * Makes a column's heading. A column is an index, or one of "name" (the servers' names), "notes"
-   * (matchIndex and nextIndex) and "continuation" (where a log ends, if that is out of view).
+   * (matchIndex and nextIndex) and "rest" (the room after the indexes).
    * @param {Column | string} column
    */
   makeHead(column) {
@@ -322,7 +328,7 @@ class LogGrid {
       const label = { "aria-label": `index ${column.index}`, "data-column": column.index };
       return html("th", { scope: "col", ...label }, html("div", {}, html("span"), html("span")));
     }
-    if (column === "continuation") return html("td");
+    if (column === "rest") return html("td");
     const children = column === "name" ? [this.title, this.legend] : ["match next"];
     return html("th", { scope: "col", class: `rl-${column}` }, ...children);
   }
@@ -360,7 +366,7 @@ function updateHead(head, column, layout, pointed) {
   if (typeof column === "string") {
     setAttributes(head, {
       title: column === "notes" && LOG.progress(state.leader),
-      style: `width: ${scaled(fixed[column] ?? layout.continuationWidth)}`,
+      style: `width: ${scaled(fixed[column] ?? layout.spareWidth)}`,
     });
     return;
   }

@@ -25,7 +25,7 @@ from raftcore.vocabulary.public import public_class
 from raftcore.vocabulary.wording import counted
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.log_lines import end_text, kept_until
+from widgets.models.log_lines import end_text, kept_until, loss_note
 from widgets.models.logs import (
     LogSource,
     extent,
@@ -318,6 +318,7 @@ def row_state(view: ClusterView, server: ServerView, end: Index) -> LogRowState:
         "snapshot": snapshot_state(server),
         "last": server.log.last_index,
         "end_text": end_text(view, server) if server.log.last_index < end else "",
+        "loss_note": loss_note(view, server),
         "match": progress.match_index if progress else None,
         "next": progress.next_index if progress else None,
         "progress_state": progress_state,

@@ -11,7 +11,10 @@ import { LOG } from "../../text/views.js";
 
 /** @import { TextFitter } from "../../js/text_fitter.js" */
 /** @typedef {{ width: number, height: number, text: TextFitter }} Box */
-/** @typedef {{ index: number, width: number, isSnapshot?: boolean }} Column */
+/**
+ * A shrunk column shows only terms, although other columns show commands.
+ * @typedef {{ index: number, width: number, isSnapshot?: boolean, isShrunk?: boolean }} Column
+ */
 /**
  * A line of the list. It has no entry if snapshots cover its index.
  * @typedef {{ index: number, entry?: EntryState, holders: string[], fate: string, note: string }}
@@ -19,7 +22,7 @@ import { LOG } from "../../text/views.js";
  */
 
 export const TEXT_PX = 11;
-export const BOLD = 600;
+const BOLD = 600;
 export const LINE_PX = 16;
 const TITLE_PX = 12;
 const HEAD_PX = 16;
@@ -32,17 +35,30 @@ const TERM_ROW_PX = 20;
 const MANY_SERVERS = 8;
 const CROWDED_ROW_PX = 16;
 const COMMAND_ROW_PX = 30;
-const TWO_LINES_PX = 26;
+const TWO_LINES_PX = 25;
 const NARROW_BOX_PX = 300;
 const NAME_PX = 44;
 const NAME_BEFORE_NOTE_PX = 24;
 const LEGEND_BUTTON_PX = 13;
 const GAP_PX = 4;
 const CELL_PADDING_PX = 9;
+/** How much of that padding a cell can do without. */
+const SLACK_PX = 2;
 const NARROWEST_PX = 18;
 const ROOMY_PX = 54;
 /** How many columns are shown after the last index of the list. */
 const COLUMNS_AHEAD = 5;
+/** The fewest entries of a band. Figure 7 has up to five of one term. */
+const SHORTEST_BAND = 6;
+/** A log that ends this many columns early says so. With fewer, the note would flicker. */
+const LAGGING_COLUMNS = 8;
+const ROUND_LABEL_STEP = 5;
+const TERM_STRIPE_PX = 9;
+
+/** Whether an entry is a no-op or opens a session. @param {EntryState | undefined} entry */
+export function isBookkeeping(entry) {
+  return entry?.kind === "filler" || entry?.kind === "session";
+}
 
 /** @param {number} first @param {number} last */
 function range(first, last) {
@@ -123,23 +139,31 @@ function roomOf(layouts) {
 }
 
 /**
- * All columns with their commands, on one line or else on two; null if they don't fit.
+ * All columns with their commands, on one line or else on two. If neither fits, the columns of
+ * no-ops and sessions shrink. Null if that is not enough.
  * @param {LogLayout[]} layouts @returns {Column[] | null}
  */
 function commandColumns(layouts) {
   const { begin, end, lowest, highest } = extentOf(layouts);
-  const [{ capacity, snapshotWidth }] = layouts;
+  const [{ capacity }] = layouts;
   if (lowest > begin || highest < end || end - begin > capacity) return null;
   const canStack = layouts.every(({ isTall }) => isTall);
-  const stackingOptions = canStack ? [false, true] : [false];
-  for (const isStacked of stackingOptions) {
+  const forms = [
+    { isStacked: false, mayShrink: false },
+    { isStacked: canStack, mayShrink: false },
+    { isStacked: canStack, mayShrink: true },
+  ];
+  for (const { isStacked, mayShrink } of forms) {
     for (const layout of layouts) layout.isStacked = isStacked;
     const columns = range(lowest, end).map((index) => {
-      if (index < begin) return { index, width: snapshotWidth, isSnapshot: true };
-      return { index, width: Math.max(...layouts.map((layout) => layout.commandWidth(index))) };
+      if (index < begin) return { index, width: layouts[0].snapshotWidth, isSnapshot: true };
+      const isShrunk = mayShrink && layouts.every((layout) => layout.canShrink(index));
+      const widths = layouts.map((layout) => layout.commandWidth(index, isShrunk));
+      return { index, width: Math.max(...widths) - (mayShrink ? SLACK_PX : 0), isShrunk };
     });
     const spareWidth = roomOf(layouts) - sum(columns.map(({ width }) => width));
-    if (spareWidth >= 0) return widenColumns(columns, spareWidth);
+    if (spareWidth < 0) continue;
+    return mayShrink ? padColumns(columns, spareWidth) : widenColumns(columns, spareWidth);
   }
   return null;
 }
@@ -178,14 +202,14 @@ function setTermColumns(layouts, cursor) {
   const reachesEnd = indexesIn(room).includes(end);
   const continuationWidth = reachesEnd ? 0 : text.measure(LOG.continuation(end)) + GAP_PX;
   const indexes = indexesIn(room - continuationWidth);
+  const isLong = end > indexes.length && indexes.length >= 2 * ROUND_LABEL_STEP;
   for (const layout of layouts) {
     layout.columns = indexes.map((index) => ({
       index,
       width: widthOf(index),
       isSnapshot: index < begin,
     }));
-    layout.continuationWidth = continuationWidth;
-    layout.labelStep = Math.ceil(labelWidth / width);
+    layout.labelStep = isLong ? ROUND_LABEL_STEP : Math.ceil(labelWidth / width);
   }
 }
 
@@ -193,8 +217,6 @@ function setTermColumns(layouts, cursor) {
 export class LogLayout {
   /** @type {Column[]} */
   columns = [];
-  /** The width, after the columns, for saying how far a log continues. It is 0 if none does. */
-  continuationWidth = 0;
   /** Whether a cell has its key above its value. */
   isStacked = false;
   hasList = false;
@@ -232,6 +254,11 @@ export class LogLayout {
   /** The width for the columns of indexes. */
   get room() {
     return this.box.width - sum(Object.values(this.fixed));
+  }
+
+  /** The width that is left after the columns, for notes. */
+  get spareWidth() {
+    return Math.max(0, this.room - sum(this.columns.map(({ width }) => width)));
   }
 
   get footHeight() {
@@ -312,18 +339,26 @@ export class LogLayout {
   }
 
   /** @param {number} index */
-  commandWidth(index) {
-    const widths = this.linesAt(index).map(({ entry }) => (entry ? this.entryWidth(entry) : 0));
-    return Math.max(NARROWEST_PX, this.text.measure(`${index}`) + GAP_PX, ...widths);
+  canShrink(index) {
+    return this.linesAt(index).every(({ entry }) => !entry || isBookkeeping(entry));
+  }
+
+  /** @param {number} index @param {boolean} isShrunk */
+  commandWidth(index, isShrunk) {
+    const widths = this.linesAt(index).map(({ entry }) =>
+      entry ? this.entryWidth(entry, isShrunk) : 0,
+    );
+    return Math.max(isShrunk ? 0 : NARROWEST_PX, this.text.measure(`${index}`) + GAP_PX, ...widths);
   }
 
   get snapshotWidth() {
     return this.text.measure("snapshot") + CELL_PADDING_PX;
   }
 
-  /** The width in which all of an entry can be read. @param {EntryState} entry */
-  entryWidth(entry) {
+  /** The width that an entry's text needs. @param {EntryState} entry @param {boolean} isShrunk */
+  entryWidth(entry, isShrunk) {
     const term = this.text.measure(`${entry.term}`);
+    if (isShrunk) return term + CELL_PADDING_PX - SLACK_PX;
     if (this.isFiller(entry)) return term + CELL_PADDING_PX;
     const [start, end] = this.cellParts(entry);
     const startWidth = term + GAP_PX / 2 + this.text.measure(start);
@@ -358,16 +393,43 @@ export class LogLayout {
     return Math.max(NARROWEST_PX, text.measure(`${Math.max(0, ...terms)}`) + 2 * GAP_PX);
   }
 
+  // ---- rows
+
+  /**
+   * The indexes of each band: a long run of committed entries of one term, none of which is marked.
+   * @param {LogRowState} server
+   */
+  bandsOf(server) {
+    if (!this.hasList) return [];
+    /** @type {number[][]} */
+    const runs = [];
+    let runTerm = null;
+    for (const { index } of this.columns) {
+      const entry = this.entryAt(index, server);
+      const isMarked = this.noteAt(index, server).fate || this.state.evidence?.[server.id]?.[index];
+      if (!entry || index > server.commit || isMarked || entry.kind === "configuration") {
+        runTerm = null;
+        continue;
+      }
+      if (entry.term !== runTerm) runs.push([]);
+      runTerm = entry.term;
+      runs.at(-1)?.push(index);
+    }
+    return runs.filter((run) => run.length >= SHORTEST_BAND);
+  }
+
+  /** The wordings of the note after a log's last entry. @param {LogRowState} server */
+  rowNotes({ last, loss_note, end_text }) {
+    if (loss_note) return [loss_note];
+    const emptyColumns = (this.columns.at(-1)?.index ?? 0) - last;
+    return this.hasList && emptyColumns >= LAGGING_COLUMNS ? [end_text, LOG.endsAt(last)] : [];
+  }
+
   // ---- the list
 
-  /** The widths of a line's index and term, each with the gap after it. */
+  /** The widths of a line's index and of its term's stripe, each with the gap after it. */
   get lineHead() {
-    const lines = this.columns.flatMap(({ index }) => this.linesAt(index));
-    const term = Math.max(0, ...lines.map(({ entry }) => entry?.term ?? 0));
-    return {
-      index: this.text.measure(`${this.state.end}`) + GAP_PX,
-      term: this.text.measure(`term ${term}`) + 2.5 * GAP_PX,
-    };
+    return { index: this.text.measure(`${this.state.end}`) + GAP_PX, term: TERM_STRIPE_PX };
   }
 
   // ---- the state
@@ -426,4 +488,14 @@ function widenColumns(columns, spareWidth) {
   const share = Math.floor(spareWidth / narrow.length);
   for (const column of narrow) column.width = Math.min(ROOMY_PX, column.width + share);
   return columns;
+}
+
+/**
+ * Gives tight columns some of the spare room.
+ * @param {Column[]} columns
+ * @param {number} spareWidth
+ */
+function padColumns(columns, spareWidth) {
+  const share = Math.min(CELL_PADDING_PX, Math.floor(spareWidth / columns.length));
+  return columns.map((column) => ({ ...column, width: column.width + share }));
 }

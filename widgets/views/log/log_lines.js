@@ -7,12 +7,12 @@
 
 import { clip } from "../../js/text_fitter.js";
 import { LOG } from "../../text/views.js";
-import { BOLD } from "./log_layout.js";
+import { isBookkeeping } from "./log_layout.js";
 
 /** @import { Line, LogLayout } from "./log_layout.js" */
 /**
  * `parts` holds three lists of rows: the start of the command, its value, and the note. A partial
- * line fills leftover rows that are too few to show its index in full.
+ * line belongs to an index that is not shown in full.
  * @typedef {Line & { parts: string[][], rows: number, isPartial?: boolean }} FittedLine
  */
 
@@ -21,13 +21,8 @@ const LONG_COMMAND = 60;
 const MAX_COMMAND_ROWS = 3;
 /** A value that would begin with less room begins on the next row. */
 const SHORTEST_VALUE_PX = 60;
-const NOTE_GAP_PX = 2;
+const NOTE_GAP_PX = 6;
 const SCROLL_BAR_PX = 11;
-/**
- * Matches the fate of an entry that will be overwritten or was skipped. log_grid.css does not make
- * the value of such an entry bold, which affects its width.
- */
-const STRUCK_THROUGH = /overwritten|skipped/;
 
 export class LogLines {
   /** @param {LogLayout} layout */
@@ -38,7 +33,8 @@ export class LogLines {
   }
 
   /**
-   * The lines that fill the list: those of `anchor`, then those before it, then those after it.
+   * The lines that fill the list: those of `anchor`, the writes in conflict, the lines before
+   * `anchor`, and those after it. widgets/models/log_layout.py chooses in the same order.
    * @param {number} anchor @returns {FittedLine[]}
    */
   around(anchor) {
@@ -49,29 +45,32 @@ export class LogLines {
     const freeRows = () => listRows - rowsOf(lines);
     // If this index alone overflows the list, the list gets a scroll bar.
     if (freeRows() < 0) return this.wholeAt(index, this.width - SCROLL_BAR_PX);
-    const addIfFits = (/** @type {number} */ otherIndex) => {
-      if (lines.some((line) => line.index === otherIndex)) return true;
-      const newLines = this.wholeAt(otherIndex, this.width);
+    const missingAt = (/** @type {number} */ otherIndex) => {
+      const listed = lines.filter((line) => line.index === otherIndex).map(({ entry }) => entry);
+      return this.wholeAt(otherIndex, this.width).filter(({ entry }) => !listed.includes(entry));
+    };
+    const addIfFits = (/** @type {FittedLine[]} */ newLines) => {
       const fits = rowsOf(newLines) <= freeRows();
       if (fits) lines.push(...newLines);
       return fits;
     };
     // At the newest entry, conflicts matter more than the neighbouring indexes.
-    if (anchor === state.newest) {
-      for (const conflict of this.conflicts()) {
-        if (!addIfFits(conflict)) break;
-      }
+    const conflicts = anchor === state.newest ? this.conflicts() : [];
+    for (const line of conflicts.flatMap((conflict) => missingAt(conflict).reverse())) {
+      if (!isBookkeeping(line.entry) && !addIfFits([line])) break;
     }
     let previousIndex = index - 1;
-    while (previousIndex >= state.first && addIfFits(previousIndex)) previousIndex -= 1;
+    while (previousIndex >= state.first && addIfFits(missingAt(previousIndex))) previousIndex -= 1;
     let nextIndex = index + 1;
-    while (nextIndex <= state.last && addIfFits(nextIndex)) nextIndex += 1;
+    while (nextIndex <= state.last && addIfFits(missingAt(nextIndex))) nextIndex += 1;
+    for (const line of lines)
+      line.isPartial = conflicts.includes(line.index) && missingAt(line.index).length > 0;
     // Fill the remaining rows with the beginning of the lines that did not fit.
     for (const neighbour of [previousIndex, nextIndex]) {
       const isInWindow = state.first <= neighbour && neighbour <= state.last;
-      if (isInWindow) lines.push(...this.partialAt(neighbour, freeRows()));
+      if (isInWindow) lines.push(...this.cutTo(missingAt(neighbour), freeRows()));
     }
-    return lines.sort((a, b) => a.index - b.index);
+    return lines.sort((a, b) => a.index - b.index || (b.entry?.term ?? 0) - (a.entry?.term ?? 0));
   }
 
   /** The indexes in view whose entries conflict, the newest first. */
@@ -111,6 +110,7 @@ export class LogLines {
    * The lines of one index, each with all the rows that it needs.
    * @param {number} index
    * @param {number} width
+   * @returns {FittedLine[]}
    */
   wholeAt(index, width) {
     return this.layout.linesAt(index).map((line) => this.fit(line, width));
@@ -119,11 +119,11 @@ export class LogLines {
   /**
    * The lines of one index, cut to this many rows. The last lines are kept, because they have the
    * notes.
-   * @param {number} index
+   * @param {FittedLine[]} wholeLines
    * @param {number} rows
    */
-  partialAt(index, rows) {
-    const lines = this.wholeAt(index, this.width).reverse().slice(0, rows);
+  cutTo(wholeLines, rows) {
+    const lines = [...wholeLines].reverse().slice(0, rows);
     let spareRows = rows - lines.length;
     const partialLines = lines.map((line) => {
       const room = Math.min(line.rows, 1 + spareRows);
@@ -149,10 +149,9 @@ export class LogLines {
     const maxValueRows = isLong
       ? Math.max(minValueRows, rowLimit - startRows.length + 1)
       : Infinity;
-    const weight = STRUCK_THROUGH.test(line.fate) ? undefined : BOLD;
-    const valueRows = this.wrap(value, usedWidth, width, maxValueRows, weight);
+    const valueRows = this.wrap(value, usedWidth, width, maxValueRows);
     const lastRowWidth =
-      text.measure(valueRows.at(-1) ?? "", weight) + (valueRows.length > 1 ? 0 : usedWidth);
+      text.measure(valueRows.at(-1) ?? "") + (valueRows.length > 1 ? 0 : usedWidth);
     const noteRows = this.wrap(line.note, 0, width, Infinity);
     const sharesRow = !line.note || lastRowWidth + NOTE_GAP_PX + text.measure(line.note) <= width;
     // The value begins in the last row of the command's start, so that row counts only once.
@@ -176,28 +175,27 @@ export class LogLines {
    * @param {number} usedWidth The width that is already taken in the first row.
    * @param {number} width
    * @param {number} maxRows The last row is cut if the text needs more.
-   * @param {number} [weight]
    */
-  wrap(words, usedWidth, width, maxRows, weight) {
+  wrap(words, usedWidth, width, maxRows) {
     const { text } = this.layout;
     const rows = [];
     let rest = words;
     let freeWidth = width - usedWidth;
-    while (rows.length + 1 < maxRows && rest.length > 1 && text.measure(rest, weight) > freeWidth) {
+    while (rows.length + 1 < maxRows && rest.length > 1 && text.measure(rest) > freeWidth) {
       // `clip` finds the longest prefix that fits, but ends it with "…", which is removed again.
       const fits = (/** @type {string} */ candidate) =>
-        text.measure(candidate.slice(0, -1), weight) <= freeWidth;
+        text.measure(candidate.slice(0, -1)) <= freeWidth;
       const prefix = clip(`${rest}…`, fits).slice(0, -1);
       const wordStart = prefix.lastIndexOf(" ") + 1;
       const [word] = rest.slice(wordStart).match(/^[^ ]* ?/) ?? [""];
       // `word` is the one that the prefix cuts, with its trailing space.
-      const row = text.measure(word, weight) <= width ? rest.slice(0, wordStart) : prefix;
+      const row = text.measure(word) <= width ? rest.slice(0, wordStart) : prefix;
       if (!row && freeWidth === width) break; // Not even one letter fits.
       rows.push(row);
       rest = rest.slice(row.length);
       freeWidth = width;
     }
-    const lastRow = rest ? text.fit(rest, freeWidth, weight) : "";
+    const lastRow = rest ? text.fit(rest, freeWidth) : "";
     return [...rows, lastRow];
   }
 }

@@ -38,21 +38,23 @@ function lineKey({ index, holders }) {
 
 /** @param {Line} line */
 function makeLine({ index }) {
-  const command = html("div", {}, html("span"), html("b"), html("small"));
+  const command = html("div", {}, html("em"), html("span"), html("span"), html("small"));
   return html("li", { "data-line": index }, html("small", {}, `${index}`), html("i"), command);
 }
 
 /** @param {Element} node @param {FittedLine} line */
 function updateLine(node, { index, entry, holders, fate, parts, rows, isPartial = false }) {
-  const [, term, command] = node.children;
+  const [, , command] = node.children;
   setAttributes(node, {
-    class: classes(entry && termClass(entry.term), fateClass(fate)),
+    class: classes(entry && termClass(entry.term), entry && `rl-is-${entry.kind}`, fateClass(fate)),
     title: entry ? LOG.line(index, entry.text, holders) : null,
     style: `height: ${scaled(rows * LINE_PX)}`,
     "data-partial": isPartial,
   });
-  setAttributes(term, { text: entry ? `term ${entry.term || "?"}` : "" });
-  for (const [place, texts] of parts.entries()) setRows(command.children[place], texts);
+  const [[firstRow, ...startRows], valueRows, noteRows] = parts;
+  const [verb] = firstRow.split(" ");
+  const styledParts = [[verb], [firstRow.slice(verb.length), ...startRows], valueRows, noteRows];
+  for (const [place, texts] of styledParts.entries()) setRows(command.children[place], texts);
 }
 
 /** @type {WeakMap<Element, string>} */

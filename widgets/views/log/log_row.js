@@ -3,16 +3,21 @@
 // Each table cell holds a `box`, the element that is coloured and can be clicked. The cell "notes"
 // shows the leader's matchIndex and nextIndex. An entry's fate is what will become of it, such as
 // "will be overwritten".
+//
+// The inside of a band is a single cell, a "stretch". An entry in it gets a cell of its own while
+// the pointer or the focus is on it or beside it, and can then be clicked like any other.
 
 import { html, reconcile, setAttributes, setChildren, termClass } from "../../js/nodes.js";
 import { ENTRY, LOG } from "../../text/views.js";
 
 /** @import { Column, LogLayout } from "./log_layout.js" */
 /** @typedef {{ servers: string[], index: number }} Highlight */
-/** @typedef {{ highlighted?: Highlight, pointed: number | null }} Marks */
+/** @typedef {{ highlighted?: Highlight, pointed: number | null, focused: number | null }} Marks */
 /**
- * A cell of a row. An entry's cell is identified by its index, and the other cells by a name.
- * @typedef {number | "name" | "notes" | "snapshot" | "end" | "continuation"} Cell
+ * A cell of a row. An entry's key is its index. `band` has the indexes of the band that it is in.
+ * @typedef {"name" | "notes" | "snapshot" | "entry" | "stretch" | "end" | "continuation" | "rest"}
+ *   CellKind
+ * @typedef {{ kind: CellKind, columns: Column[], key?: number | string, band?: number[] }} Cell
  */
 
 const BLOCK_PADDING_PX = 7;
@@ -51,36 +56,119 @@ export function classes(...names) {
  * @param {Marks} marks
  */
 export function updateLogRow(row, server, layout, marks) {
-  const { columns, fixed, state } = layout;
-  const isViolated = state.violated?.includes(server.id);
+  const isViolated = layout.state.violated?.includes(server.id);
   setAttributes(row, {
     class: classes(!server.alive && "rl-crashed", isViolated && "rl-violated"),
   });
-  const snapshotColumns = columns.filter(({ index }) => index <= (server.snapshot?.index ?? 0));
-  const cells = /** @type {Cell[]} */ (Object.keys(fixed));
-  const endsBeforeColumns = columns.length > 0 && columns[0].index > Math.max(1, server.last);
-  if (endsBeforeColumns) cells.push("end");
-  else {
-    if (snapshotColumns.length) cells.push("snapshot");
-    cells.push(...columns.slice(snapshotColumns.length).map(({ index }) => index));
-  }
-  if (server.last > (columns.at(-1)?.index ?? Infinity)) cells.push("continuation");
-  reconcile(row, cells, String, makeCell, (node, cell) => {
-    if (cell === "name") updateName(node, server, layout.serverNote(server));
-    else if (cell === "notes") updateProgress(node, server);
-    else if (cell === "snapshot") updateSnapshot(node, server, snapshotColumns, layout);
-    else if (cell === "end") updateEnd(node, server, layout);
-    else if (cell === "continuation") updateContinuation(node, server);
+  const keyOf = (/** @type {Cell} */ { key, kind }) => key ?? kind;
+  reconcile(row, cellsOf(server, layout, marks), keyOf, makeCell, (node, cell) => {
+    const { kind, columns } = cell;
+    if (kind === "name") updateName(node, server, layout.serverNote(server));
+    else if (kind === "notes") updateProgress(node, server);
+    else if (kind === "snapshot") updateSnapshot(node, server, columns, layout);
+    else if (kind === "stretch") updateStretch(node, server, columns, layout);
+    else if (kind === "end") updateEnd(node, server, layout);
+    else if (kind === "continuation") updateContinuation(node, server);
+    else if (kind === "rest") updateRest(node, server, columns, layout);
     else updateEntry(node, cell, server, layout, marks);
   });
 }
 
+/** @param {LogRowState} server @param {LogLayout} layout @param {Marks} marks @returns {Cell[]} */
+function cellsOf(server, layout, marks) {
+  const { columns, fixed } = layout;
+  /** @type {Cell[]} */
+  const cells = [{ kind: "name", columns: [] }];
+  if (fixed.notes) cells.push({ kind: "notes", columns: [] });
+  if (!columns.length) return cells;
+  if (columns[0].index > Math.max(1, server.last)) return [...cells, { kind: "end", columns }];
+
+  const base = server.snapshot?.index ?? 0;
+  // A wrong rule can leave the commit index, whose bar needs a cell, beyond the log's end.
+  const end = Math.max(server.last, server.commit);
+  const snapshotColumns = columns.filter(({ index }) => index <= base);
+  if (snapshotColumns.length) cells.push({ kind: "snapshot", columns: snapshotColumns });
+  const entryColumns = columns.filter(({ index }) => base < index && index <= end);
+  cells.push(...entryCells(entryColumns, layout.bandsOf(server), marks));
+  const kind = columns.every(({ index }) => index < server.last) ? "continuation" : "rest";
+  return [...cells, { kind, columns: columns.filter(({ index }) => index > end) }];
+}
+
+/** @param {Column[]} columns @param {number[][]} bands @param {Marks} marks */
+function entryCells(columns, bands, { highlighted, pointed, focused }) {
+  /** @type {Cell[]} */
+  const cells = [];
+  for (const column of columns) {
+    const { index } = column;
+    const band = bands.find((indexes) => indexes.includes(index));
+    const isNearMark = [highlighted?.index, pointed, focused].some(
+      (mark) => mark && Math.abs(mark - index) <= 1,
+    );
+    const previous = cells.at(-1);
+    // The first stretch keeps its element while the logs scroll.
+    const stretchKey = cells.length === 1 ? "stretch" : `stretch ${index}`;
+    if (!isInside(band, index) || isNearMark)
+      cells.push({ kind: "entry", key: index, columns: [column], band });
+    else if (previous?.kind === "stretch") previous.columns.push(column);
+    else cells.push({ kind: "stretch", key: stretchKey, columns: [column] });
+  }
+  return cells;
+}
+
+/** @param {number[] | undefined} band @param {number} index */
+function isInside(band, index) {
+  return band !== undefined && index !== band[0] && index !== band.at(-1);
+}
+
 /** @param {Cell} cell */
-function makeCell(cell) {
-  if (cell === "name") return html("th", { scope: "row" }, html("b"), " ", html("small"));
-  if (cell === "notes") return html("td", { class: "rl-notes" }, html("small"), " ", html("small"));
-  if (typeof cell === "string") return html("td", {}, html("div"));
-  return html("td", { "data-index": cell }, html("div"));
+function makeCell({ kind, key }) {
+  if (kind === "name") return html("th", { scope: "row" }, html("b"), " ", html("small"));
+  if (kind === "notes") return html("td", { class: "rl-notes" }, html("small"), " ", html("small"));
+  return html("td", { "data-index": kind === "entry" && key }, html("div"));
+}
+
+/**
+ * The index of the entry or the line that an event has happened on, or null.
+ * @param {any} event
+ */
+export function indexAt({ target, clientX }) {
+  const node = target.closest("[data-index], [data-line], [data-stretch]");
+  if (!node) return null;
+  const { index, line, stretch } = node.dataset;
+  if (!stretch) return Number(index ?? line);
+  const { left, width } = node.getBoundingClientRect();
+  return Number(stretch) + Math.floor(((clientX - left) / width) * node.colSpan);
+}
+
+/**
+ * @param {Element} cell @param {LogRowState} server
+ * @param {Column[]} columns @param {LogLayout} layout
+ */
+function updateStretch(cell, server, columns, layout) {
+  const [{ index }] = columns;
+  const term = layout.entryAt(index, server)?.term ?? 0;
+  setAttributes(cell, {
+    colspan: columns.length,
+    "data-stretch": index,
+    "aria-label": LOG.stretch(columns.length, term),
+  });
+  setAttributes(cell.children[0], {
+    class: `rl-entry ${termClass(term)}`,
+    style: `background-size: ${100 / columns.length}%`,
+  });
+}
+
+/**
+ * The free room after a log's last entry, which may hold a note.
+ * @param {Element} cell @param {LogRowState} server
+ * @param {Column[]} columns @param {LogLayout} layout
+ */
+function updateRest(cell, server, columns, layout) {
+  setAttributes(cell, { colspan: columns.length + 1 });
+  setAttributes(cell.children[0], {
+    class: classes("rl-row-note", server.loss_note && "rl-loss"),
+    text: layout.choose(layout.rowNotes(server), blockWidth(columns) + layout.spareWidth),
+  });
 }
 
 /** @param {Element} cell @param {LogRowState} server @param {string} note */
@@ -169,16 +257,19 @@ const drawnFrom = new WeakMap();
 
 /**
  * Updates an entry's cell. It does nothing if the inputs are unchanged, as they are for most cells.
- * @param {Element} cell @param {number} index @param {LogRowState} server
+ * @param {Element} cell @param {Cell} content @param {LogRowState} server
  * @param {LogLayout} layout @param {Marks} marks
  */
-function updateEntry(cell, index, server, layout, { highlighted, pointed }) {
+function updateEntry(cell, { columns, band }, server, layout, { highlighted, pointed }) {
+  const [{ index, isShrunk = false }] = columns;
   const entry = layout.entryAt(index, server);
   const { servers = [], index: highlightedIndex = 0 } = highlighted ?? {};
   // A highlight that names no server applies to all of them.
   const includesServer = !servers[0] || servers.includes(server.id);
   const isHighlighted = entry && index === highlightedIndex && includesServer;
-  const [start, end] = entry && !layout.hasList ? layout.cellParts(entry) : ["", ""];
+  const [start, end] = entry && !layout.hasList && !isShrunk ? layout.cellParts(entry) : ["", ""];
+  const showsTerm = !isInside(band, index) || index === pointed || isHighlighted;
+  const term = entry && showsTerm ? `${entry.term || "?"}` : "";
   const facts = {
     fate: layout.noteAt(index, server).fate,
     status: entryNote(index, server),
@@ -189,9 +280,12 @@ function updateEntry(cell, index, server, layout, { highlighted, pointed }) {
     class: isHighlighted ? "rl-highlighted" : null,
     "data-commit": server.alive && index === server.commit,
     "data-pointed": index === pointed,
+    "data-band": band !== undefined,
+    "data-shrunk": isShrunk,
   };
   const inputs = [
     entry?.text,
+    term,
     start,
     end,
     ...Object.values(facts),
@@ -206,11 +300,11 @@ function updateEntry(cell, index, server, layout, { highlighted, pointed }) {
     : { class: "rl-entry rl-none", title: null, label: "" };
   setAttributes(cell, cellAttributes);
   setAttributes(box, { ...attributes, ...buttonRole(box, label || false) });
-  writeEntry(box, entry ? `${entry.term || "?"}` : "", start, end);
+  writeEntry(box, term, start, end);
 }
 
 /**
- * A long log has hundreds of cells that show only a term, so those get no elements inside.
+ * A cell that shows only a term gets no elements inside.
  * @param {Element} box @param {string} term @param {string} start @param {string} end
  */
 function writeEntry(box, term, start, end) {
@@ -238,7 +332,9 @@ function entryAttributes(
 ) {
   const evidence = violations && `, part of a violation: ${violations}`;
   const isUncommitted = index > server.commit;
-  const note = fate ? `${status}, ${ENTRY.fates[fate]}` : status;
+  const condition =
+    status === ENTRY.mayBeLost && fate === "will be overwritten" ? ENTRY.ifKept : "";
+  const note = fate ? `${status}, ${ENTRY.fates[fate]}${condition}` : status;
   const hint = canAsk && isUncommitted ? " — click: why?" : "";
   const classNames = [
     isUncommitted && "rl-open",

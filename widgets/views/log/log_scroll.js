@@ -110,9 +110,14 @@ export class LogScroll {
   update(lines) {
     this.lines = lines;
     const { columns, capacity } = lines.layout;
-    const share = Math.min(0.9, columns.length / (this.end - this.begin + 1));
-    const thumb = Math.round(100 * Math.max(NARROWEST_THUMB, share));
-    setAttributes(this.slider, { min: this.begin, max: this.end, style: `--thumb: ${thumb}%` });
+    const share = columns.length / (this.end - this.begin + 1);
+    const thumb = Math.round(100 * Math.max(NARROWEST_THUMB, Math.min(0.9, share)));
+    setAttributes(this.slider, {
+      min: this.begin,
+      max: this.end,
+      style: `--thumb: ${thumb}%`,
+      "data-all-in-view": share >= 1 && this.isAtNewest,
+    });
     this.slider.value = `${this.cursor}`;
     const { last, count } = this.windowFor(capacity);
     if (this.lastRequest === `${last} ${count}`) return;

@@ -1,0 +1,91 @@
+"""What the logs list and note is what matters, and is true of the run."""
+
+import pytest
+from msgspec.structs import replace
+
+from raftcore import Cluster, by_hand
+from raftcore.checks import fate_text
+from widgets import LivePlot
+from widgets.models.log_layout import LogLayout
+from widgets.models.log_lines import log_lines
+from widgets.models.shapes import Space
+from widgets.views.log.log_grid import log_state
+
+
+def drawn_text(plot: LivePlot) -> str:
+    text = " ".join(str(trace.text) for trace in plot.figure.data)
+    plot.close()
+    return text
+
+
+def test_a_live_plot_shows_the_write_of_each_of_three_leaders():
+    cluster = Cluster(size=5, seed=3)
+    gates = {"C1": "B22", "C2": "C07", "C3": "D15"}
+    for client in gates:
+        cluster.client(client).set(f"gate/{client}/departures", "A1")
+    cluster.run_for(100)
+    first = cluster.leader
+    cluster.partition({first, "C1"})
+    second = cluster.run_until_elected()
+    cluster.partition({first, "C1"}, {second, "C2"})
+    leaders = [first, second, cluster.run_until_elected()]
+    cluster.partition(*zip(leaders, gates, strict=True))
+    for leader, (client, gate) in zip(leaders, gates.items(), strict=True):
+        cluster.submit(f"SET gate/LH441 {gate}", client=client, through=leader)
+    cluster.run_for(100)
+
+    text = drawn_text(LivePlot(cluster))
+    assert all(gate in text for gate in gates.values())
+    listed = LogLayout(cluster.view, Space(420, 11, 3)).listed
+    assert [line.entry.command.value for line in listed] == list(gates.values())
+
+
+def test_the_entry_that_opens_a_session_has_the_name_that_the_tables_give_it():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("x", 1)
+    name = cluster.recording.entries.command[1]
+    plot = LivePlot(cluster, "logs")
+    assert name in set(plot.data.command)
+    text = drawn_text(plot)
+    assert all(word in text for word in name.split())
+    entry = log_state(cluster.view)["entries"][1]
+    assert "".join(entry["cell"]) == "".join(entry["line"]) == name
+    assert name in entry["text"]
+
+
+@pytest.mark.parametrize("is_synced", [False, True])
+def test_only_an_entry_that_survives_the_crash_is_said_to_be_overwritten(is_synced):
+    cluster = Cluster(size=5, seed=1)
+    cluster.client().set("city", "Oslo")
+    old = cluster.servers[cluster.leader]
+    index = old.log[-1].index + 1
+    cluster.partition({old.id, "C1"})
+    cluster.submit("SET city Rome")
+    cluster.run_until(lambda: old.log[-1].index == index)
+    if is_synced:
+        cluster.run_for(50)
+    cluster.crash(old)
+    cluster.run_for(1_000)
+
+    state = log_state(cluster.view)
+    row = next(row for row in state["servers"] if row["id"] == old.id)
+    texts = [
+        fate_text(cluster.view, old.id, index),
+        log_lines(cluster.view, [index])[-1].note,
+        state["fate_wordings"][0],
+        row["loss_note"],
+    ]
+    assert all(text and ("overwritten" in text) == is_synced for text in texts)
+
+
+def test_the_note_on_an_open_entry_of_a_majority_names_who_could_overwrite_it():
+    figure_8c = by_hand({"S1": "1 2", "S2": "1 2", "S3": "1 2", "S4": "1", "S5": "1 3"})
+    _, of_majority = log_lines(figure_8c.view, [2])
+    assert "S5" in of_majority.note
+
+
+def test_a_long_run_has_its_term_at_its_ends_and_a_short_one_in_every_cell():
+    view = by_hand({"S1": "71 " * 5 + "72 " * 12}).view
+    view.servers["S1"] = replace(view.servers["S1"], commit_index=17)
+    words = [text.words for text in LogLayout(view, Space(700, 11, 4)).picture.texts]
+    assert (words.count("71"), words.count("72")) == (5, 2)

@@ -167,31 +167,6 @@ class Space(Struct, frozen=True):
         length = sum(end <= free_em for end in ends_em)
         return [*lines[: count - 1], remainder[:length] + "…"]
 
-    def flow(
-        self,
-        key: str,
-        value: str,
-        span: tuple[float, float],
-        top: float,
-        *,
-        value_lines: int,
-        is_struck: bool = False,
-    ) -> list[Text]:
-        """Lay out a whole key within `span`, with its value in bold beside or below it."""
-        left, right = span
-        if self.measure(key, value) <= right - left:
-            lines = [(left, key, value)]
-        else:
-            value_left = left + self.text_px
-            values = self.cut(value, right - value_left, value_lines, is_bold=True)
-            lines = [(left, words, "") for words in self.wrap(key.rstrip(), right - left) or [""]]
-            lines += [(value_left, "", strong) for strong in values]
-        texts = []
-        for row, (x, words, strong) in enumerate(lines):
-            y = top + (row + 0.5) * self.line_px
-            texts.append(Text(x, y, self.text_px, words, strong, is_struck=is_struck))
-        return texts
-
     def notes(self, paragraphs: list[str], top: float) -> list[Text]:
         """Remarks below a picture, with a text for each line."""
         lines = [line for paragraph in paragraphs for line in self.wrap(paragraph, self.inner_px)]

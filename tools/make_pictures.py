@@ -14,8 +14,9 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from io import BytesIO
 from pathlib import Path
+from typing import NamedTuple
 
-from PIL import Image
+from PIL import Image, ImageDraw, ImageFont, ImageOps
 from playwright.sync_api import Browser, Page, ViewportSize, sync_playwright
 
 ROOT = Path(__file__).parents[1]
@@ -90,6 +91,34 @@ FONTS = """<fontconfig>
 """Makes Inter the system's font for the browser, whose default on Linux is much wider."""
 
 
+class Label(NamedTuple):
+    """A label in the tour's picture, with a vertical line to an element of the lab.
+
+    Attributes:
+        rise_px: How far above the element the label stands; negative for below.
+        across: Where the line meets the element, from 0 (left) to 1 (right).
+    """
+
+    text: str
+    selector: str
+    rise_px: int
+    across: float = 0.5
+
+
+LABELS = (
+    Label("follower", ".rl-ring [data-server=S5] .name", rise_px=85),
+    Label("election timer", ".rl-ring [data-server=S1] .disc", rise_px=25, across=0.8),
+    Label("leader", ".rl-ring [data-server=S2] .disc", rise_px=73),
+    Label("client", ".rl-ring [data-client=C1]", rise_px=35),
+    Label("S5's log", "[data-log=S5]", rise_px=-22, across=0.04),
+    Label("log entry", "[data-log=S5] [data-index='2']", rise_px=-22),
+    Label("commit index", "[data-log=S5] [data-index='3']", rise_px=-22, across=1),
+    Label("S5's store", ".rl-kv [data-key=mykey] [data-has] >> nth=-1", rise_px=-60),
+)
+LABEL_COLOUR = "#a63603"
+LABEL_MARGIN_PX = 36
+
+
 @contextmanager
 def jupyterlab() -> Iterator[tuple[Jupyter, Browser]]:
     with ExitStack() as stack:
@@ -129,6 +158,37 @@ def photograph_first_minute(page: Page) -> None:
     page.locator(".jp-WindowedPanel-outer").evaluate("(notebook) => notebook.scrollTo(0, 0)")
     execute(page, "lab.pause()")
     page.screenshot(path=PICTURES / "tour.png")
+
+
+def photograph_with_labels(page: Page) -> None:
+    """The four views after the introduction, with the tour's terms."""
+    scale = page.evaluate("devicePixelRatio")
+    ring = page.locator(".rl-ring").bounding_box()
+    store = page.locator(".rl-kv").bounding_box()
+    last_log = page.locator("[data-log=S5]").bounding_box()
+    assert ring
+    assert store
+    assert last_log
+    clip = ring.copy()
+    clip["width"] = store["x"] + store["width"] - ring["x"]
+    clip["height"] = last_log["y"] + last_log["height"] - ring["y"]
+    views = Image.open(BytesIO(page.screenshot(clip=clip))).convert("RGB")
+    picture = ImageOps.expand(views, round(LABEL_MARGIN_PX * scale), "white")
+    canvas = ImageDraw.Draw(picture)
+    font_file = subprocess.check_output(["fc-match", "--format=%{file}", "Inter:bold"], text=True)
+    font = ImageFont.truetype(font_file, 16 * scale)
+    for label in LABELS:
+        box = page.locator(label.selector).first.bounding_box()
+        assert box
+        edge_y = box["y"] if label.rise_px > 0 else box["y"] + box["height"]
+        x = (box["x"] + label.across * box["width"] - clip["x"] + LABEL_MARGIN_PX) * scale
+        y = (edge_y - clip["y"] + LABEL_MARGIN_PX) * scale
+        centre = (x, y - label.rise_px * scale)
+        canvas.line([(x, y), centre], LABEL_COLOUR, width=2)
+        outline = canvas.textbbox(centre, label.text, font, anchor="mm", stroke_width=6)
+        canvas.rounded_rectangle(outline, radius=6, fill=LABEL_COLOUR)
+        canvas.text(centre, label.text, "white", font, anchor="mm")
+    picture.save(PICTURES / "labelled_lab.png")
 
 
 def animate(page: Page) -> None:
@@ -254,6 +314,7 @@ def main() -> None:
     with jupyterlab() as (server, browser):
         page = open_tour(server, browser)
         photograph_first_minute(page)
+        photograph_with_labels(page)
         animate(page)
         photograph_partition(page)
         use_theme(page, LIGHT)

@@ -71,6 +71,7 @@ def run_jupyter(home: Path) -> Iterator[Jupyter]:
     shutil.copytree(
         LABS, folder / "labs", ignore=shutil.ignore_patterns(".ipynb_checkpoints", "__pycache__")
     )
+    shutil.copytree(LABS.parent / "docs/pictures", folder / "docs/pictures")  # notebooks show some
     for name, value in SETTINGS.items():
         path = home / "settings" / "@jupyterlab" / f"{name}.jupyterlab-settings"
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -142,7 +142,7 @@ def test_entries_that_show_a_violation_are_marked(notebook: Page):
     expect(entry("S1")).to_have_attribute(
         "aria-label", re.compile("^entry 2 of S1 is not known .* part of"), timeout=LIMIT_MS
     )
-    expect(entry("S5")).not_to_contain_class("rl-shows")  # it has no such entry yet
+    expect(entry("S5")).to_have_count(0)  # it has no such entry yet
 
 
 def test_a_run_that_does_not_converge_is_reported(notebook: Page):

@@ -93,7 +93,7 @@ def _fault_labels(fault: FaultBand, servers: Collection[ServerId]) -> tuple[str,
 
 
 def _named_labels(names: str, state: str) -> tuple[str, ...]:
-    return f"{names} {state}", f"{names}\n{state}", names
+    return f"{names} {state}", f"{names}\n{state}", names, names.replace(" ", "\n", 1)
 
 
 def label_px(label: str) -> float:

@@ -61,7 +61,9 @@ LONGEST_HOVER = 100
 COLUMNS_AHEAD = 5
 """How many columns follow the end of the most up-to-date log, if another log is longer."""
 SHORTEST_BAND = 6
-"""The fewest entries of a band. Figure 7 has up to five of one term."""
+"""The fewest entries of a band."""
+SHORT_LOG = 12
+"""Logs up to this index, as in Figure 7, have no bands."""
 LAGGING_COLUMNS = 8
 """A log that ends this many columns early says so. With fewer, the note would flicker."""
 ROUND_LABEL_STEP = 5
@@ -287,7 +289,8 @@ class LogLayout:
             is_marked = _outline(server, line) or isinstance(line.entry.command, Configuration)
             return None if is_marked else line.entry.term
 
-        if self.has_commands:
+        is_short = all(other.log.last_index <= SHORT_LOG for other in self._view.servers.values())
+        if self.has_commands or is_short:
             return []
         groups = groupby((line for line in self._lines if server.id in line.holders), plain_term)
         runs = [[line.index for line in run] for term, run in groups if term is not None]

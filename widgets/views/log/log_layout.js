@@ -48,8 +48,10 @@ const NARROWEST_PX = 18;
 const ROOMY_PX = 54;
 /** How many columns are shown after the last index of the list. */
 const COLUMNS_AHEAD = 5;
-/** The fewest entries of a band. Figure 7 has up to five of one term. */
+/** The fewest entries of a band. */
 const SHORTEST_BAND = 6;
+/** Logs up to this index, as in Figure 7, have no bands. */
+const SHORT_LOG = 12;
 /** A log that ends this many columns early says so. With fewer, the note would flicker. */
 const LAGGING_COLUMNS = 8;
 const ROUND_LABEL_STEP = 5;
@@ -400,7 +402,8 @@ export class LogLayout {
    * @param {LogRowState} server
    */
   bandsOf(server) {
-    if (!this.hasList) return [];
+    const isShort = this.state.servers.every(({ last }) => last <= SHORT_LOG);
+    if (!this.hasList || isShort) return [];
     /** @type {number[][]} */
     const runs = [];
     let runTerm = null;

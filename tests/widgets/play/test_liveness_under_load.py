@@ -98,7 +98,7 @@ def test_fast_clock_that_leaves_enough_time_is_no_excuse() -> None:
 
 def test_leader_that_loses_replies_may_step_down_long_after_the_fault_began() -> None:
     cluster = Cluster(
-        3, seed=0, config=replace(PRODUCTION, client_limit_ms=300, client_retry_ms=50)
+        3, seed=2, config=replace(PRODUCTION, client_limit_ms=300, client_retry_ms=50)
     )
     cluster.run_for(1_500)
     for name in ("S1", "S3"):

@@ -84,7 +84,8 @@ def _faults(series: TimelineSeries) -> Iterator[CommitBar]:
 def _fault_labels(fault: FaultBand, servers: Collection[ServerId]) -> tuple[str, ...]:
     words = fault.brief.split()
     names = " ".join(name for name in servers if name in words)
-    if not names or "|" in words:  # An even split singles out no server.
+    # An even split singles out no server, and a label that ends in "2 more" may lack some names.
+    if not names or "|" in words or "more" in words:
         return fault.brief, fault.summary
     if "·" in words:  # These are several faults.
         return fault.brief, names

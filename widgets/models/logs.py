@@ -228,7 +228,5 @@ def _overwritten_wordings(
 def _priority(view: ClusterView, fate: Fate, entry: tuple[ServerId, Index]) -> tuple[bool, int]:
     """A sort key: clients' writes first, then the last safe entry or the first unsafe one."""
     server, index = entry
-    return is_bookkeeping(view.servers[server].log[index]), -index if fate in (
-        Fate.SAFE,
-        Fate.SKIPPED,
-    ) else index
+    order = -index if fate in (Fate.SAFE, Fate.SKIPPED) else index
+    return is_bookkeeping(view.servers[server].log[index]), order

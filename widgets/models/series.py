@@ -296,26 +296,25 @@ class FaultSeries:
         groups = connected_groups(
             self._servers, {link for link, faults in links.items() if CUT in faults}
         )
-        summary_by_text = dict.fromkeys(partition_texts(groups), "partition")
-        summary_by_text |= self._server_texts()
-        summary_by_text |= dict.fromkeys(link_texts(links, groups), "link fault")
-        parts = list(summary_by_text)
-        omitted_count = len(parts) - LABEL_PARTS
-        label = " · ".join(parts[:LABEL_PARTS])
-        if omitted_count > 0:
-            label += f" · {omitted_count} more"
+        other_faults = self._server_texts() | dict.fromkeys(link_texts(links, groups), "link fault")
+        label = _joined([*partition_texts(groups), *other_faults])
         if self._open and self._open.label == label:
             return
         if self._open and at_ms > self._open.begin_ms:
             self._ended.append(replace(self._open, end_ms=at_ms))
+        summary_by_text = dict.fromkeys(self._brief_partition(groups), "partition") | other_faults
+        parts = list(summary_by_text)
         summary = summary_by_text[parts[0]] if len(parts) == 1 else f"{len(parts)} faults"
-        brief = label
+        self._open = FaultBand(at_ms, inf, label, summary, _joined(parts)) if label else None
+        forget_before(at_ms - self._retention.window_ms, self._ended)
+
+    def _brief_partition(self, groups: list[list[ServerId]]) -> list[str]:
+        """Like `partition_texts`, but if one group is the largest, it names only the others."""
         *smaller_groups, largest_group = sorted(groups, key=len)
         if smaller_groups and len(smaller_groups[-1]) < len(largest_group):
-            cut_off = " ".join(name for name in self._servers if name not in largest_group)
-            brief = label.replace(" · ".join(partition_texts(groups)), f"{cut_off} cut off")
-        self._open = FaultBand(at_ms, inf, label, summary, brief) if label else None
-        forget_before(at_ms - self._retention.window_ms, self._ended)
+            names = " ".join(name for name in self._servers if name not in largest_group)
+            return [f"{names} cut off"]
+        return partition_texts(groups)
 
     def _link_faults(self) -> dict[Direction, list[str]]:
         """The faults of each direction of a link that has any, in words."""
@@ -334,6 +333,13 @@ class FaultSeries:
                 words = disk_fault_texts(fault.setting, self._tracker.config.sync_ms)
                 texts[f"{server} disk {', '.join(words)}"] = "disk fault"
         return texts
+
+
+def _joined(parts: list[str]) -> str:
+    """The label of simultaneous faults."""
+    label = " · ".join(parts[:LABEL_PARTS])
+    omitted_count = len(parts) - LABEL_PARTS
+    return f"{label} · {omitted_count} more" if omitted_count > 0 else label
 
 
 def link_texts(links: dict[Direction, list[str]], groups: list[list[ServerId]]) -> Iterator[str]:

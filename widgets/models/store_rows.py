@@ -163,7 +163,7 @@ def heading(keys: StoreKeys) -> str:
 
 
 def remark(keys: StoreKeys) -> str:
-    """Sentences about the stores that are diverged, stale or down; "" if there are none."""
+    """Sentences about the stores that are diverged, stale, outside the cluster or down, or ""."""
     sentences = []
     diverged_servers = keys.servers_in("diverged")
     if diverged_servers:
@@ -179,6 +179,9 @@ def remark(keys: StoreKeys) -> str:
         lag = entries if len(lags) == 1 else f"up to {entries}"
         verb = "has" if len(stale_servers) == 1 else "have"
         sentences.append(f"{join_with_and(stale_servers)} {verb} not applied {lag}.")
+    if keys.outsiders:
+        status = "is not a member" if len(keys.outsiders) == 1 else "are not members"
+        sentences.append(f"{join_with_and(keys.outsiders)} {status}.")
     crashed_servers = keys.servers_in("crashed")
     if crashed_servers:
         verb = "is" if len(crashed_servers) == 1 else "are"

@@ -98,6 +98,7 @@ class StoreKeys:
         urgent: The keys to show first when room is short: a key for each diverged store, the
             latest key, and a key for each stale store.
         standings: The condition and the lag of each server's store. The filter has no effect here.
+        outsiders: The servers that are behind, and are not members of the cluster.
         reference: The server with whose store the others are compared. This is the server that has
             applied the most entries, unless a majority of the stores have diverged from its store.
     """
@@ -109,6 +110,7 @@ class StoreKeys:
         self.changed: list[str] = []
         self.latest: str | None = None
         self.standings: dict[ServerId, Standing] = {}
+        self.outsiders: list[ServerId] = []
         self.reference = ServerView(id="")
         self.recent: list[str] = []
         self.urgent: list[str] = []
@@ -125,6 +127,8 @@ class StoreKeys:
         self.latest = next(iter(self.recent), None)
         key_by_diverged_server = self._choose_reference(view)
         self.standings = _standings(view, self._all_diverged_servers(view, key_by_diverged_server))
+        members = view.configuration.members
+        self.outsiders = [name for name in self.servers_in("behind") if name not in members]
         urgent_keys = chain(
             key_by_diverged_server.values(), self.recent[:1], self._keys_of_stale_stores()
         )

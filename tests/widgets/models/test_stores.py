@@ -177,7 +177,8 @@ def test_the_store_of_a_removed_server_is_not_called_stale():
     cluster.run_for(1_000)
     keys = StoreKeys()
     keys.follow(cluster.view)
-    assert not remark(keys)
+    assert not keys.servers_in("stale")
+    assert keys.outsiders == ["S4"]
 
 
 def enqueue(store, job):

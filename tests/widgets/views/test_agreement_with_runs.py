@@ -5,6 +5,8 @@ import pytest
 from raftcore import RECIPES, Cluster, Config, Rules
 from raftcore.consensus import InstallSnapshot, has_majority
 from raftcore.vocabulary.events import ReadStarted
+from widgets.models.store_rows import remark
+from widgets.models.stores import StoreKeys
 from widgets.text.commands import outcome_text
 from widgets.text.narration import narrate
 from widgets.text.quorums import current_quorums
@@ -110,3 +112,15 @@ def test_only_a_command_that_was_sent_has_an_unknown_outcome(cluster: Cluster, h
     completion = cluster.view.completed[-1]
     for text in (request_state(cluster.view, completion)["outcome"], outcome_text(completion)):
         assert ("unknown" in text) == has_session
+
+
+def test_the_stores_say_why_a_removed_server_differs(cluster: Cluster):
+    cluster.remove_server("S3")
+    cluster.run_for(200)
+    cluster.client().set("seat", 1)
+    cluster.run_for(1_000)
+
+    keys = StoreKeys()
+    keys.follow(cluster.view)
+    assert keys.differing == ["seat"]
+    assert "S3" in remark(keys)

@@ -219,3 +219,26 @@ def test_in_a_long_run_the_lines_are_right_after_a_jump(first_ms: float, then_ms
             index_at(plot.drawing["lines"][0]["commits"], at_ms)
             == cluster.trace.view_at(at_ms).servers["S1"].commit_index
         )
+
+
+@pytest.mark.parametrize("count", [1, 2, 4])
+def test_servers_that_are_isolated_together_are_all_named(count: int):
+    cluster = Cluster(size=9, seed=1)
+    names = cluster.server_ids[:count]
+    for name in names:
+        cluster.isolate(name)
+    cluster.run_for(10)
+    ((bar,),) = plotted(cluster).drawing["lanes"]
+    for text in bar["labels"]:
+        assert tuple(re.findall(r"S?\d", text)) == names
+
+
+def test_a_label_does_not_name_some_faulty_servers_as_if_they_were_all():
+    cluster = Cluster(seed=1)
+    for name in cluster.server_ids:
+        cluster.set_clock_rate(name, 2)
+    cluster.run_for(10)
+    ((bar,),) = plotted(cluster).drawing["lanes"]
+    for text in bar["labels"]:
+        unnamed_count = sum(int(word) for word in text.split() if word.isdigit())
+        assert len(re.findall(r"S\d", text)) + unnamed_count == 5

@@ -69,7 +69,8 @@ export const LOG = {
   empty: "The logs are still empty.",
   /** @param {CopiesState} copies */
   copies: ({ index, term, count, voters }) =>
-    `Entry ${index} of term ${term} is on ${count} of ${voters} voting servers.`,
+    `Entry ${index} of term ${term} is on ` +
+    (count === 1 && voters === 1 ? "the only voter." : `${count} of ${voters} voting servers.`),
   follow: "Newest",
   /** @param {string} leader */
   progress: (leader) => (leader ? `matchIndex and nextIndex of ${leader}` : "There is no leader."),

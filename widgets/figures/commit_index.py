@@ -103,7 +103,7 @@ class CommitIndexes(Lines):
         steps = sampled_steps(self.samples, series)
         time_span = zoom or (0.0, max(now_ms, 1))
         from_ms, to_ms = time_span[0], min(time_span[1], now_ms)
-        is_end_cut = _last_change_ms(steps, series, now_ms) <= to_ms < now_ms
+        is_end_cut = from_ms <= _last_change_ms(steps, series, now_ms) <= to_ms < now_ms
         lines = {name: step_line(steps[name], to_ms if is_end_cut else now_ms) for name in steps}
         points = (point for line in (*sampled_lines.values(), *lines.values()) for point in line)
         values = [

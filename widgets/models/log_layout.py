@@ -12,6 +12,8 @@ from functools import partial
 from itertools import accumulate, groupby
 from math import ceil
 
+from msgspec.structs import replace
+
 from raftcore.explain.fates import Fate
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, Role
@@ -231,7 +233,7 @@ class LogLayout:
         legend = self._legend(shapes)
         self.listed = [] if self.has_commands else self._lines_above_notes(legend, top)
         top += GAP_PX if self.listed else 0
-        for line in self.listed:
+        for line in self._with_terms(self.listed):
             shapes += self._list_item_shapes(line, top)
             top += self._rows_of(line) * space.line_px
         notes = space.notes([self._omission_note(self.listed), legend], top + PADDING_PX)
@@ -444,6 +446,18 @@ class LogLayout:
                 listed += new_lines
                 room -= rows
         return sorted(listed, key=lambda line: (line.index, -line.entry.term))
+
+    def _with_terms(self, lines: list[LogLine]) -> Iterator[LogLine]:
+        """Name each term once, on its first line that has room and no other note."""
+        named_terms = {0}  # 0 means that the term is unknown
+        for line in lines:
+            term = line.entry.term
+            named_line = replace(line, note=f"term {term}")
+            if line.note or term in named_terms or self._rows_of(named_line) > self._rows_of(line):
+                yield line
+            else:
+                named_terms.add(term)
+                yield named_line
 
     def _rows_of(self, line: LogLine) -> int:
         return ceil(max(text.y for text in self._command_texts(line, 0)) / self._space.line_px)

@@ -54,6 +54,7 @@ export const LOG = {
   legend: "How to read the logs",
   list: "commands",
   scroll: "scroll through the logs",
+  term: (/** @type {number} */ term) => `term ${term}`,
   compacted: "covered by snapshots",
   /** @param {number} last */
   endsAt: (last) => (last ? `ends at ${last}` : "empty"),

@@ -128,7 +128,8 @@ def _lines(lines: list[Reading], index: int, view: ClusterView) -> Iterator[str]
         fate = entry_fate(view, servers[0].id, index)
         is_committed = fate is Fate.COMMITTED or any(it.known_committed >= index for it in servers)
         is_false = "overwritten" in line["note"] and fate is not Fate.WILL_BE_OVERWRITTEN
-        if is_false or not (is_committed or line["note"]):
+        has_status = line["note"] not in ("", f"term {line['term']}")
+        if is_false or not (is_committed or has_status):
             yield f"log: entry {index} of {servers[0].id} has the note {line['note']!r}"
 
 

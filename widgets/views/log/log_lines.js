@@ -73,6 +73,23 @@ export class LogLines {
     return lines.sort((a, b) => a.index - b.index || (b.entry?.term ?? 0) - (a.entry?.term ?? 0));
   }
 
+  /**
+   * Names each term once, on its first line that has room and no other note.
+   * @param {FittedLine[]} lines @returns {FittedLine[]}
+   */
+  withTerms(lines) {
+    if (rowsOf(lines) > this.layout.listRows) return lines; // A scroll bar takes the room.
+    const namedTerms = new Set();
+    return lines.map((line) => {
+      const term = line.entry?.term;
+      if (!term || line.note || namedTerms.has(term)) return line;
+      const namedLine = this.fit({ ...line, note: LOG.term(term) }, this.width);
+      if (namedLine.rows > line.rows) return line;
+      namedTerms.add(term);
+      return namedLine;
+    });
+  }
+
   /** The indexes in view whose entries conflict, the newest first. */
   conflicts() {
     const indexes = this.layout.columns.map(({ index }) => index);

@@ -18,6 +18,7 @@ export function updateList(list, logLines, cursor, pointed) {
   let lines = layout.hasList ? logLines.around(cursor) : [];
   if (layout.hasList && pointed !== null && !lines.some(({ index }) => index === pointed))
     lines = logLines.around(pointed);
+  lines = logLines.withTerms(lines);
   const sizes = { index: head.index, term: head.term, list: layout.listRows * LINE_PX };
   const style = Object.entries(sizes).map(([name, size]) => `--${name}-size: ${scaled(size)}`);
   setAttributes(list, { style: style.join(";") });

@@ -319,6 +319,24 @@ function countLines(node) {
   return Math.round(node.clientHeight / Number.parseFloat(getComputedStyle(node).lineHeight));
 }
 
+/** Whether the dots, the key and the value, with gaps between them, are wider than their line. */
+function needsWrap(line) {
+  const boxes = [...line.children].flatMap((part) => [...part.getClientRects()]);
+  return boxes.reduce((sum, { width }) => sum + width, fontPx(line)) > line.clientWidth;
+}
+
+/** How many of a node's lines of text are wholly within the frame. */
+function countLinesWithin(node, frame) {
+  const { top, height } = node.getBoundingClientRect();
+  const length = countLines(node);
+  const edge = (place) => top + (place * height) / length;
+  const lines = Array.from({ length }, (_, place) => ({
+    top: edge(place),
+    bottom: edge(place + 1),
+  }));
+  return lines.filter((line) => !exceedsHeight(line, frame)).length;
+}
+
 function readStoreLine(line) {
   const value = line.querySelector("[data-value]");
   const readDot = ({ dataset }) => ({
@@ -378,11 +396,12 @@ async function scrollThroughKeys(stores) {
 
 async function readStores(stores) {
   const frame = stores.querySelector(".rl-keys").getBoundingClientRect();
-  const inSight = (selector) =>
-    visible(stores, selector).filter((it) => !exceedsHeight(it.getBoundingClientRect(), frame));
+  const isInSight = (row) => !exceedsHeight(row.getBoundingClientRect(), frame);
+  const lines = visible(stores, "[data-key]").filter((line) => countLinesWithin(line, frame));
   return {
-    keysInSight: inSight("[role=listitem]").length,
-    linesInSight: inSight("[data-key]").reduce((sum, line) => sum + countLines(line), 0),
+    keysInSight: visible(stores, "[role=listitem]").filter(isInSight).length,
+    linesInSight: lines.reduce((sum, line) => sum + countLinesWithin(line, frame), 0),
+    hasLongLine: lines.some(needsWrap),
     rows: await scrollThroughKeys(stores),
   };
 }

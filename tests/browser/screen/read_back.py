@@ -43,7 +43,8 @@ def _commit_plot(description: str, view: ClusterView) -> Iterator[str]:
 def _keys(run: Reading, view: ClusterView) -> Iterator[str]:
     """Scrolling finds all keys, whole and in order.
 
-    Six are in sight, unless further values take their room. A compared run's title takes some too.
+    Six are in sight, unless further values or long lines take their room. A compared run's title
+    takes some too.
     """
     stores = run["stores"]
     actual = {key for it in view.servers.values() if it.alive for key in it.encoded_store}
@@ -52,7 +53,8 @@ def _keys(run: Reading, view: ClusterView) -> Iterator[str]:
         yield f"store: no server has {sorted(invented)}"
     if shown != sorted(actual, key=natural_sort_key):
         yield f"keys: {len(shown)} are listed, which are not the {len(actual)} keys in order"
-    has_less_room = run["isCompared"] or any(len(row["lines"]) > 1 for row in stores["rows"])
+    has_further_values = any(len(row["lines"]) > 1 for row in stores["rows"])
+    has_less_room = run["isCompared"] or has_further_values or stores["hasLongLine"]
     is_full = stores["linesInSight"] >= (MIN_KEYS - 1 if run["isCompared"] else MIN_KEYS + 1)
     if stores["keysInSight"] < min(MIN_KEYS, len(actual)) and not (has_less_room and is_full):
         yield f"keys: only {stores['keysInSight']} of {len(actual)} are in sight"

@@ -205,16 +205,20 @@ class CommitPlot {
     );
     reconcile(
       this.faults,
-      placeBars(faultLanes, time.x, rowsPerLane > 1),
+      placeBars(faultLanes, time.x, rowsPerLane > 1).reverse(),
       (bar) => bar.key,
-      () => svg("g", {}, svg("rect"), svg("text"), svg("text")),
+      () =>
+        svg("g", {}, svg("rect", { class: "rl-backing" }), svg("rect"), svg("text"), svg("text")),
       (node, { left, width, text, row }) => {
-        // A band ends below its own label, which tells overlapping faults apart.
+        // A band ends below its own label, which tells overlapping faults apart. The longer bands
+        // are drawn first, and pass behind the label's backing.
         const hasRow = row < faultRows;
         const edge = hasRow ? floor + (row + rowsPerLane) * ROW_PX : floor;
         const texts = hasRow ? text.split("\n") : [];
-        const [box, ...labels] = node.children;
+        const [backing, box, ...labels] = node.children;
         const height = Math.max(0, edge - top);
+        const backingPx = hasRow && text ? rowsPerLane * ROW_PX : 0;
+        setAttributes(backing, { x: left, y: edge - backingPx, width, height: backingPx });
         setAttributes(box, { x: left, y: top, width, height, "fill-opacity": opacity });
         for (const [place, label] of labels.entries()) {
           const y = floor + (row + place + 1) * ROW_PX - 3;

@@ -108,7 +108,9 @@ class StaticPlot:
 
     def _bars(self) -> Iterator[str]:
         opacity = fault_opacity(len(self._fault_lanes))
-        for row, lane in (*enumerate(self._leader_lanes), *enumerate(self._fault_lanes)):
+        # The longer bands are drawn first, and pass behind the labels of the others.
+        fault_rows = reversed(list(enumerate(self._fault_lanes)))
+        for row, lane in (*enumerate(self._leader_lanes), *fault_rows):
             for bar in lane:
                 left = self._x(bar["begin_ms"])
                 width = max(self._x(_end_ms(bar)) - left - 1, 2)
@@ -116,6 +118,8 @@ class StaticPlot:
                 if bar["term"] is None:  # Only the bar of a fault has no term.
                     bottom = self._top + self._lines_px + (row + 1) * ROW_PX
                     height = bottom - self._top
+                    if label:
+                        yield box(left, bottom - ROW_PX, width, ROW_PX, fill=PANEL)
                     yield box(left, self._top, width, height, fill=SOFT, fill_opacity=opacity)
                     yield text(left + width / 2, bottom - 3, label, size=11, fill=BAD)
                 else:

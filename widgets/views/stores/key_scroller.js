@@ -93,16 +93,21 @@ export class KeyScroller {
     this.scrollTo(this.rowOf(this.keys[place - this.first])?.offsetTop ?? place * this.rowPx);
   }
 
-  /** Scrolls by whole rows, and no further than it takes to see this key. @param {string} key */
+  /**
+   * Scrolls by whole rows, and no further than it takes to see this key. It also scrolls back if
+   * the footer has taken the room of keys.
+   * @param {string} key
+   */
   reveal(key) {
     const row = this.rowOf(key);
     if (!row) return;
-    const minPosition = row.offsetTop + row.offsetHeight - this.box.clientHeight;
-    if (this.position > row.offsetTop) this.scrollTo(row.offsetTop);
-    else if (this.position < minPosition) {
-      const top = this.nodes().find((node) => node === row || node.offsetTop >= minPosition) ?? row;
-      this.scrollTo(top.offsetTop);
-    }
+    const positionFor = (/** @type {number} */ bottom) => {
+      const minPosition = bottom - this.box.clientHeight;
+      const top = this.nodes().find((node) => node === row || node.offsetTop >= minPosition);
+      return (top ?? row).offsetTop;
+    };
+    const position = Math.max(this.position, positionFor(row.offsetTop + row.offsetHeight));
+    this.scrollTo(Math.min(position, positionFor(this.rows.offsetHeight)));
   }
 
   /** @param {number} position */

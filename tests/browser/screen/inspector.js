@@ -157,6 +157,14 @@ function meet(one, other) {
   return left <= right && top <= bottom;
 }
 
+/** Whether a point of a shape lies outside its nested SVG, which does not paint it. */
+function isCutAway(point, { ownerSVGElement: frame }) {
+  if (!frame.ownerSVGElement) return false;
+  const sides = ["x", "y", "width", "height"].map((name) => frame[name].baseVal.value);
+  const fromScreen = frame.parentElement.getScreenCTM().inverse();
+  return !isInside(point.matrixTransform(fromScreen), new DOMRect(...sides));
+}
+
 /** A line or figure of an SVG. `crossings` gives the points of its outline within a box. */
 function svgShape(node) {
   const { fill, fillOpacity, opacity, stroke } = getComputedStyle(node);
@@ -172,7 +180,7 @@ function svgShape(node) {
       fillAlpha >= OPAQUE && node.isPointInFill(point.matrixTransform(toScreen.inverse())),
     crossings(box) {
       outline ??= Array.from({ length: node.getTotalLength() / STEP_PX + 1 }, pointAt);
-      return outline.filter((point) => isInside(point, box));
+      return outline.filter((point) => isInside(point, box) && !isCutAway(point, node));
     },
   };
 }

@@ -12,7 +12,7 @@ from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.persistent_map import Map
 from widgets.models.shapes import Space
 from widgets.models.store_layout import StoreLayout
-from widgets.models.store_rows import key_row, remark
+from widgets.models.store_rows import key_row
 from widgets.models.stores import Standing, StoreKeys, most_advanced
 
 

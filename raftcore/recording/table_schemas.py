@@ -443,7 +443,7 @@ FAULTS: Columns = {
         "the affected server, both ends of a single link, or the servers outside the largest "
         "group of a partition",
     ),
-    "detail": Column(TEXT, "the groups of a partition, the changed settings, or the reason"),
+    "detail": Column(TEXT, "a partition's initial groups, the changed settings, or the reason"),
     "hit_leader": Column(BOOLEAN, "True if one of these servers was a leader when it began"),
     "from_ms": Column(TIME, "when it began"),
     "to_ms": Column(TIME, "when it was fully repaired or replaced; a bit flip ends at once"),

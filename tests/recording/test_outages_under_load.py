@@ -93,7 +93,7 @@ def test_outages_agree_with_the_gaps_between_commits(kind: str, config: str, see
     check_that_faults_add_up(run)
 
 
-@pytest.mark.parametrize("kind, seed", [("delay", 501), ("loss", 503)])
+@pytest.mark.parametrize("kind, seed", [("delay", 501), ("loss", 543)])
 def test_an_outage_begins_after_the_last_entry_that_a_leader_commits(kind: str, seed: int) -> None:
     run = under_load(kind, "default", seed)
     assert "majority in a later term" in set(run.outages["cause"])

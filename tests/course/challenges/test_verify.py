@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from helpers.in_memory_source import InMemorySource
+from helpers.mentions import Mentions
 from msgspec.structs import replace
 
 from raftcore import Cluster
@@ -117,7 +118,7 @@ def test_actions_that_can_not_be_repeated_are_named(cluster: Cluster) -> None:
         cluster.scenario, actions=(*cluster.scenario.actions, cluster.scenario.actions[-1])
     )
     edited = Recording(InMemorySource(cluster.trace, twice))
-    assert verify(edited, "Two leaders").text.startswith("This run can't be repeated: S1")
+    assert verify(edited, "Two leaders").text == Mentions("can't be repeated … Crash … S1")
 
 
 def test_an_unknown_challenge_is_refused(cluster: Cluster) -> None:

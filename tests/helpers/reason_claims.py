@@ -106,6 +106,13 @@ class Truth:
         said = [int(number) for number in re.findall(r"\d+", str(text))]
         return said == [some for some, _ in self.tally(votes)] and not self.is_quorum(votes)
 
+    def was_skipped(self, repeat: int, client: str, first: int) -> bool:
+        """Whether a committed entry repeats a client's command from an earlier one."""
+        entries = [self.me.log.after(index - 1, 1)[0] for index in (first, repeat)]
+        commands = {(entry.client_id, entry.sequence_num) for entry in entries}
+        commit_index = max(state.commit_index for state in self.state.values())
+        return commands == {(client, entries[0].sequence_num)} and first < repeat <= commit_index
+
     def can_commit(self) -> bool:
         return self.me.id in self.running and self.is_quorum(self.reached() - self.later())
 
@@ -195,6 +202,7 @@ class Truth:
 Check = Callable[..., object]
 
 STATEMENTS: dict[str, Check] = {
+    "Entry <N> was skipped: <C>'s command had taken effect as entry <N>": Truth.was_skipped,
     # ---- leaders
     "<S> (?:leads|has won) term <N>": lambda t, s, term: t.has_role(s, LEADER, term),
     "majority (?:still )?follows it": lambda t: t.is_quorum(t.followers()),

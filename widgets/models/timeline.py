@@ -209,8 +209,9 @@ def fault_bars(series: TimelineSeries, height: float) -> Iterator[Bar]:
 
 
 def violation_bar(violation: Violation, height: float) -> Bar:
+    """A line across the lanes, below the faults' labels."""
     title = f"{violation.headline()}\n{violation.at_ms:,.0f} ms"
-    return Bar("violation", violation.at_ms, violation.at_ms, 0, height, title)
+    return Bar("violation", violation.at_ms, violation.at_ms, FAULTS, height - FAULTS, title)
 
 
 def role_bar(server: ServerId, band: Band, middle: float, reports_roles: bool) -> Bar:

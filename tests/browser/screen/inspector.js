@@ -11,8 +11,6 @@ const INK = 0.85;
 const OVERLAYS = ":popover-open, .rl-notice";
 /** The timeline's cursor and its faint shading of faults cross all lanes on purpose. */
 const ACROSS_LANES = ".rl-timeline-cursor, .rl-timeline rect[y='0'][fill-opacity]";
-/** Not checked: one of these crosses a label in the recipe "Disk that loses writes". */
-const BARS_WITHOUT_TERM = ".rl-timeline rect.rl-t0";
 
 function isVisible(node) {
   return node.checkVisibility({ visibilityProperty: true, opacityProperty: true });
@@ -206,7 +204,7 @@ function shapeName(node) {
 /** Text that a line or the edge of a shape runs through, unless a later shape hides that edge. */
 function* crossedTexts(lab) {
   const shapes = visible(lab, "line, path, polyline, polygon, circle, rect")
-    .filter((node) => !node.closest(`defs, clipPath, ${ACROSS_LANES}, ${BARS_WITHOUT_TERM}`))
+    .filter((node) => !node.closest(`defs, clipPath, ${ACROSS_LANES}`))
     .map(svgShape)
     .filter(({ isPainted }) => isPainted);
   const boxes = [...paintedBoxes(lab)];

@@ -44,6 +44,7 @@ class Timeline(View):
     drawing = json_dict()
     _esm = read_assets("js/dist/timeline.js")
     _css = read_assets("views/timeline/timeline.css")
+    _plot: LivePlot | None = None  # `close` needs it even if `__init__` was interrupted
 
     def __init__(self, run: Run | None = None, *, layout: LayoutLike = None) -> None:
         self._window: Window | None = None
@@ -53,7 +54,6 @@ class Timeline(View):
         """While the run plays, the number of the first frame that may send new shapes."""
         self._plot_output: UpdatableOutput | None = None
         """The output that is reserved for the live plot."""
-        self._plot: LivePlot | None = None
         super().__init__(run, layout=layout)
 
     def show(self, frame: Frame) -> None:

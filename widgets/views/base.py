@@ -229,7 +229,7 @@ class View(BrowserWidget, FrameObserver):
         """Remove the view from the browser."""
         # Check whether it is closed before taking the lock: the garbage collector calls this in any
         # thread, and must not wait. After an interrupt, a new view may lack even its traits.
-        if not self.trait_has_value("comm") or self.comm is None:
+        if getattr(self, "comm", None) is None:
             return
         with LIFECYCLE_LOCK:
             self._close_open_copies()

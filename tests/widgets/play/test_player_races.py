@@ -15,6 +15,7 @@ from helpers.frame_list import FrameList
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
 from helpers.waiting import LIMIT_S, wait_until
 
+import widgets
 from raftcore import Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.explain import why_no_leader
@@ -28,6 +29,7 @@ from widgets.play.player_commands import handle_command
 from widgets.play.playhead import Playhead
 from widgets.play.schedule import SLICE_MS
 from widgets.text.error_text import violation_text
+from widgets.views.base import View
 from widgets.views.ring.ring import Ring
 
 MOMENTS = 60
@@ -404,6 +406,19 @@ def test_an_interrupted_cell_leaves_no_player(make: Callable[[Cluster], Lab | Ri
         with pytest.raises(KeyboardInterrupt), at_line(int(share * lines), interrupt):
             make(Cluster(size=3))
         assert set(_players) <= before
+
+
+PUBLIC_VIEWS = [
+    member
+    for member in (getattr(widgets, name) for name in widgets.__all__)
+    if isinstance(member, type) and issubclass(member, View)
+]
+
+
+@pytest.mark.parametrize("kind", PUBLIC_VIEWS)
+def test_a_view_that_was_interrupted_before_it_had_traits_can_be_closed(kind: type[View]):
+    """The garbage collector closes it, and would print any error."""
+    object.__new__(kind).close()
 
 
 def test_a_lab_that_closes_during_a_click_on_play_does_not_play(

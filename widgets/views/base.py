@@ -229,7 +229,8 @@ class View(BrowserWidget, FrameObserver):
         """Remove the view from the browser."""
         # Check whether it is closed before taking the lock: the garbage collector calls this in any
         # thread, and must not wait. After an interrupt, a new view may lack even its traits.
-        if getattr(self, "comm", None) is None:
+        has_comm = hasattr(self, "_trait_values") and self.trait_has_value("comm")
+        if not has_comm or self.comm is None:
             return
         with LIFECYCLE_LOCK:
             self._close_open_copies()

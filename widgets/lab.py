@@ -6,6 +6,7 @@ A lab closes when its cell runs again, and when another lab is created on the sa
 import atexit
 from enum import Enum, auto
 from functools import partial
+from itertools import count
 from types import TracebackType
 from typing import Self
 
@@ -41,6 +42,8 @@ from widgets.views.status.status_line import StatusLine
 from widgets.views.svg import StaticPicture
 
 CLOSED_TEXT = "This lab is closed or was replaced. To bring it back, run the cell that made it."
+
+_docking_numbers = count(1)
 
 
 class _Lifecycle(Enum):
@@ -155,6 +158,8 @@ class Lab(Unsendable, VBox, PlayerTraits):
         """The ids of the cells that have displayed or docked the lab."""
         self._docking_execution: str | None = None
         """The id of the cell execution that called `dock` last."""
+        self._docking_number = 0
+        """Orders the labs by their latest call of `dock`; 0 if there was none."""
         self._cell_to_leave: str | None = None
         """The id of the lab's cell, if that cell has run again in another browser tab.
 
@@ -349,8 +354,10 @@ class Lab(Unsendable, VBox, PlayerTraits):
 
         There is one such pane. It opens in the right half of the window, and documents that were
         side by side become tabs in the left half. If you close it, time stops; `dock` opens it
-        again. In a front end without panes, such as Jupyter Notebook 7, the lab appears below the
-        cell. The pane's title names the notebook, and the last `##` heading above the cell.
+        again. The pane's title names the notebook, and the last `##` heading above the cell.
+
+        In a front end without panes, such as VS Code or Jupyter Notebook 7, the lab appears below
+        the cell, and the labs that were docked before it pause.
 
         Returns:
             The lab, so that you can write `lab = Lab(cluster).dock()`.
@@ -359,6 +366,12 @@ class Lab(Unsendable, VBox, PlayerTraits):
             ControlError: The lab is closed.
         """
         view = self._player.playhead.view
+        self._docking_number = next(_docking_numbers)
+        if cell_outputs.is_in_editor():
+            _pause_earlier_docked_labs()
+            self._ipython_display_()
+            _, self._docking_execution = cell_outputs.current_execution()
+            return self
         replaced_widget = dock_pane.shown
         if isinstance(replaced_widget, Lab):
             # If no browser has opened it yet, none will report that it is hidden.
@@ -369,7 +382,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
         self._cells.add(cell)
         if cell_outputs.has_kernel():
             self._display_preface()
-            DockOutput(self, pane)
+            DockOutput(self, pane, on_no_pane=_pause_earlier_docked_labs)
             self._picture.display(view)
             self._timeline.reserve_figure()
         return self
@@ -415,7 +428,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def _ipython_display_(self) -> None:
         """Display the lab, and a static picture that is hidden while a kernel runs."""
         cell, execution = cell_outputs.current_execution()
-        # If the cell ends with `Lab(cluster).dock()`, the lab is already shown in the pane.
+        # If the cell ends with `Lab(cluster).dock()`, the lab is already shown.
         if execution is not None and execution == self._docking_execution:
             return
         self._cells.add(cell)
@@ -451,6 +464,16 @@ def has_run(lab: Lab, run: Run | None) -> bool:
 def switch_lab(lab: Lab, run: Run, at_ms: float, *, playing: bool = True) -> None:
     """Show a run as a click on a recipe does: the lab's cluster becomes that run."""
     switch_to_run(lab._player, run, at_ms, playing=playing)  # noqa: SLF001  Lab is in this module
+
+
+def _pause_earlier_docked_labs() -> None:
+    """Pause all docked labs but the latest. Without a pane, nothing else stops them."""
+    with LIFECYCLE_LOCK:
+        labs = [output for output in cell_outputs.all_outputs() if isinstance(output, Lab)]
+        labs_by_number = {lab._docking_number: lab for lab in labs}  # noqa: SLF001  Lab is in this module
+        for number, lab in labs_by_number.items():
+            if 0 < number < max(labs_by_number):
+                lab.pause()
 
 
 def _replace_predecessors(lab: Lab, run: Run) -> None:

@@ -26,13 +26,13 @@ NAMED = [
 EVERY_KEY = [*string.digits, *string.ascii_letters, *string.punctuation, " ", *NAMED, *FUNCTIONS]
 
 NOTE_KEYS = """() => {
-    window.acting = new Set();
-    window.noteKey = (event) => event.defaultPrevented && window.acting.add(event.key);
-    window.addEventListener("keydown", window.noteKey);
+    window.keyEvents = [];
+    window.noteKey = (event) => window.keyEvents.push(event);
+    window.addEventListener("keydown", window.noteKey, true); // the lab lets few keys bubble
 }"""
 NOTED_KEYS = """() => {
-    window.removeEventListener("keydown", window.noteKey);
-    return [...window.acting];
+    window.removeEventListener("keydown", window.noteKey, true);
+    return window.keyEvents.filter((event) => event.defaultPrevented).map(({ key }) => key);
 }"""
 KEY_NAMES = {"Space": " ", "←": "ArrowLeft", "→": "ArrowRight"}
 

@@ -231,3 +231,17 @@ export function explainRefusal(node, reason = node.title) {
   const line = node.closest(".rl-lab")?.querySelector(".rl-status");
   line?.dispatchEvent(new CustomEvent("rl-refused", { detail: reason }));
 }
+
+/**
+ * Keeps plain keys from the notebook around a node. VS Code would insert a cell on "a", even if the
+ * event's default is prevented.
+ * @param {HTMLElement} node
+ */
+export function keepPlainKeys(node) {
+  node.addEventListener("keydown", (event) => {
+    if (event.ctrlKey || event.metaKey || event.altKey) return;
+    const runsCell = event.key === "Enter" && event.shiftKey;
+    const isForPage = /^(?:Escape|Tab|F\d+)$/.test(event.key);
+    if (!runsCell && !isForPage) event.stopPropagation();
+  });
+}

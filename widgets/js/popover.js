@@ -6,6 +6,18 @@ import { html, setAttributes, viewOf } from "./nodes.js";
 const GAP_PX = 5;
 
 /**
+ * The edges between which a panel can be seen: those of the window, or of the node's lab where the
+ * window is unknown (front_ends.css).
+ * @param {Element} node @returns {{ top: number, bottom: number }}
+ */
+export function visibleEdges(node) {
+  const lab = node.closest(".rl-whole-lab");
+  if (lab && getComputedStyle(lab).getPropertyValue("--rl-window") === "unknown")
+    return lab.getBoundingClientRect();
+  return { top: 0, bottom: document.documentElement.clientHeight };
+}
+
+/**
  * Positions a panel below the node, or above it if there is no room below. The panel stays within
  * the node's view if that is wide enough, and always within the window.
  * @param {HTMLElement} panel @param {Element} node
@@ -14,8 +26,9 @@ export function placeBeside(panel, node) {
   const { left, top, bottom } = node.getBoundingClientRect();
   const { width, height } = panel.getBoundingClientRect();
   const x = Math.min(left, viewOf(node).getBoundingClientRect().right - width);
-  const y = bottom + GAP_PX + height < innerHeight ? bottom + GAP_PX : top - GAP_PX - height;
-  panel.style.translate = `${Math.max(GAP_PX, x)}px ${Math.max(GAP_PX, y)}px`;
+  const edges = visibleEdges(node);
+  const y = bottom + GAP_PX + height < edges.bottom ? bottom + GAP_PX : top - GAP_PX - height;
+  panel.style.translate = `${Math.max(GAP_PX, x)}px ${Math.max(edges.top + GAP_PX, y)}px`;
 }
 
 /**

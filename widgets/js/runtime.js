@@ -5,7 +5,7 @@
 import { LAB_KEYS } from "../text/keys.js";
 import { LAB } from "../text/views.js";
 import { canDraw, followState, isKernelGone, parseTexts, widgetOf } from "./kernel_model.js";
-import { html, setAttributes, viewOf } from "./nodes.js";
+import { html, keepPlainKeys, setAttributes, viewOf } from "./nodes.js";
 import { showPending } from "./pending.js";
 import { answerQuestions } from "./why.js";
 
@@ -250,7 +250,7 @@ function markAncestors(root) {
     let isPlaced = false;
     for (let node = root.parentElement; node; node = node.parentElement) {
       isPlaced ||= node.matches(".rl-placed");
-      if (node.matches(".jupyter-widgets, .jp-OutputArea-child"))
+      if (node.matches(".jupyter-widgets, .jp-OutputArea-child, .output_container"))
         setAttributes(node, { "data-rl-holds": isPlaced ? "placed" : "view" });
     }
   };
@@ -292,6 +292,7 @@ export function defineView(name, start) {
     });
     ignoreInputMethodKeys(root);
     dispatchKeys(root);
+    keepPlainKeys(root);
     keepFocusOnClick(root);
     letEnterChangeInputs(root);
     const stopFollowing = followState(model, update);

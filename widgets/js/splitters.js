@@ -3,7 +3,7 @@
 // percentage of the grid that lies above it or to its left.
 
 import { SPLITTERS } from "../text/views.js";
-import { html, setAttributes, unitOf } from "./nodes.js";
+import { html, keepPlainKeys, setAttributes, unitOf } from "./nodes.js";
 
 const KEY_STEP_PX = 20;
 
@@ -71,6 +71,7 @@ class Splitter {
     node.addEventListener("mousedown", (event) => event.preventDefault());
     node.addEventListener("dblclick", () => this.setShare(null));
     node.addEventListener("keydown", (event) => this.onKey(event));
+    keepPlainKeys(node);
     node.addEventListener("focus", () => this.announce());
   }
 

@@ -12,6 +12,8 @@ from typing import Any, Protocol
 from IPython.core.getipython import get_ipython
 from ipywidgets import interactive
 
+from widgets.jupyter import front_ends
+
 
 class Closable(Protocol):
     """A widget, or a proxy that closes one."""
@@ -64,8 +66,13 @@ def current_execution() -> tuple[str | None, str | None]:
     The output of `interact` counts as a cell, since each call replaces it too.
     """
     message = _current_message()
-    cell = _current_interact() or message.get("metadata", {}).get("cellId")
+    cell = _current_interact() or front_ends.cell_id(message)
     return cell, message.get("header", {}).get("msg_id")
+
+
+def is_in_editor() -> bool:
+    """Whether the running cell is in VS Code or Colab."""
+    return front_ends.is_from_editor(_current_message())
 
 
 def _current_interact() -> str | None:

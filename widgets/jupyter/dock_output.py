@@ -5,6 +5,7 @@ it without a message to the kernel. So each such output asks the browser once.
 """
 
 import sys
+from collections.abc import Callable
 from threading import RLock
 
 import anywidget
@@ -38,7 +39,10 @@ class DockOutput:
     While the pane shows another widget, the output says that this lab was replaced.
     """
 
-    def __init__(self, widget: DOMWidget, pane: dict[str, str]) -> None:
+    def __init__(
+        self, widget: DOMWidget, pane: dict[str, str], on_no_pane: Callable[[], None]
+    ) -> None:
+        self._on_no_pane = on_no_pane
         self._widget = widget
         self._has_pane = False
         """Whether the browser has answered that it supports panes."""
@@ -70,6 +74,7 @@ class DockOutput:
     def _on_status(self, _probe: object, content: dict[str, str], _buffers: object) -> None:
         if content["status"] == "unsupported":
             dock_pane.close()
+            self._on_no_pane()
             self._box.children = (self._widget,)
             close_widgets(self._parts)
             return

@@ -10,6 +10,8 @@ from weakref import ref
 
 from IPython.display import DisplayHandle, display
 
+from widgets.jupyter import cell_outputs
+
 _outputs: "dict[str, ref[UpdatableOutput]]" = {}
 """The displayed outputs by id. A WeakValueDictionary could lose an interrupt in its callback."""
 
@@ -21,6 +23,7 @@ class UpdatableOutput:
         self._id = uuid4().hex
         self._handle: DisplayHandle | None = None
         self._data: dict[str, Any] = {}
+        self._is_in_editor = False
         self._version = 0
         """Counts the updates. It is written after `_data` and read before it.
 
@@ -35,6 +38,7 @@ class UpdatableOutput:
         """Display this data in the running cell, and wherever it was displayed before."""
         _forget_unused_outputs()
         _outputs[self._id] = ref(self)
+        self._is_in_editor = cell_outputs.is_in_editor()
         self._data = data
         self._version += 1
         self._handle = display(data, raw=True, metadata=self._metadata(), display_id=self._id)
@@ -56,6 +60,9 @@ class UpdatableOutput:
             self._handle.update(self._data, raw=True, metadata=metadata)
 
     def _metadata(self) -> dict[str, Any]:
+        # If metadata changes, VS Code rewrites the cell's outputs from an old list, and loses some.
+        if self._is_in_editor:
+            return {}
         return {"raft_lab": {"id": self._id, "version": self._version}}
 
 

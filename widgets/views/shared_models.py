@@ -38,7 +38,7 @@ class Heartbeat(AnyWidget):
     """
 
     _esm = read_assets("js/dist/heartbeat.js")
-    _css = read_assets("js/runtime.css", "js/layout.css")
+    _css = read_assets("js/runtime.css", "js/layout.css", "js/front_ends.css")
     second = Int(0).tag(sync=True)
     roll_call = Int(0).tag(sync=True)
 

@@ -33,7 +33,8 @@ STYLE = f"<style>@media (prefers-color-scheme: dark) {{{DARK_RULES}}}</style>"
 FONT = "system-ui, Segoe UI, Roboto, sans-serif"
 LINE_LENGTH = 110
 IMAGE_STYLE = (
-    ".rl-static {max-width: 100%} [data-jp-theme-light=false] .rl-static {color-scheme: dark}"
+    ".rl-static {max-width: 100%} "
+    "[data-jp-theme-light=false] .rl-static, .vscode-dark .rl-static {color-scheme: dark}"
 )
 
 _NOT_XML = re.compile(r"[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")

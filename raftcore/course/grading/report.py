@@ -165,7 +165,7 @@ class Report:
         return self._find()
 
     def show(self) -> Any:
-        """Open the counterexample in a lab beside the notebook, and return the lab.
+        """Open the counterexample in a docked lab, and return the lab.
 
         Raises:
             ControlError: There is no counterexample.

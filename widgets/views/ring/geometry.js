@@ -1,5 +1,7 @@
 // Geometry for the ring, in pixels: paths between servers, boxes, and the placement of popovers.
 
+import { visibleEdges } from "../../js/popover.js";
+
 /** @import { Layout } from "./layout.js" */
 /** @typedef {{ x: number, y: number }} Point */
 /** @typedef {{ left: number, top: number, width: number, height: number }} Box */
@@ -219,9 +221,15 @@ export function showBeside(panel, anchor, obstacles, floor = Infinity) {
   if (!panel.isConnected) return;
   panel.togglePopover(true);
   const { width, height } = panel.getBoundingClientRect();
-  const { clientWidth, clientHeight } = document.documentElement;
-  const bottom = floor >= height + 8 ? Math.min(floor, clientHeight) : clientHeight;
-  const room = { left: 4, top: 4, width: clientWidth - 8, height: bottom - 8 };
+  const { clientWidth } = document.documentElement;
+  const edges = visibleEdges(panel);
+  const bottom = floor - edges.top >= height + 8 ? Math.min(floor, edges.bottom) : edges.bottom;
+  const room = {
+    left: 4,
+    top: edges.top + 4,
+    width: clientWidth - 8,
+    height: bottom - edges.top - 8,
+  };
   const { left, top } = placeBeside(anchor, { width, height }, room, obstacles);
   panel.style.translate = `${Math.round(left)}px ${Math.round(top)}px`;
 }

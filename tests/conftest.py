@@ -24,6 +24,7 @@ if sys.platform == "darwin":
 
 # The memory that earlier tests have used must not pause a lab.
 os.environ["RAFT_LAB_MEMORY_MB"] = "1000000"
+os.environ.pop("MEM_LIMIT", None)
 
 # A slow machine is not a failure, and a test that is run twice finds the same thing,
 # unless fresh seeds are asked for.

@@ -69,3 +69,37 @@ def test_an_invalid_limit_is_refused(monkeypatch, text: str):
     monkeypatch.setenv(LIMIT_VARIABLE, text)
     with pytest.raises(ConfigError, match=LIMIT_VARIABLE):
         Lab(Cluster(size=3))
+
+
+@pytest.mark.parametrize(
+    "own_mb, hub_bytes, pause_mb",
+    [
+        ("", "1000000000", 600),
+        ("", "2000000000", 1_200),
+        ("", "64000000000", 1_200),
+        ("900", "1000000000", 900),
+        ("", "", 1_200),
+        ("", "0", 1_200),
+        ("", "1G", 1_200),
+    ],
+)
+def test_a_hub_can_lower_the_default_limit(monkeypatch, own_mb: str, hub_bytes: str, pause_mb: int):
+    monkeypatch.setenv(LIMIT_VARIABLE, own_mb)
+    monkeypatch.setenv("MEM_LIMIT", hub_bytes)
+    limit = MemoryLimit()
+    monkeypatch.setattr(memory_limit, "used_mb", lambda: pause_mb - 1)
+    assert not limit.take_warning()
+    monkeypatch.setattr(memory_limit, "used_mb", lambda: pause_mb + 1)
+    assert limit.take_warning()
+
+
+@pytest.mark.parametrize("current_mb, has_next_pause", [(700, True), (900, False)])
+def test_no_pause_is_promised_beyond_the_limit_of_a_hub(
+    monkeypatch, current_mb: int, has_next_pause: bool
+):
+    monkeypatch.delenv(LIMIT_VARIABLE)
+    monkeypatch.setenv("MEM_LIMIT", "1000000000")
+    monkeypatch.setattr(memory_limit, "used_mb", lambda: current_mb)
+    text = MemoryLimit().take_warning()
+    assert "1,000 MB" in text
+    assert (f"{current_mb * 1.2:,.0f} MB" in text) == has_next_pause

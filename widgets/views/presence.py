@@ -9,7 +9,7 @@ from collections.abc import Callable
 from threading import RLock
 from typing import TypeAlias
 
-from widgets.jupyter import cell_outputs
+from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.play.pacer import start_pacer
 from widgets.play.player import LIFECYCLE_LOCK, Player, playing_players
 
@@ -21,8 +21,8 @@ MAX_SILENCE_S = 10
 
 
 def can_hear_pages() -> bool:
-    """Whether a page's answer would be read now. During a cell, it may have to wait."""
-    return cell_outputs.has_kernel() and not cell_outputs.is_cell_running()
+    """Whether a page's answer would be read now. In a busy kernel, it may have to wait."""
+    return cell_outputs.has_kernel() and not busy_kernel.is_busy()
 
 
 class Presence:
@@ -35,7 +35,7 @@ class Presence:
         """Guards the counts of seconds. No other lock is taken while it is held."""
         self._second = 0
         self._silence_s = 0
-        """The seconds since any page was heard, or a cell was running."""
+        """The seconds since any page was heard, or the kernel was busy."""
         self._page_silence_s: dict[PageId, int] = {}
         """The seconds since each page was heard. Pages that have left are removed."""
         self._suspended_players: set[Player] = set()
@@ -50,6 +50,7 @@ class Presence:
 
     def hear(self, page: PageId) -> None:
         """Record that this page has sent a message."""
+        busy_kernel.watch_current_loop()
         with self._lock:
             has_arrived = not self.has_page(page)
             self._page_silence_s[page] = 0

@@ -14,7 +14,7 @@ from anywidget import AnyWidget
 from traitlets import Int
 
 from widgets.assets import read_assets
-from widgets.jupyter import cell_outputs
+from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.jupyter.updatable_output import refresh_output
 from widgets.views.presence import can_hear_pages, presence
 
@@ -46,10 +46,12 @@ class Heartbeat(AnyWidget):
         super().__init__()
         self.on_msg(self._on_answer)
         self.comm.handle_msg = self._handle_msg  # This skips IPython's hooks, as views do.
+        busy_kernel.watch_current_loop()  # A callback may block it before any page has answered.
 
     def beat(self) -> None:
         """Beat once for each second, however many views call this, unless all pages have left."""
         second = int(time.monotonic())
+        busy_kernel.probe_loops()
         presence.count_second(second)
         if presence.is_deserted:
             return

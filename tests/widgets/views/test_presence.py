@@ -9,7 +9,7 @@ from helpers.waiting import wait_until
 
 from raftcore import Cluster
 from widgets import Lab, PlaybackBar, Ring
-from widgets.jupyter import cell_outputs
+from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.jupyter.updatable_output import UpdatableOutput
 from widgets.play.player import LIFECYCLE_LOCK
 from widgets.views import shared_models
@@ -22,7 +22,7 @@ class Kernel:
 
     second = 0
     page = ""
-    is_cell_running = False
+    is_busy = False
 
     def receive(self, page: str, widget: Any, kind: str, **details: object) -> None:
         self.page = page
@@ -42,7 +42,8 @@ def kernel(monkeypatch: pytest.MonkeyPatch) -> Iterator[Kernel]:
     kernel = Kernel()
     monkeypatch.setattr(shared_models, "time", SimpleNamespace(monotonic=lambda: kernel.second))
     monkeypatch.setattr(cell_outputs, "has_kernel", lambda: True)
-    monkeypatch.setattr(cell_outputs, "is_cell_running", lambda: kernel.is_cell_running)
+    monkeypatch.setattr(busy_kernel, "is_busy", lambda: kernel.is_busy)
+    monkeypatch.setattr(busy_kernel, "_waiting_since", {})
     monkeypatch.setattr(cell_outputs, "current_page", lambda: kernel.page)
     Presence.__init__(presence)
     yield kernel
@@ -94,9 +95,9 @@ def test_only_the_copies_in_pages_that_answer_count(kernel: Kernel):
     assert not lab.may_be_visible
 
 
-def test_a_long_cell_has_heartbeats_and_needs_no_answers(kernel: Kernel):
+def test_a_busy_kernel_has_heartbeats_and_needs_no_answers(kernel: Kernel):
     lab, _ = open_lab(kernel, "tab")
-    kernel.is_cell_running = True
+    kernel.is_busy = True
     kernel.wait()
     assert presence.has_page("tab")
     assert heartbeat().second > 0

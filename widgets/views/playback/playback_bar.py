@@ -16,7 +16,7 @@ from raftcore.trace.trace import Trace
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
-from widgets.jupyter import cell_outputs
+from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.jupyter.boxes import LayoutLike
 from widgets.models.timeline import finite_end
 from widgets.play.frame import Frame
@@ -159,10 +159,10 @@ class PlaybackBar(View, PlayerTraits):
     def is_behind(self) -> bool:
         """Whether the browser still has to draw many frames.
 
-        False while a cell runs, since the kernel may not receive confirmations then.
+        False while the kernel is busy, since it may not receive confirmations then.
         """
         frame = self._latest_frame
-        if frame is None or self._confirmed_frame is None or cell_outputs.is_cell_running():
+        if frame is None or self._confirmed_frame is None or busy_kernel.is_busy():
             return False
         unconfirmed_count = frame.number - self._confirmed_frame
         # Waiting for a confirmation is safe only if the browser has enough frames to send one.

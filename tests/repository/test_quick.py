@@ -10,7 +10,14 @@ def test_every_folder_has_quick_tests():
     folders = {path.relative_to(TESTS).parts[0] for path in TESTS.glob("*/**/test_*.py")}
     listed = {line.split("/")[1] for line in LINES if line.startswith("tests/")}
 
-    assert folders - listed == {"browser", "site"}, "add the new folder to tests/quick.txt"
+    assert folders - listed == {"browser", "live", "site"}, "add the new folder to tests/quick.txt"
+
+
+def test_no_line_is_in_a_folder_that_skips_itself():
+    """pytest would crash before the first test, as with tests/live on Windows."""
+    for conftest in TESTS.rglob("conftest.py"):
+        if "allow_module_level" in conftest.read_text(encoding="utf-8"):
+            assert not [line for line in LINES if (ROOT / line).is_relative_to(conftest.parent)]
 
 
 def test_no_line_can_be_the_start_of_another_name():

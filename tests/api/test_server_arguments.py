@@ -5,6 +5,7 @@ The parameters are found by their annotations in the source, since `ServerId` is
 
 import ast
 import inspect
+import os
 import re
 import sys
 from collections.abc import Iterator
@@ -14,6 +15,7 @@ from typing import Any
 
 import msgspec
 import pytest
+from helpers.needs import needs_posix
 from helpers.public_modules import PUBLIC, RETURNED, resolve
 
 from raftcore import Cluster, Rules, Scenario
@@ -32,11 +34,16 @@ NOT_CALLED_WITH_SERVERS = (
 NAMES_A_SERVER = re.compile(r"\b(ServerId|Address|AnyServer|AnyRules|AnyNode|AnyCommands)\b")
 
 
+def is_importable(path: str) -> bool:
+    return os.name == "posix" or not path.startswith("raftcore.live")
+
+
 def public_callables() -> Iterator[Any]:
     """The public functions, methods, constructors and structs."""
-    modules = [import_module(name) for name in PUBLIC if name not in NOT_CALLED_WITH_SERVERS]
+    importable = [name for name in PUBLIC if is_importable(name)]
+    modules = [import_module(name) for name in importable if name not in NOT_CALLED_WITH_SERVERS]
     exported = [getattr(module, name) for module in modules for name in module.__all__]
-    never_constructed = [resolve(path) for path in RETURNED]
+    never_constructed = [resolve(path) for path in RETURNED if is_importable(path)]
     for value in exported:
         if inspect.isfunction(value) or isinstance(value, msgspec.StructMeta):
             yield value
@@ -135,6 +142,7 @@ def test_a_server_is_taken_as_its_name(callee, name, annotation):
     assert repr(with_server) == repr(with_name)  # == would hold for a server, too
 
 
+@needs_posix("raftcore.live")
 def test_the_search_finds_each_kind_of_callable():
     found = {case.id for case in server_parameters()}
     assert found >= {

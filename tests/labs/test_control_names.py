@@ -8,8 +8,8 @@ from helpers.paths import ROOT
 
 from raftcore._support.lab_files import LABS
 
-NO_TEXT = {"Shift + Enter", "‹", "›", "×", "←"}
-"""A key of the keyboard, and buttons with icons."""
+NO_TEXT = {"Shift + Enter", "Ctrl + Enter", "‹", "›", "×", "←"}
+"""Keys of the keyboard, and buttons with icons."""
 SOURCES = [
     *(ROOT / "widgets/text").glob("*.js"),
     *(ROOT / "widgets/views").rglob("*.js"),

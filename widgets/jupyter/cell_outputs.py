@@ -71,8 +71,9 @@ def current_execution() -> tuple[str | None, str | None]:
 
 
 def is_in_editor() -> bool:
-    """Whether the running cell is in VS Code or Colab."""
-    return front_ends.is_from_editor(_current_message())
+    """Whether the notebook is open in VS Code or Colab."""
+    message = _current_message()
+    return front_ends.is_from_editor(message if front_ends.cell_id(message) else _import_message)
 
 
 def _current_interact() -> str | None:
@@ -105,3 +106,7 @@ def _current_message() -> Any:
 
 def _kernel() -> Any:
     return getattr(get_ipython(), "kernel", None)
+
+
+_import_message = _current_message()
+"""The request that imported the lab. It names the front end, which a callback's does not."""

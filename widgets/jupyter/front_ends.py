@@ -14,7 +14,7 @@ def cell_id(request: dict[str, Any]) -> str | None:
 
 
 def is_from_editor(request: dict[str, Any]) -> bool:
-    """Whether this request runs a cell of VS Code or Colab. A widget's callback does not tell.
+    """Whether this request runs a cell of VS Code or Colab.
 
     We can't ask an editor whether it has panes, as dock_output.py asks the others: VS Code waits
     a minute for sidecar's module, and Colab lacks a model that the question needs.

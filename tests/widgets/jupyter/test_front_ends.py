@@ -66,6 +66,7 @@ def displayed_widgets(contents: list[Json]) -> list[Json]:
 @pytest.fixture(scope="module")
 def client() -> Iterator[BlockingKernelClient]:
     manager, client = start_new_kernel()
+    Notebook(client, "VS Code").run("from widgets import Lab")
     yield client
     client.stop_channels()
     manager.shutdown_kernel(now=True)
@@ -115,3 +116,14 @@ def test_an_update_keeps_the_metadata_of_its_output(notebook: Notebook) -> None:
     updates = [output for output in others if output["transient"] == picture["transient"]]
     assert updates
     assert all(update["metadata"] == picture["metadata"] for update in updates)
+
+
+@pytest.mark.parametrize("front_end", ["VS Code"])
+def test_a_callback_docks_as_a_cell_does(notebook: Notebook) -> None:
+    code = """from ipywidgets import Button
+button = Button()
+button.on_click(lambda _: labs.append(Lab(Cluster(), playing=False).dock()))"""
+    states = models(notebook.run(code))
+    [button] = (key for key, state in states.items() if state["_model_name"] == "ButtonModel")
+    [widget] = displayed_widgets(notebook.tell(button, {"event": "click"}))
+    assert "rl-lab" in widget["_dom_classes"]

@@ -255,6 +255,8 @@ def _band_labels(
             left = max(band.begin_ms, from_ms)
             right = min(band.end_ms, to_ms)
             label = fitting_label(band.labels, (right - left) / pixel_ms - 1)
+            if not label:  # Plotly would remove it, and not draw it again once the band has grown.
+                continue
             props["x"].append((left + right) / 2)
             props["y"].append(y)
             props["text"].append(plain(label))

@@ -3,9 +3,10 @@
 import re
 
 import numpy as np
+import pytest
 
 from raftcore import Cluster
-from widgets.figures import commit_index
+from widgets.figures import commit_index, kv_store, log_grid
 from widgets.figures.commit_index import MAX_BANDS
 
 
@@ -52,3 +53,17 @@ def test_it_says_when_earlier_faults_are_left_out():
     bands = trace(commit_index(cluster), "leaders and faults").hovertext
     assert sum("crashed" in text for text in bands) <= MAX_BANDS + 1
     assert any("not shown" in text for text in bands)
+
+
+@pytest.mark.parametrize("draw", [commit_index, kv_store, log_grid])
+def test_no_label_is_empty(draw):
+    """Plotly removes an empty label, and a live plot would never show that label again."""
+    cluster = Cluster(size=3, seed=1)
+    cluster.client("C1").set("note", "")
+    cluster.run_for(2_000)
+    cluster.crash(cluster.leader)
+    cluster.run_until_elected()
+
+    for at_ms in (0, 1_000, None):
+        for labels in draw(cluster, at_ms=at_ms).select_traces({"mode": "text"}):
+            assert "" not in labels.text

@@ -99,6 +99,8 @@ def apply_crash(world: SimWorld, action: act.Crash) -> None:
         disk.process_crash()
     if world.emit:
         world.emit(Crashed(world.now_ms, server.id, action.power_loss))
+    if action.power_loss and server.id in world.uplinks:
+        world.uplinks[server.id].lose_power()
 
 
 @applies(act.Restart)

@@ -74,6 +74,14 @@ _DROP_SENTENCES = {
         "{target} was paused or waiting for its disk, and its inbox was full. Raft retries "
         "requests that get no reply. §5.5"
     ),
+    Reason.SENDER_DOWN: (
+        "{source} lost power while this message waited in its queue for {target}. "
+        "Raft retries requests that get no reply. §5.5"
+    ),
+    Reason.QUEUE_FULL: (
+        "{source}'s queue for {target} was full, because it had more to send than bandwidth_mbps "
+        "allows. Raft retries requests that get no reply. §5.5"
+    ),
     Reason.SERVER_DOWN: "{target} is down. Raft retries requests that get no reply. §5.5",
 }
 # The server may have changed by the time its refusal arrives, hence the past tense.

@@ -479,6 +479,8 @@ class Resumed(ServerEvent, frozen=True, gc=False, tag=True):
 class MessageSent(Event, frozen=True, gc=False, tag=True):
     """A message was sent, and will arrive at `deliver_at_ms` unless it is dropped.
 
+    With limited bandwidth, it may first wait in its sender's queue, and be rescheduled.
+
     copy_of: the id of the original, for a duplicate.
     """
 

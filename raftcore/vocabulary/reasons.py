@@ -28,6 +28,8 @@ class Reason(StrEnum):
     LINK_CUT = "link cut"
     SERVER_DOWN = "server down"
     SERVER_FULL = "inbox full"
+    SENDER_DOWN = "sender lost power"
+    QUEUE_FULL = "queue full"
 
 
 STALE_TERM = Reason.STALE_TERM

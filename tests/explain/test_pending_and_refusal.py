@@ -457,6 +457,8 @@ def sentences(view: ClusterView) -> list[str]:
 
 SELDOM = {
     Reason.SERVER_FULL,
+    Reason.SENDER_DOWN,
+    Reason.QUEUE_FULL,
     Reason.TOO_MANY_REQUESTS,
     Reason.OVERTAKEN,
     Reason.TOO_LARGE,

@@ -11,6 +11,7 @@ Tables are stored by column. Repeated values are stored once, in the lists `name
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing
 from itertools import pairwise
+from math import inf
 from operator import itemgetter
 from typing import Any, TypeAlias, TypeVar, cast
 
@@ -326,9 +327,11 @@ def messages_of(
 
 
 def rescheduled_arrivals(run: Run) -> dict[int, float]:
-    """The arrival time of each held or delayed message by id; the run's end if it never arrived."""
+    """The arrival time of each rescheduled message by id; the run's end if it stays held."""
     arrival_ms_by_id = {
-        event.id: run.now_ms for event in run.trace if type(event) is MessageRescheduled
+        event.id: run.now_ms if event.deliver_at_ms == inf else event.deliver_at_ms
+        for event in run.trace
+        if type(event) is MessageRescheduled
     }
     return arrival_ms_by_id | {
         event.id: event.at_ms

@@ -34,6 +34,8 @@ DROPS = {
     Reason.LINK_CUT: "the link is cut",
     Reason.SERVER_DOWN: "{target} is down",
     Reason.SERVER_FULL: "{target}'s inbox is full",
+    Reason.SENDER_DOWN: "its sender lost power",
+    Reason.QUEUE_FULL: "the queue for {target} is full",
 }
 
 SECTIONS: dict[type[Message], str] = {

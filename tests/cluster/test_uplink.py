@@ -9,8 +9,8 @@ import pytest
 from msgspec.msgpack import encode
 
 from raftcore import Cluster, Config, ConfigError, Recording, RequestVote
-from raftcore.actions import DelayMessage, DropMessage, HoldMessage
 from raftcore._support.copying import copy_state
+from raftcore.actions import DelayMessage, DropMessage, HoldMessage
 from raftcore.cluster.clock import VirtualClock
 from raftcore.cluster.loopback_transport import LoopbackTransport
 from raftcore.cluster.uplink import MAX_QUEUED_MESSAGES, Uplink
@@ -109,9 +109,9 @@ def with_queued_message() -> tuple[Cluster, MessageSent]:
         (lambda cluster: cluster.crash("S2", "S3"), Reason.SERVER_DOWN),
         (lambda cluster: cluster.set_config(loss=1), Reason.LOST),
         (lambda cluster: cluster.set_config(delay_ms=(5_000, 5_000)), None),
-        (lambda cluster: cluster.act(DropMessage(1)), Reason.LOST),
-        (lambda cluster: cluster.act(HoldMessage(1)), None),
-        (lambda cluster: cluster.act(DelayMessage(1, 5_000)), None),
+        (lambda cluster: cluster.act(DropMessage(10, 1)), Reason.LOST),
+        (lambda cluster: cluster.act(HoldMessage(10, 1)), None),
+        (lambda cluster: cluster.act(DelayMessage(10, 1, 5_000)), None),
     ],
 )
 def test_what_becomes_of_a_queued_message(fault: Any, outcome: object):
@@ -159,3 +159,13 @@ def test_a_bad_bandwidth_is_refused(value: Any):
 @pytest.mark.parametrize("mbps", [0.02, 0.2])
 def test_raft_is_safe_with_little_bandwidth(mbps: float):
     assert hunt(config=Config(bandwidth_mbps=mbps), seeds=3, cores=1) is None
+
+
+@pytest.mark.filterwarnings("error")
+def test_a_link_of_1_0_0_with_set_config_opens_without_a_warning():
+    cluster = Cluster.from_url(
+        "#eNpFjcsOwiAQRf9l1sTAoiZl6ye4NIYQmCKxLcqjiZL%2Du0NtdHdzz31USAZnHX0AWSH5N4LsGCREC1IwMGEe"
+        "vGvsEVEtIRMf9JiQ0A3NXT1LiGX6mSNqi1G5oqPdzZVBLCMmkJcrBYIjVcnMGKnHGWiTfZgbr5BfD3qAM%2DbT9"
+        "5lwVhNBfuCtnTYp1jblF%5Fx%5F7LGOb0HrHaZMS6Ln1ogj6p4PsH4AvHpN7w"
+    )
+    assert (cluster.config.loss, cluster.config.bandwidth_mbps) == (0.1, 0)

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from msgspec.msgpack import encode
 
-from raftcore import Cluster, Config, ConfigError, Recording, RequestVote
+from raftcore import PRODUCTION, Cluster, Config, ConfigError, Recording, RequestVote
 from raftcore._support.copying import copy_state
 from raftcore.actions import DelayMessage, DropMessage, HoldMessage
 from raftcore.cluster.clock import VirtualClock
@@ -159,6 +159,12 @@ def test_a_bad_bandwidth_is_refused(value: Any):
 @pytest.mark.parametrize("mbps", [0.02, 0.2])
 def test_raft_is_safe_with_little_bandwidth(mbps: float):
     assert hunt(config=Config(bandwidth_mbps=mbps), seeds=3, cores=1) is None
+
+
+def test_rounding_does_not_keep_a_message_waiting_for_ever():
+    """In this run, nine equal messages come within a float's last digit of leaving."""
+    config = PRODUCTION.replace(snapshot_every=20, reads="lease", bandwidth_mbps=0.03)
+    assert hunt(config=config, seeds=[68], cores=1) is None
 
 
 @pytest.mark.filterwarnings("error")

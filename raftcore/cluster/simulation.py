@@ -58,6 +58,7 @@ from raftcore.cluster.savepoints import (
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.workload import read_share
 from raftcore.cluster.world import SimWorld
+from raftcore.explain.queues import overload_note
 from raftcore.server import Server
 from raftcore.statemachine.command_text import parse_action, parse_command
 from raftcore.trace.trace import Trace
@@ -466,6 +467,8 @@ class Simulation:
         with self.lock:
             state = f"the run is at {world.now_ms:,.0f} ms and the leader is {world.leader}"
             is_idle = self._next_ms == math.inf
+            may_show_queue = world.config.bandwidth_mbps and self._trace is not None
+            queue = overload_note(self.view) if may_show_queue else ""
         if world.now_ms >= LONGEST_MS:
             return ConditionNotReached(
                 f"{failure} before the run reached its time limit, {LONGEST_MS:g} ms"
@@ -475,7 +478,9 @@ class Simulation:
                 "Nothing is left to happen, so more time would change no server; restart or "
                 "resume those that have stopped"
             )
-        return ConditionNotReached(f"{failure} within {precise_time(limit_ms)}; {state}. {advice}")
+        return ConditionNotReached(
+            f"{failure} within {precise_time(limit_ms)}; {state}.{queue} {advice}"
+        )
 
     def submit(
         self, command: Command | str, *, client: ClientId = "C1", through: ServerId | None = None

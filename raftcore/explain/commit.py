@@ -23,6 +23,7 @@ from raftcore.explain.connectivity import (
 from raftcore.explain.election import why_no_leader
 from raftcore.explain.fates import Fate, entry_fate, fate_text
 from raftcore.explain.node_reasons import ABOUT_COMMITS, recent_departure
+from raftcore.explain.queues import queue_note
 from raftcore.explain.slow_parts import bad_link, slow_disk
 from raftcore.trace.view import ClusterView, ServerView, require_view
 from raftcore.vocabulary.basic_types import Index, ServerId
@@ -128,7 +129,7 @@ def _what_it_waits_for(
             f"{paused_prefix(leader)}Entry {index} of {holder.id} (term {term}) is not in the log "
             f"of {leader.id}, the leader of term "
             f"{leader.current_term}; {holder.id} must delete it if that leader's entries "
-            "reach it. §5.3"
+            f"reach it. §5.3{queue_note(view, [leader.id], [holder.id])}"
         )
     return _not_counted_by_leader(view, leader, index)
 
@@ -208,6 +209,7 @@ def _committed_elsewhere(
     return (
         f"{opening}. {holder.id} learns it only when it accepts a message from the "
         f"leader{_but_unreachable(view, leader, holder)}. §5.3"
+        f"{queue_note(view, [leader.id], [holder.id])}"
     )
 
 
@@ -227,12 +229,13 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     """Why a leader can't commit the entry yet by counting replicas (§5.3, §5.4.2)."""
     confirmed_voters = _confirmed_voters(leader, index)
     prefix = paused_prefix(leader)
+    queue = _queue_before_commit(view, leader, index)
     has_own_way_of_counting = leader.node or not view.uses("advance_commit_index", "is_quorum")
     if has_own_way_of_counting:
         departure = recent_departure(view, ABOUT_COMMITS)
-        return f"{prefix}{_what_raft_requires(view, leader, index)}{departure}"
+        return f"{prefix}{_what_raft_requires(view, leader, index)}{queue}{departure}"
     if leader.log.term_at(index) < leader.current_term:
-        return f"{prefix}{_of_an_earlier_term(view, leader, index)}"
+        return f"{prefix}{_of_an_earlier_term(view, leader, index)}{queue}"
     if not groups_without_majority(leader.configuration, confirmed_voters):
         return (
             f"{prefix}{leader.id} has just learned that a majority has stored entry {index}, "
@@ -244,8 +247,21 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     return (
         f"{prefix}{leader.id} commits entry {index} once it knows that "
         f"{_quorum_has(leader)} stored it. "
-        f"{_known_so_far(confirmed_voters)}; {details}. {section}"
+        f"{_known_so_far(confirmed_voters)}; {details}. {section}{queue}"
     )
+
+
+def _queue_before_commit(view: ClusterView, leader: ServerView, index: Index) -> str:
+    """Name a queue that holds up the entry or its confirmations, unless a majority is missing."""
+    if not view.config.bandwidth_mbps or not _reaches_majority(view, leader):
+        return ""
+    if _entry_term(leader, index) < leader.current_term:
+        index = leader.log.last_index  # it is committed only with a later entry (§5.4.2)
+    voters = leader.configuration.all_voters
+    holders = [name for name in voters if _holds_same(leader, view.servers[name], index)]
+    receivers = missing_voters(leader.configuration, holders)
+    senders = missing_voters(leader.configuration, _confirmed_voters(leader, index))
+    return queue_note(view, [leader.id], receivers) or queue_note(view, senders, [leader.id])
 
 
 def _quorum_has(leader: ServerView) -> str:
@@ -363,6 +379,8 @@ def _replication_status(
             return "has not stored it"
         if carrier.id in view.held_ms:
             return f"has not stored it, since message {carrier.id} is held"
+        if view.config.bandwidth_mbps:  # the message may be far back in a queue
+            return "has not received it yet"
         return "is about to receive it"
     if server.synced_index < index:
         return "has not synced it to disk"

@@ -26,6 +26,7 @@ from raftcore.explain.connectivity import (
     why_unreachable,
 )
 from raftcore.explain.node_reasons import ABOUT_ELECTIONS, known_reason, recent_departure
+from raftcore.explain.queues import overload_note, queue_note
 from raftcore.explain.refusal import vote_refused
 from raftcore.explain.slow_parts import slow_disk, slow_parts
 from raftcore.explain.timing import timing_problem
@@ -58,13 +59,15 @@ def why_no_leader(view: ClusterView) -> str:
     require_view(view)
     if view.leader is not None:
         leader_text = _describe_leader(view, view.servers[view.leader])
-        return f"{leader_text} {_who_can_win(view)}".rstrip()
+        return f"{leader_text} {_who_can_win(view)}".rstrip() + overload_note(view)
     if not view.configuration.all_voters:
         return "No server is a voter in a cluster yet. §6"
     if not view.uses("is_quorum"):
         return "No majority follows a leader. A custom rule decides what a quorum is."
+    voters = view.configuration.all_voters
+    queue = queue_note(view, voters, voters)
     if not view.reports_roles:
-        observations = f"{slow_parts(view)} {_reported_leadership(view)}".lstrip()
+        observations = f"{slow_parts(view)} {_reported_leadership(view)}{queue}".lstrip()
         return _too_few_running(view) or _no_connected_majority(view) or observations
     if somebody_can_win(view):
         obstacle = ""
@@ -81,7 +84,7 @@ def why_no_leader(view: ClusterView) -> str:
     sentences = filter(
         None, [_timing_problems(view), _one_way_candidates(view), current_state, _who_can_win(view)]
     )
-    return " ".join(sentences) + recent_departure(view, ABOUT_ELECTIONS)
+    return " ".join(sentences) + queue + recent_departure(view, ABOUT_ELECTIONS)
 
 
 def _timing_problems(view: ClusterView) -> str:

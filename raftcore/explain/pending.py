@@ -21,6 +21,7 @@ from raftcore.explain.connectivity import (
     why_unreachable,
 )
 from raftcore.explain.election import why_no_leader
+from raftcore.explain.queues import overload_note, queue_note
 from raftcore.explain.refusal import why_refused
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView, OperationView, ServerView, require_view
@@ -117,12 +118,13 @@ def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
             and message_event.target == operation.client
             and operation.needs(reply.sequence_num)
         ):
+            queue = queue_note(view, [message_event.source], [operation.client])
             if reply.is_answer or reply.is_unknown:
                 is_for_session = reply.sequence_num < 0  # commands have positive numbers
                 session_suffix = "'s request for a session" if is_for_session else ""
                 return (
                     f"{message_event.source}'s answer to {operation.client}{session_suffix} "
-                    f"{_arrival_text(view, message_event)}. §8"
+                    f"{_arrival_text(view, message_event)}. §8{queue}"
                 )
             assert reply.reason  # a refusal has one
             redirect = f"ask {reply.leader_id}" if reply.leader_id else "ask again later"
@@ -130,6 +132,7 @@ def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
             return (
                 f"{message_event.source} refused ({reply.reason.value}); its reply, "
                 f"which tells {operation.client} to {redirect}, is {reply_state}. §8"
+                f"{queue or overload_note(view)}"
             )
     return ""
 
@@ -155,7 +158,7 @@ def _request_in_flight(view: ClusterView, operation: OperationView) -> str:
                 obstacle_clause = ""
             return (
                 f"The {request_text} to {message_event.target} "
-                f"{_arrival_text(view, message_event)}{obstacle_clause}. §8"
+                f"{_arrival_text(view, message_event)}{obstacle_clause}. §8{overload_note(view)}"
             )
     return ""
 
@@ -171,10 +174,13 @@ def _read_waits(view: ClusterView, operation: OperationView) -> str:
     for leader in view.leaders:
         read = leader.reads.get((operation.client, operation.sequence_num))
         if read is not None and view.uses("answer_read", "is_quorum"):
+            obstacle = _why_round_unanswered(view, leader)
+            voters = leader.configuration.all_voters
+            queue = "" if obstacle else queue_note(view, [leader.id], voters)
             return (
                 f"{paused_prefix(leader)}{leader.id} will answer the read once a majority has "
                 f"answered its heartbeat round {read.round}, which confirms that it is still the "
-                f"leader{_why_round_unanswered(view, leader)}. Thesis 6.4"
+                f"leader{obstacle}. Thesis 6.4{queue}"
             )
     return ""
 
@@ -213,7 +219,7 @@ def _entry_waits(view: ClusterView, operation: OperationView) -> str:
         if is_applied and view.uses("answer_repeated_command"):
             return (
                 f"{leader.id} has applied it, but no answer has arrived; the session will return "
-                f"the answer when {operation.client} retries. Thesis 6.3"
+                f"the answer when {operation.client} retries. Thesis 6.3{overload_note(view)}"
             )
     return ""
 
@@ -235,7 +241,7 @@ def _waits_to_retry(view: ClusterView, operation: OperationView) -> str:
         case MessageDelivered(message=ClientReply(is_answer=False)) if view.leader is not None:
             return (
                 f"{operation.client} was refused and waits to retry. "
-                f"{why_refused(operation.latest)}"
+                f"{why_refused(operation.latest)}{overload_note(view)}"
             )
     return ""
 
@@ -287,7 +293,7 @@ def _describe_latest_message(view: ClusterView, operation: OperationView) -> str
         case MessageDelivered(target=target, message=ClientRequest()):
             return (
                 f"{target} has received the request, but "
-                f"{_why_not_answered(view.servers[target])}. {retry_sentence}"
+                f"{_why_not_answered(view.servers[target])}. {retry_sentence}{overload_note(view)}"
             )
         case MessageDelivered(source=source):
             return f"{source}'s answer has just arrived. §8"

@@ -107,6 +107,8 @@ def reconnect_all(cluster: Cluster) -> None:
 def why_not_live(cluster: Cluster) -> NotConverged | None:
     """Check liveness while a quorum stays connected, and then after a heal.
 
+    With `loss` or `bandwidth_mbps` no time limit holds, so None does not show that it recovers.
+
     Args:
         cluster: The cluster to run and heal. Its workload and nemesis are stopped first.
 
@@ -123,7 +125,7 @@ def why_not_live_after_heal(cluster: Cluster) -> NotConverged | None:
     """Heal the cluster, and check that it recovers.
 
     It must converge under a stable leader and answer clients (§9.3), and no follower may have
-    needed one snapshot after another.
+    needed one snapshot after another. With `loss` or `bandwidth_mbps`, only the last is checked.
 
     Args:
         cluster: The cluster to heal and run. Its workload and nemesis are stopped first.
@@ -147,7 +149,7 @@ def check_after_heal(cluster: Cluster, ask_clients: bool = True) -> LivenessResu
     - Servers are still catching up.
     - Servers were removed, and neither pre-vote nor the leader guard keeps them from disrupting
       every leader (thesis 4.2.3).
-    - Healthy links lose messages or are too slow (§5.6).
+    - Healthy links lose messages or are too slow (§5.6), or bandwidth is limited.
     """
     heal_all(cluster)
     result = _check_stable_convergence(cluster)

@@ -99,6 +99,8 @@ def check_termination(cluster: Cluster, is_patient: bool) -> TerminationResult:
         return TerminationResult(False)
     if not any(program.is_unfinished for program in programs):
         return TerminationResult(True)
+    if cluster.config.bandwidth_mbps:  # overload can outlast the faults, so no time limit holds
+        return TerminationResult(False)
     needed_ms = _times_without_faults(cluster)
     result = _check_expected(cluster, needed_ms, is_patient)
     running_names = frozenset(program.name for program in programs if program.is_unfinished)

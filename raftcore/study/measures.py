@@ -17,6 +17,7 @@ from raftcore.cluster.warm_up import warm_up_end_ms
 from raftcore.cluster.world import Totals
 from raftcore.study.parameters import Value
 from raftcore.trace.run import Run, require_run
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
 
@@ -102,13 +103,17 @@ def commit_latency(run: Run) -> Measures:
         run: A cluster with a trace, or a recording.
 
     Returns:
-        `commit_p50_ms`, `commit_p95_ms` and `commit_p99_ms`, each None if no command was committed.
+        `commit_p50_ms`, `commit_p95_ms` and `commit_p99_ms`, each None if no command was committed;
+        and `new_terms`, as in `throughput`.
     """
     entries = recording_of(run).entries
     # A client numbers its commands from 1. The requests that open its session have lower numbers.
     commands = entries[entries["client"].notna() & (entries["sequence_num"] > 0)]
     is_measured = commands["committed_at_ms"] >= warm_up_end_ms(run.scenario)
-    return _percentiles("commit", commands["commit_latency_ms"][is_measured])
+    return {
+        **_percentiles("commit", commands["commit_latency_ms"][is_measured]),
+        "new_terms": _new_terms(run),
+    }
 
 
 @public_function
@@ -125,9 +130,9 @@ def client_latency(run: Run) -> Measures:
         run: A cluster with a trace, or a recording.
 
     Returns:
-        `latency_p50_ms` (also p95 and p99); `answered_per_s`, as in `throughput`; and `unanswered`,
-        the share of commands that were given up, are still queued at a client, or have already
-        waited longer than the slowest answer took.
+        `latency_p50_ms` (also p95 and p99); `answered_per_s` and `new_terms`, as in `throughput`;
+        and `unanswered`, the share of commands that were given up, are still queued at a client, or
+        have already waited longer than the slowest answer took.
     """
     operations = _measured_operations(run)
     latencies_ms = operations["latency_ms"].dropna()
@@ -140,6 +145,7 @@ def client_latency(run: Run) -> Measures:
         "answered_per_s": _ratio(len(latencies_ms), _measured_seconds(run)),
         "unanswered": _ratio(due_count - len(latencies_ms), due_count),
         **_percentiles("latency", latencies_ms),
+        "new_terms": _new_terms(run),
     }
 
 
@@ -159,7 +165,8 @@ def throughput(cluster: Cluster) -> Measures:
     Returns:
         `answered_per_s`; `submitted_per_s`, the offered load, which is higher under overload;
         `entries_per_s`, the committed entries, including retries and new sessions (deprecated name:
-        `committed_per_s`); `messages_per_s`, between servers; and `terms`, the latest term.
+        `committed_per_s`); `messages_per_s`, between servers; `terms`, the latest term; and
+        `new_terms`, which is above 0 if elections began while measuring, as under overload.
     """
     _require_cluster(cluster)
     start = simulation_of(cluster).world.warm_up_totals or Totals()
@@ -172,6 +179,7 @@ def throughput(cluster: Cluster) -> Measures:
         "entries_per_s": entries_per_s,
         "messages_per_s": _ratio(end.messages - start.messages, seconds),
         "terms": end.term,
+        "new_terms": end.term - start.term if seconds else None,
         "committed_per_s": entries_per_s,
     }
 
@@ -221,6 +229,19 @@ def _measured_operations(run: Run) -> "pd.DataFrame":
     operations = recording_of(run).operations
     ends_ms = operations["returned_at_ms"].fillna(run.now_ms)
     return operations[ends_ms >= warm_up_end_ms(run.scenario)]
+
+
+def _new_terms(run: Run) -> int | None:
+    """How far the latest term has risen since the warm-up."""
+    if not _measured_seconds(run):
+        return None
+    start_ms = warm_up_end_ms(run.scenario)
+    first_term = _latest_term(run.trace.view_at(start_ms)) if start_ms else 0
+    return _latest_term(run.view) - first_term
+
+
+def _latest_term(view: ClusterView) -> int:
+    return max(server.current_term for server in view.servers.values())
 
 
 def _measured_seconds(run: Run) -> float:

@@ -34,6 +34,9 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
     if reply_ms * MIN_RATIO > timeout_ms:
         text = f"Expect unnecessary elections: {comparison}, which should be much longer"
         return f"{text} (§5.6).", True
+    if config.bandwidth_mbps:
+        text = f"Not counting the time to send at {config.bandwidth_mbps:g} Mbit/s, {comparison}."
+        return f"{text} A long send queue can cause elections (§5.6).", False
     text = (
         f"Round trip: up to {reply_ms:,.0f} ms, much less than the shortest election "
         f"timeout, {timeout_ms:,.0f} ms, as §5.6 requires."

@@ -6,7 +6,7 @@ What Raft guarantees depends on the faults that remain:
 - With faults, there is a leader and clients get answers, provided that some server is eligible:
   it can be elected and commit despite the faults (explain/eligible_leaders.py).
 - Nothing is guaranteed while the whole network loses messages, or is too slow for the timeouts of
-  some server (§5.6).
+  some server (§5.6), or has limited bandwidth.
 
 The time limits are in convergence.py. They don't apply while the cluster works off a backlog.
 Below, "the period" is the last `convergence_limit_ms` before the present, and each `_check_…`

@@ -3,26 +3,24 @@
 Each action is created with the time 0.0, which `_act_now` replaces with the current time.
 """
 
-import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Sequence
 from typing import Literal, cast
 
-from msgspec.structs import replace
-
 from raftcore._support.arguments import without_none
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.apply_action import ProcessAction
-from raftcore.cluster.workload import clients_needed, why_too_few_clients
+from raftcore.cluster.workload import with_clients
 from raftcore.statemachine.command_text import parse_commands
 from raftcore.user_code.client_programs import AnyPrograms
 from raftcore.vocabulary import actions
-from raftcore.vocabulary.actions import TIMING, check_action
+from raftcore.vocabulary.actions import TIMING
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config, takes_settings
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.scalars import check_bool
 from raftcore.vocabulary.scenario import Scenario
 from raftcore.vocabulary.server_names import AnyServer, plain_name
 from raftcore.vocabulary.validation import check_server_arguments
@@ -76,6 +74,8 @@ class ActionMethods(ABC):
         read_share: float = WORKLOAD.read_share,
         keys: int = WORKLOAD.keys,
         requests: Iterable[Command | str] | None = None,
+        value_bytes: int | None = None,
+        always_busy: bool = False,
     ) -> None:
         """Start clients that read and write as time passes. This replaces any earlier workload.
 
@@ -92,11 +92,16 @@ class ActionMethods(ABC):
             keys: The number of keys, named order:1, order:2 and so on.
             requests: Commands to draw from at random, such as ["TRANSFER ada bo 30", "GET ada"].
                 They replace the GETs and SETs that `read_share` and `keys` describe.
+            value_bytes: Written values are padded to this size. This is provisional.
+            always_busy: Instead of keeping a rate, each client sends its next command as soon as it
+                has an answer. This is provisional.
 
         Warns:
             UserWarning: There are too few clients for the rate.
         """
-        optional_settings = without_none(clients=clients)
+        optional_settings = without_none(clients=clients, value_bytes=value_bytes)
+        if check_bool("always_busy", always_busy):
+            optional_settings["always_busy"] = True
         if requests is not None:
             optional_settings["requests"] = parse_commands(
                 "requests", requests, self.scenario.commands
@@ -107,14 +112,7 @@ class ActionMethods(ABC):
         if workload is not None:
             self._start_programs(unchecked_settings, workload, clients)
             return
-        settings = cast("actions.StartWorkload", check_action(unchecked_settings))
-        size = len(self.server_ids)
-        if clients is None:
-            settings = replace(settings, clients=clients_needed(settings, self.config, size))
-        if warning := why_too_few_clients(settings, self.config, size):
-            # Level 3 is the user's line, since public_class wraps this method.
-            warnings.warn(warning, stacklevel=3)
-        self._act_now(settings)
+        self._act_now(with_clients(unchecked_settings, clients, self.config, len(self.server_ids)))
 
     def stop_workload(self) -> None:
         """Stop the workload and end its programs. Commands that were submitted still finish."""

@@ -3,11 +3,16 @@
 The commands follow from the seed, so a scenario has only the workload's start and stop.
 """
 
+import warnings
 from collections import deque
 from collections.abc import Callable, Sequence
+from functools import partial
 from itertools import pairwise
 from math import ceil
 from statistics import fmean
+from typing import cast
+
+from msgspec.structs import replace
 
 from raftcore._support.portable_math import ln
 from raftcore.cluster.world import SimWorld
@@ -16,6 +21,7 @@ from raftcore.vocabulary.actions import (
     Action,
     StartWorkload,
     Submit,
+    check_action,
     client_names,
 )
 from raftcore.vocabulary.basic_types import ClientId
@@ -32,6 +38,26 @@ USUAL_BUSY_SHARE = 1 / 3
 
 MAX_BUSY_SHARE = 0.8
 """Above this share, bursts of commands may find all clients busy, and queues drain slowly."""
+
+TURNAROUND_MS = 0.01
+"""An always busy client's time between commands, so that time passes even without any delays."""
+
+
+def with_clients(
+    workload: StartWorkload, count: int | None, config: Config, size: int
+) -> StartWorkload:
+    """The checked workload, with `count` clients or as many as it needs. Warns of too few."""
+    if count is not None:
+        workload = replace(workload, clients=count)
+    workload = cast("StartWorkload", check_action(workload))
+    if workload.always_busy:
+        return workload
+    if count is None:
+        workload = replace(workload, clients=clients_needed(workload, config, size))
+    if warning := why_too_few_clients(workload, config, size):
+        # Level 4 is the user's line, above our public caller and its wrapper.
+        warnings.warn(warning, stacklevel=4)
+    return workload
 
 
 def clients_needed(workload: StartWorkload, config: Config, size: int) -> int:
@@ -102,6 +128,7 @@ class Workload:
     """Submits commands at random times (a Poisson process), by calling `apply`.
 
     Neither the times nor the commands depend on the answers, so overload shows in the latency.
+    Only clients that are `always_busy` wait for an answer, and then submit their next command.
     """
 
     __slots__ = ("_apply", "_is_stopped", "_pool", "_random", "_settings", "_turns", "_world")
@@ -119,7 +146,11 @@ class Workload:
         """A stack that has every idle client. A busy client returns to it when it becomes idle."""
         self._is_stopped = False
         world.begin_warm_up()
-        self._schedule()
+        if settings.always_busy:
+            for name in client_names(settings):
+                self._schedule_for(name)
+        else:
+            self._schedule()
 
     def stop(self) -> None:
         self._is_stopped = True
@@ -136,6 +167,15 @@ class Workload:
         client = self._take_client()
         self._apply(Submit(self._world.now_ms, client, command))
         self._schedule()
+
+    def _schedule_for(self, name: ClientId) -> None:
+        self._world.call_after(TURNAROUND_MS, partial(self._keep_busy, name))
+
+    def _keep_busy(self, name: ClientId) -> None:
+        if self._is_stopped:
+            return
+        self._world.client(name).on_idle = self._schedule_for
+        self._apply(Submit(self._world.now_ms, name, self._draw_command()))
 
     def _take_client(self) -> ClientId:
         """Take the client that became idle last, or the next in turn if all are busy.
@@ -163,4 +203,6 @@ class Workload:
         key = f"order:{random.randint(1, settings.keys)}"
         # values are unique, so a read shows which write it saw
         value = f"{STATUSES[number % len(STATUSES)]}-{number}"
+        if settings.value_bytes:
+            value = value.ljust(settings.value_bytes, ".")
         return Get(key) if random.random() < settings.read_share else Set(key, value)

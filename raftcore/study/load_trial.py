@@ -1,19 +1,22 @@
 """A ready-made run under load, for sweeps over any option of the cluster, its clients or rules."""
 
 from collections.abc import Sequence
-from typing import Any, cast
+from typing import Any
 
 from msgspec.structs import replace
 
 from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.cluster.warm_up import WARM_UP_MS
-from raftcore.cluster.workload import clients_needed
+from raftcore.cluster.workload import with_clients
 from raftcore.user_code.rulebook import AnyNode
-from raftcore.vocabulary.actions import StartWorkload, check_action, client_names
+from raftcore.vocabulary.actions import StartWorkload, client_names
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import check_positive
+from raftcore.vocabulary.scalars import check_bool, check_positive
+
+COMMANDS_PER_S = 50.0
 
 CONNECT_LIMIT_MS = 3_000.0
 """The workload starts after this time, even if some clients have not reached a leader."""
@@ -28,7 +31,9 @@ def under_load(
     node: AnyNode = None,
     run_ms: float = 10_000.0,
     clients: int | None = None,
-    commands_per_s: float = 50.0,
+    commands_per_s: float = COMMANDS_PER_S,
+    always_busy: bool = False,
+    value_bytes: int | None = None,
     read_share: float = 0.0,
     trace: bool = True,
     **config: Any,
@@ -39,8 +44,8 @@ def under_load(
     warms up for 500 ms. Latency, throughput and traffic are measured from there on. Availability
     and elections also cover the time before, so an outage can be longer than `run_ms`.
 
-    Computing and bandwidth are free, so more servers or more load don't slow a leader down as they
-    would a real one.
+    Computing is free, and so is bandwidth unless you set `bandwidth_mbps`. Without it, more servers
+    or larger values don't slow a leader down as they would a real one.
 
     Args:
         seed: The seed of the run.
@@ -49,8 +54,11 @@ def under_load(
         node: Another Raft, as for Cluster.
         run_ms: The simulated time after the warm-up.
         clients: The number of clients. Each sends one command at a time, and queues the rest. The
-            default is as many as the rate needs.
+            default is as many as the rate needs with unlimited bandwidth, or 10 if `always_busy`.
         commands_per_s: The mean rate for all clients together (a Poisson process).
+        always_busy: Instead of keeping a rate, each client sends its next command as soon as it has
+            an answer. With enough clients, this measures the highest throughput.
+        value_bytes: Written values are padded to this size. They have about 10 bytes without it.
         read_share: The fraction of commands that are reads, from 0 to 1.
         trace: False is faster, and enough for the measure `throughput`.
         **config: Any options of Config. The others are those of `PRODUCTION`.
@@ -66,24 +74,24 @@ def under_load(
     settings = PRODUCTION.replace(**config)
     cluster = Cluster(size, seed, settings, rules, trace=trace, node=node)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
+    workload = StartWorkload(0.0, read_share=read_share)
+    if not check_bool("always_busy", always_busy):
+        workload = replace(workload, rate=commands_per_s)
+    elif commands_per_s == COMMANDS_PER_S:
+        workload = replace(workload, always_busy=True)
+    else:
+        raise ConfigError(
+            "clients that are always_busy set their own pace; leave out commands_per_s, and vary "
+            "clients instead"
+        )
+    if value_bytes is not None:
+        workload = replace(workload, value_bytes=value_bytes)
+    workload = with_clients(workload, clients, settings, len(cluster.server_ids))
     simulation_of(cluster).run_until_won()
-    _connect(cluster, _workload_clients(cluster, clients, commands_per_s, read_share))
-    cluster.start_workload(clients=clients, rate=commands_per_s, read_share=read_share)
+    _connect(cluster, client_names(workload))
+    simulation_of(cluster).act_now(workload)
     cluster.run_for(WARM_UP_MS + run_ms)
     return cluster
-
-
-def _workload_clients(
-    cluster: Cluster, count: int | None, rate: float, read_share: float
-) -> Sequence[ClientId]:
-    """The clients that the workload will have. Raises ConfigError."""
-    workload = StartWorkload(0.0, rate=rate, read_share=read_share)
-    if count is not None:
-        workload = replace(workload, clients=count)
-    workload = cast("StartWorkload", check_action(workload))
-    if count is None:
-        count = clients_needed(workload, cluster.config, len(cluster.server_ids))
-    return client_names(replace(workload, clients=count))
 
 
 def _connect(cluster: Cluster, clients: Sequence[ClientId]) -> None:

@@ -97,7 +97,7 @@ def commit_latency(run: Run) -> Measures:
     The time before the append, as in an outage or a leader's sync, is only in `client_latency`.
     With a workload, measuring begins 500 ms after its start.
 
-    Computing and bandwidth are free here. Real servers slow down under load or with large values.
+    Computing is free here, and large values take longer only if you set `bandwidth_mbps`.
 
     Args:
         run: A cluster with a trace, or a recording.
@@ -124,7 +124,7 @@ def client_latency(run: Run) -> Measures:
     Only answered commands have a latency, so read it together with `unanswered`. With a workload,
     measuring begins 500 ms after its start.
 
-    Computing and bandwidth are free here. Real servers slow down under load or with large values.
+    Computing is free here, and large values take longer only if you set `bandwidth_mbps`.
 
     Args:
         run: A cluster with a trace, or a recording.
@@ -156,8 +156,8 @@ def throughput(cluster: Cluster) -> Measures:
     A command counts once, however often it was retried. Reads and refusals count too. With a
     workload, measuring begins 500 ms after its start, and until then the rates are None.
 
-    Computing and bandwidth are free, so nine servers answer as many commands as three, whatever
-    the size of the values. Real servers don't.
+    Computing is free. Unless you set `bandwidth_mbps`, nine servers answer as many commands as
+    three, whatever the size of the values. Real servers don't.
 
     Args:
         cluster: A cluster, which needs no trace.
@@ -189,7 +189,7 @@ def traffic(run: Run) -> Measures:
     """Count the messages between servers, including lost and duplicated ones.
 
     With a workload, measuring begins 500 ms after its start, and until then all values are None.
-    Computing and bandwidth are free, so more messages or bytes don't slow the cluster down.
+    More messages or bytes slow the cluster down only if you set `bandwidth_mbps`.
     Loss can lower the counts, since a lost request gets no reply.
 
     Args:

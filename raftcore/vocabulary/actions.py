@@ -34,7 +34,7 @@ from raftcore.vocabulary.basic_types import (
     is_client_name,
     is_server_name,
 )
-from raftcore.vocabulary.commands import Command
+from raftcore.vocabulary.commands import MAX_VALUE_BYTES, Command
 from raftcore.vocabulary.config import MAX_COUNT, Config
 from raftcore.vocabulary.custom_rule import SERVER_CLASS, CustomRule
 from raftcore.vocabulary.disk_state import DiskState
@@ -45,6 +45,7 @@ from raftcore.vocabulary.scalars import (
     LONGEST_MS,
     as_bool,
     as_float,
+    check_bool,
     check_count,
     check_probability,
     int_argument,
@@ -764,6 +765,8 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
     """Have clients send `rate` commands a second in total, in place of any earlier workload.
 
     With `programs`, the clients run the named client programs instead, assigned in rotation.
+    With `always_busy` instead of a rate, each client sends a command as soon as its last has ended.
+    `value_bytes` pads the values to that size. These two are provisional.
     """
 
     clients: int = 10
@@ -772,6 +775,8 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
     keys: int = 10
     requests: tuple[Command, ...] | UnsetType = UNSET
     programs: tuple[str, ...] | UnsetType = UNSET
+    value_bytes: int | UnsetType = UNSET
+    always_busy: bool | UnsetType = UNSET
 
     def checked_fields(self) -> dict[str, Any]:
         _check_within("clients", self.clients, 1, MAX_WORKLOAD_CLIENTS, "clients")
@@ -783,7 +788,23 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
             "keys": check_count("keys", self.keys),
             "requests": UNSET if self.requests is UNSET else _check_requests(self.requests),
             "programs": UNSET if self.programs is UNSET else self._check_programs(),
+            "value_bytes": UNSET if self.value_bytes is UNSET else self._check_value_bytes(),
+            "always_busy": UNSET if self.always_busy is UNSET else self._check_always_busy(),
         }
+
+    def _check_value_bytes(self) -> int:
+        if self.requests:
+            raise ConfigError("requests have their own values; leave out value_bytes")
+        size = check_count("value_bytes", self.value_bytes)
+        if size > MAX_VALUE_BYTES:
+            raise ConfigError(f"value_bytes={short_repr(size)} must be at most {MAX_VALUE_BYTES:,}")
+        return size
+
+    def _check_always_busy(self) -> bool:
+        always_busy = check_bool("always_busy", self.always_busy)
+        if always_busy and self.rate != StartWorkload(0.0).rate:
+            raise ConfigError("clients that are always_busy set their own pace; leave out rate")
+        return always_busy
 
     def _check_programs(self) -> tuple[str, ...]:
         names = as_ordered_list(self.programs)
@@ -795,7 +816,7 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
         if self != with_defaults:
             raise ConfigError(
                 "client programs choose their own commands and pace; leave out requests, rate, "
-                "read_share and keys"
+                "read_share, keys, value_bytes and always_busy"
             )
         if self.clients < len(names):
             raise ConfigError(
@@ -805,6 +826,8 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
 
     def describe(self) -> str:
         clients = client_names(self)
+        if self.always_busy:
+            return f"{_clients_start(clients)} sending commands without a pause"
         if not self.programs:
             rate = _format_number(self.rate)
             return f"{_clients_start(clients)} sending commands, {rate} a second in all"
@@ -817,6 +840,8 @@ class StartWorkload(TimedAction, frozen=True, tag=True):
         )
 
     def label(self) -> str:
+        if self.always_busy:
+            return f"keep {counted(self.clients, 'client')} busy"
         if not self.programs:
             return f"start a load of {self.rate:g} commands a second"
         clients = "1 client" if self.clients == 1 else f"{self.clients} clients"

@@ -45,6 +45,7 @@ def test_each_stable_name_is_public():
 def test_each_part_on_the_page_exists():
     objects = {short_name(path): stable_object(path) for path in stable_members()}
     recording = Cluster(size=1).recording
+    objects["Cluster.start_workload"] = Cluster.start_workload
     objects["Recording.outages"] = recording.outages
     objects["Recording.faults"] = recording.faults
     for owner, parts in (PROVISIONAL_PARTS | STABLE_RULE_PARTS).items():

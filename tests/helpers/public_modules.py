@@ -21,7 +21,7 @@ PACKAGES = (
     "nodes",
     "conformance",
 )
-PAPERS = ("raft_paper", "thesis", "refloated", "lease_guard", "partial_connectivity")
+PAPERS = ("raft_paper", "thesis", "refloated", "lease_guard", "partial_connectivity", "etcd")
 PUBLIC = (
     "raftcore",
     *(f"raftcore.{name}" for name in PACKAGES),

@@ -56,7 +56,14 @@ async def program(client):
     await client.set("x", 1)
 
 
-WORKLOADS = {"clients": 3, "rate": 30, "read_share": 1, "keys": 2, "requests": ["SET x 1"]}
+WORKLOADS = {
+    "value_bytes": 100,
+    "clients": 3,
+    "rate": 30,
+    "read_share": 1,
+    "keys": 2,
+    "requests": ["SET x 1"],
+}
 NEMESES = {"kinds": "loss", "every_ms": 500, "duration_ms": 100, "leader_share": 1}
 
 
@@ -67,11 +74,13 @@ def started(what: str, *programs: Any, **settings: Any) -> dict[str, Any]:
 
 
 def test_every_parameter_of_a_workload_has_its_entry():
-    assert {*WORKLOADS, "programs", "at_ms"} == set(StartWorkload.__struct_fields__)
+    assert {*WORKLOADS, "always_busy", "programs", "at_ms"} == set(StartWorkload.__struct_fields__)
     usual = started("workload", clients=5)  # the default depends on the rate
     for name, value in WORKLOADS.items():
         parameters = started("workload", **{"clients": 5, name: value})
         assert differences(parameters, usual) == {f"workload_{name}"}
+    busy = started("workload", clients=5, always_busy=True)
+    assert differences(busy, usual) == {"workload_always_busy", "workload_rate"}
     assert "workload_programs" in differences(started("workload", program))
 
 

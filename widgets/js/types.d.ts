@@ -35,7 +35,7 @@ type KernelCommand =
   | { type: "ReleaseMessage"; message: number }
   | { type: "DelayMessage"; message: number; by_ms: number }
   | { type: "SetTimers"; remaining_ms: Record<string, number> }
-  | { type: "StartWorkload"; clients?: number; rate?: number; read_share?: number; keys?: number; requests?: unknown[]; programs?: string[] }
+  | { type: "StartWorkload"; clients?: number; rate?: number; read_share?: number; keys?: number; requests?: unknown[]; programs?: string[]; value_bytes?: number; always_busy?: boolean }
   | { type: "StopWorkload" }
   | { type: "StartNemesis"; kinds?: ("crash" | "pause" | "partition" | "loss" | "delay")[]; every_ms?: number; duration_ms?: number | null; leader_share?: number }
   | { type: "StopNemesis" }
@@ -666,6 +666,7 @@ Attributes:
     workload_rate: Automatic commands per simulated second; 0 without a workload.
     nemesis_every_ms: The interval between automatic faults; 0 if they are off.
     has_programs: Whether the workload consists of client programs, which have no rate.
+    is_always_busy: Whether the workload's clients are always busy, and so have no rate.
     seed: The run's seed in decimal digits, or "" if it is not shown.
     recipe: The name of the recipe that the run began with, or "". */
 interface PlaybackState {
@@ -679,6 +680,7 @@ interface PlaybackState {
   is_real_time: boolean;
   workload_rate: number;
   has_programs: boolean;
+  is_always_busy: boolean;
   nemesis_every_ms: number;
   seed: string;
   recipe: string;

@@ -360,6 +360,7 @@ class ReplayController {
       workload_rate: 0,
       is_real_time: false,
       has_programs: false,
+      is_always_busy: false,
       nemesis_every_ms: 0,
       seed: "", // the page's title shows the seed
       recipe: "",

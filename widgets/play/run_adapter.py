@@ -254,10 +254,10 @@ class ClusterAdapter(RunAdapter):
                 simulation_of(cluster).act_now(command)
 
     def _with_latest_requests(self, workload: StartWorkload) -> StartWorkload:
-        """Copy the previous workload's requests, since the lab's control sets only the rate."""
+        """Copy the previous workload's commands, since the lab's control sets only the rate."""
         for action in reversed(self._cluster.scenario.actions):
             if isinstance(action, StartWorkload):
-                return replace(workload, requests=action.requests)
+                return replace(workload, requests=action.requests, value_bytes=action.value_bytes)
         return workload
 
     def as_test(self, at_ms: float) -> str:

@@ -10,6 +10,14 @@ import { makeSelect } from "./speed.js";
 /** The level that stands for a workload of client programs, which has no rate. */
 export const PROGRAMS = -1;
 
+/** The level that stands for clients that are always busy. */
+export const ALWAYS_BUSY = -2;
+
+const LEVEL_NAMES = new Map([
+  [PROGRAMS, "programs"],
+  [ALWAYS_BUSY, "busy"],
+]);
+
 /** A dropdown of numeric levels, in which 0 means off. */
 class LevelSelect {
   /**
@@ -54,7 +62,7 @@ export function loadSelect(send) {
     "Workload",
     PLAYBACK.load,
     [0, 5, 20, 50],
-    (rate) => (rate === PROGRAMS ? "programs" : `${Number(rate.toFixed(3))}/s`),
+    (rate) => LEVEL_NAMES.get(rate) ?? `${Number(rate.toFixed(3))}/s`,
     (rate) => send(rate ? { type: "StartWorkload", rate } : { type: "StopWorkload" }),
   );
 }

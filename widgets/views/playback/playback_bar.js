@@ -10,7 +10,7 @@ import { shareTabStop } from "../../js/tab_stop.js";
 import { PLAYBACK } from "../../text/views.js";
 import { confirmFrames } from "./confirm_frames.js";
 import { makeHelp } from "./help.js";
-import { faultsSelect, loadSelect, PROGRAMS } from "./load_and_faults.js";
+import { ALWAYS_BUSY, faultsSelect, loadSelect, PROGRAMS } from "./load_and_faults.js";
 import { MaximiseButton } from "./maximise.js";
 import { Recipes } from "./recipes.js";
 import { Scrubber } from "./scrubber.js";
@@ -127,7 +127,8 @@ class PlaybackBar {
       state.is_real_time ? PLAYBACK.realTime : "",
       PLAYBACK.speedTitle,
     );
-    this.load.update(state.has_programs ? PROGRAMS : state.workload_rate, state.can_continue);
+    const rate = state.is_always_busy ? ALWAYS_BUSY : state.workload_rate;
+    this.load.update(state.has_programs ? PROGRAMS : rate, state.can_continue);
     this.faults.update(state.nemesis_every_ms, state.can_continue);
     this.moreButton.classList.toggle(
       "rl-on",

@@ -201,6 +201,7 @@ class PlaybackBar(View, PlayerTraits):
             "is_real_time": frame.is_live and not frame.past,
             "workload_rate": frame.view.workload.rate if frame.view.workload else 0,
             "has_programs": bool(frame.view.workload and frame.view.workload.programs),
+            "is_always_busy": bool(frame.view.workload and frame.view.workload.always_busy),
             "nemesis_every_ms": frame.view.nemesis.every_ms if frame.view.nemesis else 0,
             "seed": "" if frame.seed is None else str(frame.seed),
             "recipe": next(

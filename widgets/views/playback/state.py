@@ -29,6 +29,7 @@ class PlaybackState(TypedDict):
         workload_rate: Automatic commands per simulated second; 0 without a workload.
         nemesis_every_ms: The interval between automatic faults; 0 if they are off.
         has_programs: Whether the workload consists of client programs, which have no rate.
+        is_always_busy: Whether the workload's clients are always busy, and so have no rate.
         seed: The run's seed in decimal digits, or "" if it is not shown.
         recipe: The name of the recipe that the run began with, or "".
     """
@@ -43,6 +44,7 @@ class PlaybackState(TypedDict):
     is_real_time: bool
     workload_rate: float
     has_programs: bool
+    is_always_busy: bool
     nemesis_every_ms: float
     seed: str
     recipe: str

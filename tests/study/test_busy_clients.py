@@ -1,0 +1,55 @@
+"""Workloads whose clients are always busy, and whose values have a given size."""
+
+import pytest
+
+from raftcore import Cluster, ConfigError, Scenario
+from raftcore.study import throughput, under_load
+
+
+@pytest.mark.parametrize("clients", [1, 4])
+def test_each_client_writes_once_in_two_round_trips(clients):
+    cluster = under_load(
+        1, size=3, run_ms=2_000, clients=clients, always_busy=True, delay_ms=(25, 25), sync_ms=0
+    )
+    assert throughput(cluster)["answered_per_s"] == pytest.approx(10 * clients, rel=0.06)
+    assert cluster.recording.parameters["workload_rate"] == 0
+
+
+@pytest.mark.parametrize("always_busy", [False, True])
+def test_values_have_their_size_and_files_and_tests_repeat_the_run(always_busy):
+    cluster = under_load(1, size=3, run_ms=100, always_busy=always_busy, value_bytes=300)
+    copy = Cluster.from_scenario(Scenario.from_json(cluster.scenario.to_json()))
+    copy.run_to(cluster.now_ms)
+    assert copy.totals == cluster.totals
+    namespace = {}
+    exec(cluster.as_test(), namespace)
+    (test,) = (value for name, value in namespace.items() if name.startswith("test_"))
+    test()
+    cluster.run_for(1_000)
+    assert len(cluster.client().get("order:1")) == 300
+
+
+def test_time_passes_without_delays_and_the_clients_can_be_stopped():
+    cluster = Cluster(size=1, seed=1, delay_ms=(0, 0), sync_ms=0)
+    cluster.run_for(500)
+    cluster.start_workload(clients=1, always_busy=True)
+    cluster.run_for(1)
+    cluster.stop_workload()
+    submitted = cluster.totals.submitted
+    cluster.run_for(10)
+    assert cluster.totals.answered == submitted > 1
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"value_bytes": 0},
+        {"value_bytes": "4 kB"},
+        {"value_bytes": 2_000_000},
+        {"always_busy": "yes"},
+        {"commands_per_s": 20, "always_busy": True},
+    ],
+)
+def test_a_bad_option_is_named(options):
+    with pytest.raises(ConfigError, match=next(iter(options))):
+        under_load(1, **options)

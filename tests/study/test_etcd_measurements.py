@@ -1,0 +1,33 @@
+"""With only the settings of our experiments, the simulator predicts what real etcd did."""
+
+import pytest
+
+from raftcore.study import client_latency, etcd, under_load
+
+
+def repeat(row, seed=1):
+    network = {"delay_ms": (row.delay_ms, row.delay_ms), "bandwidth_mbps": row.bandwidth_mbps}
+    return under_load(
+        seed,
+        size=row.size,
+        run_ms=row.run_s * 1_000,
+        clients=row.clients,
+        always_busy=True,
+        value_bytes=row.value_bytes,
+        read_share=0 if row.operation == "write" else 1,
+        reads="stale" if row.operation == "stale" else "read index",
+        **etcd.SETTINGS | network,
+    )
+
+
+@pytest.mark.slow
+def test_nine_tenths_of_the_rows_have_latency_and_throughput_within_a_fifth():
+    rows = etcd.measurements().query("experiment in ('latency', 'throughput')")
+    assert len(rows) == 51
+    misses = []
+    for row in rows.itertuples():
+        ours = client_latency(repeat(row))
+        ratios = [ours[name] / getattr(row, name) for name in ("answered_per_s", "latency_p50_ms")]
+        if not all(0.8 <= ratio <= 1.2 for ratio in ratios):
+            misses.append((row, ratios))
+    assert len(misses) <= len(rows) / 10, misses

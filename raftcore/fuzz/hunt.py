@@ -12,7 +12,7 @@ from raftcore._support.progress_line import silent
 from raftcore._support.reprs import short_repr
 from raftcore._support.stopwatch import Stopwatch
 from raftcore.checks.invariants.commands import DeterministicCommands
-from raftcore.checks.liveness.convergence import ANSWERED
+from raftcore.checks.liveness.convergence import ANSWERED, UNCHECKED_WITH_BANDWIDTH
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules, repeat_run
 from raftcore.fuzz.application import (
@@ -222,6 +222,8 @@ def hunt(
         totals = ""
         if keep_going or not shortest:
             totals = statistics.summary(wanted) + note
+            if config and config.bandwidth_mbps:
+                totals += f"\n{UNCHECKED_WITH_BANDWIDTH}"
         outcome = ""
         if shortest:
             outcome = f"seed {shortest.seed}: {shortest.violation.headline()}"

@@ -19,6 +19,11 @@ from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.quorum import is_quorum
 
+UNCHECKED_WITH_BANDWIDTH = (
+    "With bandwidth_mbps, liveness is not checked: a send queue can delay a leader or an answer "
+    "for any length of time (§5.6)."
+)
+
 CONVERGENCE = "Convergence"
 ANSWERED = "Answered"
 

@@ -11,7 +11,7 @@ from raftcore.checks.invariants import INVARIANTS
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.commands import CLIENT_PROGRAMS, DeterministicCommands
 from raftcore.checks.linearizability import LinearizabilityResult, Verdict
-from raftcore.checks.liveness.convergence import CONVERGENCE, NotConverged
+from raftcore.checks.liveness.convergence import CONVERGENCE, UNCHECKED_WITH_BANDWIDTH, NotConverged
 from raftcore.checks.needs import NOT_REPORTED, checks_all_step_rules
 from raftcore.checks.state_invariants import STATE_INVARIANTS, StateInvariant
 from raftcore.checks.state_invariants.cross_server import LeaseExcludesElection
@@ -60,7 +60,7 @@ class ChecksPanel(View):
     _css = read_assets("js/list_panel.css", "views/checks/checks_panel.css")
 
     def inputs(self, frame: Frame) -> object:
-        return frame.check_report, hunted_violation(frame)
+        return frame.check_report, hunted_violation(frame), frame.view.config.bandwidth_mbps
 
     def view_state(self, frame: Frame) -> ChecksState:
         report = frame.check_report
@@ -75,6 +75,8 @@ class ChecksPanel(View):
             rows.append(with_later_violation(row, later_violations.get(invariant.name)))
         if report.has_nodes:
             rows += [steps_row(violated_properties, report), PRIVATE_STATE_ROW]
+        if frame.view.config.bandwidth_mbps:
+            rows.append({"name": "Liveness", "about": UNCHECKED_WITH_BANDWIDTH, "state": "skipped"})
         lease_reads = report.unchecked_lease_reads
         history_row = with_later_violation(
             linearizability_row(report), later_violations.get(LINEARIZABLE)

@@ -11,7 +11,13 @@ from typing import Any
 
 from raftcore._support.reprs import summary
 from raftcore.cluster.caller_random import CallerRandom
-from raftcore.cluster.client_calls import cas_command, get_command, next_cas, result_of
+from raftcore.cluster.client_calls import (
+    cas_command,
+    get_command,
+    next_cas,
+    require_outcome,
+    result_of,
+)
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import Simulation
 from raftcore.trace.handle import require_same_run
@@ -183,4 +189,5 @@ class Client(Named):
     def _finish(self, simulation: Simulation, operation: SubmittedCommand) -> Completed:
         answer = simulation.finish(operation)
         require_same_run(simulation, self._current_simulation())
+        require_outcome(answer, simulation.overload_note)
         return answer

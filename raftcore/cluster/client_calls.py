@@ -5,6 +5,7 @@ Python's None has the text "null", whereas None in place of a text means that th
 In an answer, `ok` is None if the outcome is unknown.
 """
 
+from collections.abc import Callable
 from typing import Any
 
 from msgspec.structs import replace
@@ -89,6 +90,15 @@ def result_of(answer: Completed, default: object = None) -> Any:
     if isinstance(answer.command, Set):
         return True
     return value_or_default(answer.value, default)
+
+
+def require_outcome(answer: Completed, explain: Callable[[], str]) -> None:
+    """Raise UnknownOutcomeError as `result_of` does, with any explanation as a note."""
+    if answer.ok is None:
+        error = _unknown_outcome(answer)
+        if note := explain():
+            error.add_note(note.strip())
+        raise error
 
 
 def value_or_default(text: str | None, default: object) -> Any:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from raftcore._support.reprs import short_repr
-from raftcore.cluster.client_calls import result_of, short_command
+from raftcore.cluster.client_calls import require_outcome, result_of, short_command
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.simulation import Simulation
 from raftcore.cluster.submission import Submission
@@ -100,6 +100,7 @@ class ClientOperation:
             )
         answer = simulation.finish(state)
         require_same_run(simulation, self._current_simulation())
+        require_outcome(answer, simulation.overload_note)
         return result_of(answer)
 
     # ---- from the client

@@ -467,8 +467,6 @@ class Simulation:
         with self.lock:
             state = f"the run is at {world.now_ms:,.0f} ms and the leader is {world.leader}"
             is_idle = self._next_ms == math.inf
-            may_show_queue = world.config.bandwidth_mbps and self._trace is not None
-            queue = overload_note(self.view) if may_show_queue else ""
         if world.now_ms >= LONGEST_MS:
             return ConditionNotReached(
                 f"{failure} before the run reached its time limit, {LONGEST_MS:g} ms"
@@ -479,8 +477,15 @@ class Simulation:
                 "resume those that have stopped"
             )
         return ConditionNotReached(
-            f"{failure} within {precise_time(limit_ms)}; {state}.{queue} {advice}"
+            f"{failure} within {precise_time(limit_ms)}; {state}.{self.overload_note()} {advice}"
         )
+
+    def overload_note(self) -> str:
+        """Sentences to append to an error if the trace shows a long send queue; otherwise ""."""
+        if not self.world.config.bandwidth_mbps or self._trace is None:
+            return ""
+        with self.lock:
+            return overload_note(self.view)
 
     def submit(
         self, command: Command | str, *, client: ClientId = "C1", through: ServerId | None = None

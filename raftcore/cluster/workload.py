@@ -78,6 +78,8 @@ def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> s
     advice = "Lower the rate."
     if client_count < MAX_WORKLOAD_CLIENTS:
         advice = f"Leave out `clients` to get {client_count}, or lower the rate."
+        if config.bandwidth_mbps:
+            advice += " If bandwidth_mbps is the limit, more clients can lower the throughput."
     return (
         f"clients={workload.clients} is too few for {workload.rate:g} commands a second. Each "
         "client sends one command at a time, so together they manage at most about "

@@ -39,8 +39,8 @@ def _describe_longest(
         return ""
     text = (
         f" Messages spend {wait_ms:,.0f} ms or more in {source}'s send queue, since it can send "
-        f"only {config.bandwidth_mbps:g} Mbit/s. Raise bandwidth_mbps, or send fewer or smaller "
-        "commands."
+        f"only {config.bandwidth_mbps:g} Mbit/s. Send fewer or smaller commands, or start a new "
+        "cluster with a higher bandwidth_mbps."
     )
     if 2 * wait_ms >= min(config.election_timeout_ms[0], config.client_retry_ms):
         # Raising only one of the two can lower the throughput.

@@ -11,9 +11,8 @@ from raftcore.cluster.workload import with_clients
 from raftcore.user_code.rulebook import AnyNode
 from raftcore.vocabulary.actions import StartWorkload, client_names
 from raftcore.vocabulary.basic_types import ClientId
-from raftcore.vocabulary.config import PRODUCTION
+from raftcore.vocabulary.config import PRODUCTION, takes_settings
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.scalars import check_bool, check_positive
 
 COMMANDS_PER_S = 50.0
@@ -22,7 +21,7 @@ CONNECT_LIMIT_MS = 3_000.0
 """The workload starts after this time, even if some clients have not reached a leader."""
 
 
-@public_function
+@takes_settings
 def under_load(
     seed: int,
     *,

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from raftcore import PRODUCTION, Cluster, ConditionNotReached
+from raftcore import PRODUCTION, Cluster, ConditionNotReached, UnknownOutcomeError
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
 from raftcore.fuzz.liveness_after_heal import check_after_heal
 from raftcore.recording import Recording
@@ -118,3 +118,12 @@ def test_a_saved_recording_gives_the_same_answers(tmp_path):
 def test_a_wait_that_runs_out_names_the_queue():
     with pytest.raises(ConditionNotReached, match=SETTING):
         large_write().run_until(lambda _: False, limit_ms=10)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_client_that_gives_up_names_the_queue(seed: int):
+    cluster = Cluster(size=5, seed=seed, bandwidth_mbps=2, delay_ms=(20, 30), client_limit_ms=3_000)
+    with pytest.raises(UnknownOutcomeError, match=SETTING):
+        cluster.client().set("book", "x" * 100_000)
+    with pytest.raises(UnknownOutcomeError, match=SETTING):
+        cluster.submit("SET book " + "x" * 100_000).result()

@@ -53,3 +53,14 @@ def test_time_passes_without_delays_and_the_clients_can_be_stopped():
 def test_a_bad_option_is_named(options):
     with pytest.raises(ConfigError, match=next(iter(options))):
         under_load(1, **options)
+
+
+@pytest.mark.parametrize("wrong, right", [("rate", "commands_per_s"), ("busy", "always_busy")])
+def test_an_unknown_option_leads_to_the_right_one(wrong, right):
+    with pytest.raises(ConfigError, match=right):
+        under_load(1, **{wrong: 1})
+
+
+def test_the_advice_to_add_clients_mentions_a_limited_bandwidth():
+    with pytest.warns(UserWarning, match="bandwidth_mbps"):
+        Cluster(bandwidth_mbps=8).start_workload(clients=1, rate=160)

@@ -170,7 +170,7 @@ CLAIMS: dict[str, Callable[..., object]] = {
         and s.after.servers[name].role is not Role.LEADER
         and s.after.servers[name].current_term == int(term) > s.before.servers[name].current_term
     ),
-    rf"No majority has answered {S} for an election timeout: it steps down\.": lambda s, name: (
+    rf"No majority has answered {S} within an election timeout: it steps down\.": lambda s, name: (
         (s.before.servers[name].role, s.after.servers[name].role) == (Role.LEADER, Role.FOLLOWER)
         and s.before.servers[name].current_term == s.after.servers[name].current_term
     ),

@@ -47,7 +47,8 @@ def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narrati
         return Narration(f"{name} steps down, and does not report why.", (name,))
     if cause is None and context.before.config.check_quorum:
         return Narration(
-            f"No majority has answered {name} for an election timeout: it steps down. Thesis 6.2",
+            f"No majority has answered {name} within an election timeout: it steps down. "
+            "Thesis 6.2",
             (name,),
         )
     return Narration(f"{name} steps down. §5.2", (name,))

@@ -21,6 +21,8 @@ public_module(__name__)
 SETTINGS: dict[str, Any] = {
     "election_timeout_ms": (1_000.0, 2_000.0),
     "heartbeat_ms": 100.0,
+    "max_messages_in_flight": 512,
+    "max_bytes_per_message": 1 << 20,
     "sync_ms": 0.0,
     "client_sessions": False,
     "client_retry_ms": 7_000.0,
@@ -28,9 +30,10 @@ SETTINGS: dict[str, Any] = {
     "delay_ms": (25.0, 25.0),
     "bandwidth_mbps": 8.0,
 }
-"""etcd's timers, disks and clients, and the network of most measurements. Nothing is fitted.
+"""etcd's timers, limits on messages, disks and clients, and the network of most measurements.
 
-Use them on top of `PRODUCTION`. Batching stays our own: etcd allows 512 messages in flight, not 8.
+Use them on top of `PRODUCTION`. Nothing is fitted: the limits are `maxInflightMsgs` and
+`maxSizePerMsg` in etcd's `etcdserver/raft.go`.
 """
 
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from raftcore.study import client_latency, etcd, under_load
+from raftcore.study import client_latency, etcd, throughput, under_load
 
 
-def repeat(row, seed=1):
+def repeat(row, seed=1, *, trace=True):
     network = {"delay_ms": (row.delay_ms, row.delay_ms), "bandwidth_mbps": row.bandwidth_mbps}
     return under_load(
         seed,
@@ -16,6 +16,7 @@ def repeat(row, seed=1):
         value_bytes=row.value_bytes,
         read_share=0 if row.operation == "write" else 1,
         reads="stale" if row.operation == "stale" else "read index",
+        trace=trace,
         **etcd.SETTINGS | network,
     )
 
@@ -31,3 +32,12 @@ def test_nine_tenths_of_the_rows_have_latency_and_throughput_within_a_fifth():
         if not all(0.8 <= ratio <= 1.2 for ratio in ratios):
             misses.append((row, ratios))
     assert len(misses) <= len(rows) / 10, misses
+
+
+@pytest.mark.parametrize("size", [3, 5, 7])
+def test_a_leader_with_a_full_network_stays_and_answers_about_as_many_writes_as_etcd(size):
+    rows = etcd.measurements().query("clients == 64 and value_bytes == 4000")
+    (row,) = rows[rows["size"] == size].itertuples()
+    cluster = repeat(row, trace=False)
+    assert cluster.totals.term == 1
+    assert throughput(cluster)["answered_per_s"] == pytest.approx(row.answered_per_s, rel=0.2)

@@ -5,12 +5,13 @@ from hashlib import sha256
 from pathlib import Path
 
 import pytest
+from helpers.needs import needs_posix
 from helpers.paths import ROOT
 from msgspec.structs import fields
 
 from promise import record
 from promise.runs import SETTINGS, action_runs
-from promise.topics import QUICK_TOPICS, SLOW_TOPICS, TOPICS, current_facts
+from promise.topics import SLOW_TOPICS, TOPICS, current_facts
 
 ADVICE = """
 1.x promises to keep these results (docs/use/reference/stability.md). Only the correction of a wrong
@@ -28,10 +29,13 @@ CHANGELOG = """# Changelog
 """
 
 
-@pytest.mark.parametrize(
-    "topic",
-    [*QUICK_TOPICS, *(pytest.param(topic, marks=pytest.mark.slow) for topic in SLOW_TOPICS)],
-)
+def marks_of(topic: str) -> list[pytest.MarkDecorator]:
+    if topic == "class":
+        return [needs_posix("grading code")]
+    return [pytest.mark.slow] if topic in SLOW_TOPICS else []
+
+
+@pytest.mark.parametrize("topic", [pytest.param(topic, marks=marks_of(topic)) for topic in TOPICS])
 def test_the_promised_facts_hold(topic: str):
     promised = record.promised_facts(topic)
     if changes := record.changed_facts(promised, current_facts(topic)):

@@ -98,6 +98,8 @@ RIGHT: dict[str, tuple[Any, ...]] = {
     "seed": (5,),
     "clients": (5,),
     "keys": (5,),
+    "value_bytes": (5,),
+    "always_busy": (True,),
     "every_ms": (5, 1.5),
     "duration_ms": (5, 1.5, None),
     "sync_ms": (5, 1.5),

@@ -1,6 +1,7 @@
 """The lab with limited bandwidth: its checks, its controls, other Rafts and client programs."""
 
 import pytest
+from helpers.needs import needs_pysyncobj
 from helpers.opaque_raft import OpaqueRaft
 
 from raftcore import Cluster, Config, ProgramClient
@@ -34,7 +35,7 @@ async def write_large_values(client: ProgramClient) -> None:
         await client.set(client.id, "x" * 1_000)
 
 
-@pytest.mark.parametrize("node", [None, OpaqueRaft, PySyncObj])
+@pytest.mark.parametrize("node", [None, OpaqueRaft, pytest.param(PySyncObj, marks=needs_pysyncobj)])
 def test_any_raft_answers_programs_within_the_limit(node: type[Node] | None):
     with Cluster(size=3, seed=1, node=node, bandwidth_mbps=0.4, delay_ms=(1, 2)) as cluster:
         cluster.start_workload(workload=write_large_values, clients=2)

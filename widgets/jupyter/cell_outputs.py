@@ -101,7 +101,10 @@ def current_page() -> str | None:
 
 def _current_message() -> Any:
     kernel = _kernel()
-    return kernel.get_parent() if kernel is not None else {}
+    try:
+        return kernel.get_parent() if kernel is not None else {}
+    except AttributeError:  # JupyterLite's kernel raises this before its first request
+        return {}
 
 
 def _kernel() -> Any:

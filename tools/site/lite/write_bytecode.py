@@ -9,7 +9,7 @@ STDLIB = "/lib/python314.zip/"
 if __name__ == "__main__":
     for name in ("piplite", "pyodide_kernel", "widgets.course", "raftcore.fuzz.hunt"):
         import_module(name)
-    sys.stderr = sys.__stderr__  # the kernel has replaced it, and would hide errors
+        sys.stderr = sys.__stderr__  # the kernel replaces it, and would hide errors
     for module in list(sys.modules.values()):
         source = str(getattr(module, "__file__", ""))
         target = None

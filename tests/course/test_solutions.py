@@ -169,9 +169,7 @@ def test_every_criterion_is_tested_by_recorded_calls(number: str) -> None:
     calls = recorded_calls.recorded_calls(exercise)
     counts = {
         criterion.name: sum(
-            criterion is recorded_calls.case_of(exercise, call)
-            or (bool(criterion.effects) and criterion.applies(call))
-            for call in calls
+            criterion in recorded_calls.judging_criteria(exercise, call) for call in calls
         )
         for criterion in exercise.criteria
     }

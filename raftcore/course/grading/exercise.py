@@ -41,7 +41,7 @@ class RecordedCall(Struct, frozen=True, eq=False):
         expected: The effects of Raft's own rule, with which a solution's effects are compared.
         seed: The seed of the run.
         useful: The names of the effects that the starter code gets wrong in this call. A solution
-            earns no points until it gets such an effect right in some call.
+            earns no points until it gets such an effect right, or changes its field, in some call.
     """
 
     me: Any
@@ -116,6 +116,8 @@ class Exercise(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             rule needs is turned on.
         faults: The faults in those clusters. A kind that the rule needs is added.
         variations: Functions that each derive another test case from a recorded call's arguments.
+        explained_fields: The effects, and the fields of a reply, that the reasons of the cases
+            explain. Another difference is reported without a reason. By default, they explain all.
 
     Raises:
         ConfigError: The rule is unknown or can't be an exercise, `given` does not define it, or
@@ -131,6 +133,7 @@ class Exercise(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
     config: Config = PLAIN
     faults: FaultMix = PLAIN_FAULTS
     variations: tuple[Callable[[Any, Any], tuple[Any, Any]], ...] = ()
+    explained_fields: tuple[str, ...] = ()
 
     def __post_init__(self) -> None:
         _check_rule(self.rule)
@@ -143,6 +146,7 @@ class Exercise(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             )
         force_setattr(self, "criteria", tuple(criteria))
         force_setattr(self, "variations", tuple(self.variations))
+        force_setattr(self, "explained_fields", tuple(self.explained_fields))
         needs = SUITABLE[self.rule]
         force_setattr(self, "config", _with_enabled(check_config(self.config), needs.settings))
         force_setattr(self, "faults", _with_enabled(self.faults, dict.fromkeys(needs.faults, 1)))

@@ -27,6 +27,7 @@ from msgspec.structs import asdict, replace
 from raftcore._support.console import unattended
 from raftcore._support.reprs import short_repr
 from raftcore.consensus.rule_table import Rules
+from raftcore.consensus.state import STATE_FIELDS
 from raftcore.course.grading.cluster_runs import (
     ClusterRuns,
     fails_plain_run,
@@ -47,14 +48,20 @@ from raftcore.course.grading.recorded_calls import (
     recorded_faults,
 )
 from raftcore.course.grading.report import Grade, Report, Result
-from raftcore.course.grading.sentences import explain
-from raftcore.course.grading.solution import Endless, Solution, Ungradable
+from raftcore.course.grading.sentences import explain, is_explained
+from raftcore.course.grading.solution import STATE_AFTER, Endless, Solution, Ungradable
 from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
 from raftcore.user_code.comparison import REFERENCE_RULE, differences, is_same
-from raftcore.user_code.effects import DECREASED, NEXT_ABOVE_MATCH, Effects, field_effect
+from raftcore.user_code.effects import (
+    DECREASED,
+    FIELD_OF_EFFECT,
+    NEXT_ABOVE_MATCH,
+    Effects,
+    field_effect,
+)
 from raftcore.vocabulary.errors import ConfigError, RuleError
 
 FIGURES = "Play the paper's Figures 7 and 8 on all servers"
@@ -200,6 +207,8 @@ class Comparison:
         """For each criterion, the calls that count for it."""
         self.first_wrong_calls: dict[Criterion, JudgedCall] = {}
         """For each criterion that was not met, the first call that showed it."""
+        self._unclear_calls: set[RecordedCall] = set()
+        """The wrong calls that a mistake in another case than their own may explain."""
         self._has_wrong_name = False
         """Whether a reply was already wrong only in NAME_FIELDS. That mistake counts once."""
 
@@ -216,8 +225,8 @@ class Comparison:
         for call, actual in outcomes:
             self._count(call, actual)
         self._find_wrong_criteria()
-        self._rank = {call: rank for rank, call in enumerate(calls)}
-        """Each call's position when they are sorted from simple to complex."""
+        self._rank = {call: (call in self._unclear_calls, rank) for rank, call in enumerate(calls)}
+        """Sorts the calls from simple to complex, and those with an unclear cause last."""
         has_raised = any("raised" in actual for _, actual in outcomes)
         self._is_halved = has_raised and fails_plain_run(exercise, solution)
         self.why_no_points = _why_no_points(outcomes)
@@ -249,6 +258,8 @@ class Comparison:
         if ROLE in wrong_effects and ROLE in actual:
             # Some effects exist only in one role. Don't count their absence as further mistakes.
             wrong_effects.intersection_update(actual)
+        if field_effect("match_index") in wrong_effects:
+            wrong_effects.discard(NEXT_ABOVE_MATCH)  # nextIndex may well be right
         for criterion in self._exercise.criteria:
             if criterion.effects and criterion.applies(call):
                 wrong_effect = _wrong_effect(criterion, call, actual, wrong_effects)
@@ -266,21 +277,28 @@ class Comparison:
     def _find_wrong_criteria(self) -> None:
         """Find the criteria that are not met, starting with the last.
 
-        A wrong call is not held against its own case if a later, unmet case may explain it.
+        A wrong call is not held against its own case if a later, unmet criterion may explain it.
+        But points need evidence, so if no call would be left, all of them count.
         """
+        counted_errors: set[str] = set()
         for criterion in reversed(self._exercise.criteria):
-            if not criterion.effects:
+            calls = self._judged_calls[criterion]
+            if not criterion.effects and _wrong_calls(calls):
                 unmet_cases = [other for other in self.first_wrong_calls if not other.effects]
-                self._judged_calls[criterion] = _without_other_causes(
-                    self._judged_calls[criterion], unmet_cases
-                )
-            for judged_call in self._judged_calls[criterion]:
-                if judged_call.effect:
-                    self.first_wrong_calls[criterion] = judged_call
-                    break
+                calls = _without_errors(calls, counted_errors) or calls
+                clear_calls = _without_other_causes(calls, unmet_cases)
+                self._unclear_calls |= _wrong_calls(calls).keys() - _wrong_calls(clear_calls).keys()
+                calls = clear_calls or calls
+                self._judged_calls[criterion] = calls
+            for judged_call in _wrong_calls(calls).values():
+                self.first_wrong_calls.setdefault(criterion, judged_call)
+                origin = _error_origin(judged_call.actual)
+                # An exception also prevents later effects, whose criteria are not its cause.
+                if origin and (not criterion.effects or judged_call.actual["raised"].field):
+                    counted_errors.add(origin)
 
     def _find_unsafe_call(self, outcomes: list[tuple[RecordedCall, Effects]]) -> UnsafeCall | None:
-        """The simplest call that oversteps, preferring one whose criterion is not met."""
+        """The simplest call that oversteps, preferring one that clearly misses its criterion."""
         is_beyond_figure_2 = SUITABLE[self._exercise.rule].is_beyond_figure_2
         unsafe_calls = []
         for call, actual in outcomes:
@@ -293,7 +311,8 @@ class Comparison:
                 criterion = self._criterion_of(judged_call)
                 unsafe_calls.append(UnsafeCall(judged_call, criterion, overstep.clause))
         for unsafe_call in unsafe_calls:
-            if unsafe_call.criterion in self.first_wrong_calls:
+            is_clear = unsafe_call.judged_call.call not in self._unclear_calls
+            if is_clear and unsafe_call.criterion in self.first_wrong_calls:
                 return unsafe_call
         return next(iter(unsafe_calls), None)
 
@@ -354,10 +373,34 @@ class Comparison:
             return f"{error}. {line}".strip()
         if effect not in actual:  # the effect needs another role, so describe a different one
             effect = next(other for other in self._differences[call] if other in actual)
-        if effect in ALWAYS_WRONG:
-            criterion = replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
+        reason = self._reason(JudgedCall(call, actual, effect), criterion)
         line = self._solution.deciding_line(call, effect)
-        return f"{explain(criterion, call, actual, effect)} {line}".strip()
+        return f"{explain(reason, call, actual, effect)} {line}".strip()
+
+    def _reason(self, judged_call: JudgedCall, criterion: Criterion) -> Criterion | None:
+        """A criterion whose reason explains the wrong effect; None if the cause can't be told."""
+        call, actual, effect = judged_call
+        if effect in ALWAYS_WRONG:
+            return replace(criterion, because=ALWAYS_WRONG[effect], section="Figure 2")
+        if criterion.effects:
+            return criterion if effect in criterion.effects else None
+        if call in self._unclear_calls:
+            return None
+        return criterion if is_explained(self._exercise, call, actual, effect) else None
+
+
+def _wrong_calls(calls: list[JudgedCall]) -> dict[RecordedCall, JudgedCall]:
+    return {judged_call.call: judged_call for judged_call in calls if judged_call.effect}
+
+
+def _error_origin(actual: Effects) -> str:
+    """The field that got an invalid value in a call, or the line that raised; otherwise ""."""
+    error = actual.get("raised")
+    return (error.field or error.place) if isinstance(error, RuleError) else ""
+
+
+def _without_errors(calls: list[JudgedCall], origins: set[str]) -> list[JudgedCall]:
+    return [call for call in calls if _error_origin(call.actual) not in origins]
 
 
 def _without_other_causes(
@@ -365,20 +408,18 @@ def _without_other_causes(
 ) -> list[JudgedCall]:
     """The calls to which no unmet criterion applies, so that no other mistake explains them.
 
-    A criterion needs at least one call as evidence. So an unmet criterion that applies to all these
-    calls excuses none of them, and if no call would be left, all of them count.
+    An unmet criterion that applies to all these calls excuses none of them.
     """
     rivals = [
         criterion
         for criterion in unmet_criteria
         if not all(criterion.applies(judged_call.call) for judged_call in calls)
     ]
-    remaining_calls = [
+    return [
         judged_call
         for judged_call in calls
         if not any(rival.applies(judged_call.call) for rival in rivals)
     ]
-    return remaining_calls or calls
 
 
 def _has_right_aspect(criterion: Criterion, call: RecordedCall, actual: Effects) -> bool:
@@ -424,8 +465,13 @@ def _why_no_points(outcomes: list[tuple[RecordedCall, Effects]]) -> str:
 
 
 def _has_useful_effect(call: RecordedCall, actual: Effects) -> bool:
-    """Whether the function gets an effect right that the exercise's starter code does not."""
-    return bool(call.useful.difference(differences(call.expected, actual)))
+    """Whether the function does what the starter code does not, even if with a wrong value."""
+    if call.useful.difference(differences(call.expected, actual)):
+        return True
+    if "raised" in actual:
+        return False
+    fields = {FIELD_OF_EFFECT.get(effect, "") for effect in call.useful}.intersection(STATE_FIELDS)
+    return any(getattr(actual[STATE_AFTER], name) != getattr(call.me, name) for name in fields)
 
 
 def _decision(effects: Effects) -> tuple[object, ...]:

@@ -98,11 +98,17 @@ def _count_calls(exercise: Exercise, calls_by_kind: CallsByKind) -> dict[Criteri
     """The number of calls by which each criterion is judged."""
     counts = dict.fromkeys(exercise.criteria, 0)
     for similar_calls in filter(None, calls_by_kind.values()):
-        case = case_of(exercise, similar_calls[0])
-        for criterion in exercise.criteria:
-            if criterion == case or (criterion.effects and criterion.applies(similar_calls[0])):
-                counts[criterion] += len(similar_calls)
+        for criterion in judging_criteria(exercise, similar_calls[0]):
+            counts[criterion] += len(similar_calls)
     return counts
+
+
+def judging_criteria(exercise: Exercise, call: RecordedCall) -> list[Criterion]:
+    """The criteria for which a right call counts. A case with an aspect shares it with the next."""
+    criteria = [criterion for criterion in exercise.criteria if criterion.applies(call)]
+    cases = [criterion for criterion in criteria if not criterion.effects]
+    case_count = 2 if cases[0].aspect else 1
+    return cases[:case_count] + [criterion for criterion in criteria if criterion.effects]
 
 
 def case_of(exercise: Exercise, call: RecordedCall) -> Criterion | None:
@@ -175,7 +181,9 @@ def _record_run(exercise: Exercise, seed: int, calls_by_kind: CallsByKind) -> No
         for message in messages:
             keep(0, me, message)
         for variation, vary in enumerate(variations, start=1):
-            keep(variation, *vary(me, next(iter(request), None)))
+            varied_me, varied_message = vary(me, messages[0])
+            if varied_me is not me or varied_message is not messages[0]:
+                keep(variation, varied_me, varied_message)
         earlier_requests.extend(request)
 
     def record(me: Any, *request: Any) -> Any:

@@ -4,23 +4,41 @@ from collections.abc import Set as AbstractSet
 from string import Formatter
 from typing import Any
 
+from msgspec import Struct
+from msgspec.structs import asdict, replace
+
 from raftcore.consensus.state import NodeState
-from raftcore.course.grading.exercise import Criterion, RecordedCall
+from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.user_code.comparison import is_same
 from raftcore.user_code.difference_text import difference_text
 from raftcore.user_code.effects import Effects
 from raftcore.vocabulary.wording import join_with_and
 
 
-def explain(criterion: Criterion, call: RecordedCall, actual: Effects, effect: str) -> str:
-    """Describe a wrong call: the server, what the function did, what Raft does, and why."""
-    because = reason_of(criterion, call)
+def explain(criterion: Criterion | None, call: RecordedCall, actual: Effects, effect: str) -> str:
+    """Say what the function did in a wrong call, what Raft does, and the criterion's reason."""
     subject = "Your function"
     if isinstance(call.me, NodeState):
         subject = f"On {call.me.id}, your function"
-    return (
-        f"{subject} {difference_text(call.request, call.expected, actual, effect)}, "
-        f"because {because} ({criterion.section})."
-    )
+    difference = f"{subject} {difference_text(call.request, call.expected, actual, effect)}"
+    if criterion is None:
+        return f"{difference}."
+    return f"{difference}, because {reason_of(criterion, call)} ({criterion.section})."
+
+
+def is_explained(exercise: Exercise, call: RecordedCall, actual: Effects, effect: str) -> bool:
+    """Whether the reasons of the exercise's cases are about what differs in this effect."""
+    if not exercise.explained_fields:
+        return True
+    if effect != "returned":
+        return effect in exercise.explained_fields
+    expected_reply = call.expected[effect]
+    reply = actual[effect]
+    if not isinstance(reply, Struct) or type(reply) is not type(expected_reply):
+        return True
+    fields = asdict(reply)
+    explained_values = {name: fields[name] for name in exercise.explained_fields if name in fields}
+    return not is_same(expected_reply, replace(expected_reply, **explained_values))
 
 
 def reason_of(criterion: Criterion, call: RecordedCall) -> str:

@@ -8,9 +8,12 @@ derived calls too. The first argument is usually a server's state. The second is
 or None if the rule takes only one argument.
 """
 
+from typing import Any
+
 from msgspec.structs import asdict, replace
 
 from raftcore.consensus import SnapshotTransfer
+from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import NodeState
 from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary.basic_types import ServerId
@@ -18,6 +21,11 @@ from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, Entry
 from raftcore.vocabulary.persistent_state import Session
+
+SERVERS = ("S1", "S2", "S3", "S4", "S5", "S6", "S7")
+
+SHORT_LOG = 3
+"""Only calls with at most this many entries are moved to other clusters: they are easy to read."""
 
 
 def in_joint_configuration(me: NodeState, _request: None) -> tuple[NodeState, None]:
@@ -37,6 +45,73 @@ def _with_configuration(me: NodeState, configuration: Configuration) -> NodeStat
     me.configuration = configuration
     me.log.configuration = configuration
     me.log.configurations[-1] = me.log.configuration_index, configuration
+    return me
+
+
+def among_seven(me: NodeState, request: Any) -> tuple[NodeState, Any]:
+    """The election takes place in a cluster of seven."""
+    if me.leader_state or not _is_plain(me):
+        return me, request
+    return _with_configuration(me, Configuration(SERVERS)), request
+
+
+def with_spread_followers(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """Each server has a different number of new entries, so several are committed at once."""
+    if not _is_plain(me):
+        return me, None
+    return _with_new_entries(me, list(range(_other_size(me) + 1, 1, -1))), None
+
+
+def stored_everywhere(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """All of three servers have two new entries."""
+    if not _is_plain(me):
+        return me, None
+    return _with_new_entries(me, [2, 2, 2]), None
+
+
+def one_short_of_majority(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """A new entry needs one more copy."""
+    if not _is_plain(me):
+        return me, None
+    size = _other_size(me)
+    copies = size // 2
+    return _with_new_entries(me, [1] * copies + [0] * (size - copies)), None
+
+
+def with_empty_successor(me: NodeState, _request: None) -> tuple[NodeState, None]:
+    """All old voters have a new entry, but the server that replaces them has an empty log."""
+    if not _is_plain(me):
+        return me, None
+    me = _with_new_entries(me, [1, 1, 1])
+    successor = next(server for server in SERVERS if server not in me.configuration.voters)
+    me.progress[successor] = Progress(next_index=1)
+    return _with_configuration(me, Configuration(me.configuration.voters, (successor,))), None
+
+
+def _is_plain(me: NodeState) -> bool:
+    return me.log.last_index <= SHORT_LOG and {me.id, *me.peers}.issubset(SERVERS)
+
+
+def _other_size(me: NodeState) -> int:
+    """A number of servers that varies from call to call. Most recorded runs have three."""
+    sizes = (4, 5, 6, 7)
+    return sizes[(me.current_term + me.log.last_index) % len(sizes)]
+
+
+def _with_new_entries(me: NodeState, counts: list[int]) -> NodeState:
+    """A leader of voters that have stored these numbers of new entries. Its own comes first."""
+    own_count, *follower_counts = counts
+    followers = [server for server in SERVERS if server != me.id][: len(follower_counts)]
+    me = _with_configuration(me, Configuration(tuple(sorted((me.id, *followers)))))
+    old_end = me.log.last_index
+    me.commit_to(old_end)
+    for _ in range(own_count):
+        me.log.append(Entry(me.current_term, at_ms=me.now_ms))
+    me.synced_index = me.log.last_index
+    me.progress = {
+        follower: Progress(next_index=me.log.last_index + 1, match_index=old_end + count)
+        for follower, count in zip(followers, follower_counts, strict=True)
+    }
     return me
 
 
@@ -67,6 +142,8 @@ def with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
 
 def alone_with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """The leader is the only server, so its own disk alone decides what is committed."""
+    if not _is_plain(me):
+        return me, None
     me, _ = with_slow_disk(_with_configuration(me, Configuration((me.id,))), None)
     me.progress.clear()
     return me, None

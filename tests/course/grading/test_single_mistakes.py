@@ -54,6 +54,7 @@ MISTAKES = {
     },
     "03": {
         "stops at three votes": ["Count a vote"],
+        "restarts the timer": ["Count a vote"],
         "counts refusals": ["Ignore a refusal"],
         "counts votes of earlier terms": ["Ignore a vote"],
         "counts repeated votes": ["Count each"],
@@ -394,6 +395,37 @@ def test_the_commit_rule_of_figure_2_loses_only_the_point_for_the_leaders_disk()
     report = report_with("06", loop, ("me.synced_index >= index", "True"))
     lost = {result.name for result in report.criteria if result.points < result.max_points}
     assert (report.points, lost) == (19, named("06", ["Leave out"]))
+
+
+def test_a_loop_that_does_not_stop_is_not_blamed_on_the_configuration() -> None:
+    loop = texts("06").RIGHT["with a loop over the indexes"]
+    assert compared("06", loop, ("return", "pass")).lost.keys() == named("06", ["Commit"])
+
+
+def test_a_fixed_majority_of_three_is_unsafe() -> None:
+    loop = texts("06").RIGHT["with a loop over the indexes"]
+    commits = ("is_quorum(me.configuration, stored)", "len(stored) >= 3")
+    assert compared("06", loop, commits).oversteps
+    count = texts("03").COUNT
+    leads = (count, f"{count}\n        if len(me.votes) >= 3: me.become_leader()")
+    assert compared("03", leads).oversteps
+
+
+@pytest.mark.parametrize(
+    "number, mistake, has_reason",
+    [
+        ("01", "votes twice", True),
+        ("01", "answers in the candidate's name", False),
+        ("03", "counts refusals", True),
+        ("03", "restarts the timer", False),
+        ("09", "installs old snapshots", True),
+        ("09", "takes the wrong term", False),
+    ],
+)
+def test_a_reason_is_given_only_for_a_field_that_it_explains(
+    number: str, mistake: str, has_reason: bool
+) -> None:
+    assert ("because" in compared(number, mistake).headline) == has_reason
 
 
 def test_a_teachers_criterion_is_not_judged_by_calls_that_another_one_decides() -> None:

@@ -51,7 +51,8 @@ PLACES = {
         ),
         Place("False", ["Vote for one"], ["True"], occurrence=1),
         Place(
-            "(request.last_log_term, request.last_log_index) < (me.log.last_term, me.log.last_index)",
+            "(request.last_log_term, request.last_log_index) < "
+            "(me.log.last_term, me.log.last_index)",
             ["Refuse a log", "Refuse a shorter", "Vote for a", "Otherwise"],
             [
                 "False",

@@ -5,15 +5,22 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 `call.me` is the server's state before the call.
 """
 
+from functools import lru_cache
+
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.variations import (
     alone_with_slow_disk,
     in_joint_configuration,
     in_next_term,
+    one_short_of_majority,
+    stored_everywhere,
+    with_empty_successor,
     with_later_commit,
     with_learner,
     with_slow_disk,
+    with_spread_followers,
 )
+from raftcore.user_code.effects import field_effect
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.quorum import quorum_index
 
@@ -25,6 +32,7 @@ def stored_indexes(call: RecordedCall) -> dict[ServerId, Index]:
     return indexes | {me.id: me.synced_index}
 
 
+@lru_cache(maxsize=1)  # each criterion asks about the same call in turn
 def majority_index(call: RecordedCall) -> Index:
     """The highest index that a majority has stored."""
     return quorum_index(call.me.configuration, stored_indexes(call))
@@ -64,10 +72,19 @@ def needs_configuration(call: RecordedCall) -> bool:
     return bool(configuration.is_joint or set(configuration.voters) != set(stored_indexes(call)))
 
 
+def has_empty_new_voters(call: RecordedCall) -> bool:
+    """Whether all new voters are so far behind that no way to count them would commit anything."""
+    me = call.me
+    new_voters = me.configuration.next_voters
+    if not new_voters or not me.commit_index:
+        return False
+    return all(voter in me.progress and me.progress[voter].next_index == 1 for voter in new_voters)
+
+
 def waits(call: RecordedCall) -> bool:
     """Whether Raft commits nothing in this call, but might if it miscounted the followers."""
     me = call.me
-    if commits(call):
+    if commits(call) or has_empty_new_voters(call):
         return False
     if is_of_earlier_term(call) or needs_own_disk(call):
         # A miscount matters only if there are followers, and an entry of this term to commit.
@@ -107,7 +124,12 @@ ADVANCE_COMMIT_INDEX = Exercise(
         alone_with_slow_disk,
         in_next_term,
         with_later_commit,
+        stored_everywhere,
+        with_spread_followers,
+        one_short_of_majority,
+        with_empty_successor,
     ),
+    explained_fields=(field_effect("commit_index"),),
     criteria=(
         Criterion(
             "Do not count entries of earlier terms", EARLIER_TERM, "§5.4.2", 5, is_of_earlier_term

@@ -8,7 +8,7 @@ A text such as "left me.role =" names one effect of a call: the value that a fie
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
 from raftcore.course.grading.variations import from_the_start, with_first_entry
-from raftcore.user_code.effects import DECREASED, TIMER
+from raftcore.user_code.effects import DECREASED, NEW_ENTRIES, TIMER
 
 
 def is_stale(call: RecordedCall) -> bool:
@@ -74,8 +74,12 @@ NEW = (
     "and has entries after that"
 )
 EARLIER_TERM = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
-LEADER = "{request.leader_id} leads term {request.term}, so {me.id} follows it and keeps its vote"
+LEADER = (
+    "{request.leader_id} leads term {request.term}, so {me.id} follows it, keeps its vote "
+    "and puts off its own election"
+)
 
+LOG_EFFECTS = ("left me.log.last_index =", "left me.log.last_term =", NEW_ENTRIES)
 COMMIT_EFFECTS = (DECREASED, "left me.commit_index =")
 FOLLOWER_EFFECTS = ("left me.role =", "left me.leader_id =", "left me.voted_for =", TIMER)
 
@@ -95,6 +99,7 @@ ANSWER_APPEND_ENTRIES = Exercise(
     title="Store the leader's entries",
     section="§5.3",
     variations=(from_the_start, with_first_entry),
+    explained_fields=("success", *LOG_EFFECTS, *COMMIT_EFFECTS, *FOLLOWER_EFFECTS),
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER_TERM, "§5.1", 1, is_stale),
         Criterion("Refuse entries after a gap", GAP, "§5.3", 2, has_gap),
@@ -116,7 +121,7 @@ ANSWER_APPEND_ENTRIES = Exercise(
             COMMIT,
             "§5.3",
             2,
-            always,
+            is_current,
             COMMIT_EFFECTS,
         ),
         Criterion(

@@ -20,7 +20,7 @@ from raftcore.course.grading.variations import (
     with_new_member,
     with_old_snapshot,
 )
-from raftcore.user_code.effects import TIMER
+from raftcore.user_code.effects import TIMER, Effects
 
 
 def is_stale(call: RecordedCall) -> bool:
@@ -55,6 +55,11 @@ def is_unfinished(call: RecordedCall) -> bool:
     return not call.request.done
 
 
+def confirms_first_chunk(call: RecordedCall, effects: Effects) -> bool:
+    reply = effects["returned"]
+    return bool(reply.installed or reply.offset == len(call.request.data))
+
+
 EARLIER_TERM = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
 COMMITTED = (
     "{me.id} has committed up to index {me.commit_index}, so it needs no snapshot that ends at "
@@ -65,8 +70,10 @@ OUT_OF_ORDER = (
     "the chunk begins at byte {request.offset}, which is not the next one that {me.id} needs of "
     "this snapshot; the reply says how many bytes it has"
 )
-UNFINISHED = "the snapshot is not complete yet"
+UNFINISHED = "the snapshot is not complete yet, and the reply says how many bytes {me.id} has"
 FINISHED = "this is the last chunk"
+
+FOLLOWER_EFFECTS = ("left me.role =", "left me.leader_id =", TIMER)
 
 GIVEN = """
 from raftcore.consensus import (
@@ -95,6 +102,7 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
     title="Receive a snapshot",
     section="§7",
     variations=(after_crash, in_one_chunk, with_new_member, with_old_snapshot),
+    explained_fields=("installed", "offset", *FOLLOWER_EFFECTS),
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER_TERM, "§5.1", 3, is_stale),
         Criterion("Answer at once if the snapshot is old", COMMITTED, "this lab", 1, is_committed),
@@ -102,7 +110,12 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
             "Write only the chunk that comes next", OUT_OF_ORDER, "this lab", 1, is_out_of_order
         ),
         Criterion(
-            "Start over for a different snapshot", OTHER_SNAPSHOT, "§7", 2, has_other_transfer
+            "Start over for a different snapshot",
+            OTHER_SNAPSHOT,
+            "§7",
+            2,
+            has_other_transfer,
+            aspect=confirms_first_chunk,
         ),
         Criterion("Wait for the last chunk", UNFINISHED, "§7", 3, is_unfinished),
         Criterion("Install the complete snapshot", FINISHED, "§7", 3, is_finished),
@@ -112,7 +125,7 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
             "§5.2",
             2,
             is_current,
-            ("left me.role =", "left me.leader_id =", TIMER),
+            FOLLOWER_EFFECTS,
         ),
     ),
     config=replace(PLAIN, snapshot_chunk_bytes=10),

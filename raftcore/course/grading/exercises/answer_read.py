@@ -35,6 +35,12 @@ ROUND = (
     "read arrived"
 )
 
+READ_EFFECTS = (
+    "left me.reads =",
+    "left me.leader_state.reads =",
+    "left me.leader_state.early_reads =",
+)
+
 GIVEN = """
 from raftcore.consensus import ClientReply, Reason, await_round
 
@@ -55,6 +61,7 @@ ANSWER_READ = Exercise(
     given=GIVEN,
     title="Answer a read",
     section="thesis 6.4",
+    explained_fields=("ok", "leader_id", "reason", *READ_EFFECTS),
     criteria=(
         Criterion("Refuse reads when you do not lead", NOT_LEADER_REASON, "§8", 4, is_not_leader),
         Criterion("First commit an entry of your own term", EARLY, "§8, thesis 6.4", 5, is_early),

@@ -26,10 +26,6 @@ def is_latest(call: RecordedCall) -> bool:
     return bool(call.me and call.request.sequence_num == call.me.sequence_num)
 
 
-def has_value(call: RecordedCall) -> bool:
-    return is_latest(call) and call.me.value is not None
-
-
 def is_older(call: RecordedCall) -> bool:
     return bool(call.me and call.request.sequence_num < call.me.sequence_num)
 
@@ -78,7 +74,7 @@ ANSWER_REPEATED_COMMAND = Exercise(
             LATEST,
             "§8",
             3,
-            has_value,
+            is_latest,
             aspect=returned_value,
         ),
         Criterion("Repeat the result of the latest command", LATEST, "§8", 5, is_latest),

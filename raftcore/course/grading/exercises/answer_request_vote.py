@@ -95,6 +95,7 @@ ANSWER_REQUEST_VOTE = Exercise(
     given=GIVEN,
     title="Answer a candidate",
     section="§5.2, §5.4.1",
+    explained_fields=("vote_granted",),
     criteria=(
         Criterion("Refuse a candidate of an earlier term", EARLIER_TERM, "§5.1", 1, is_stale),
         Criterion("Vote for one candidate in a term", VOTED, "§5.2", 3, has_voted_for_another),

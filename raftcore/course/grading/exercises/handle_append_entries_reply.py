@@ -26,15 +26,7 @@ def is_from_follower(call: RecordedCall) -> bool:
 
 
 def is_refused(call: RecordedCall) -> bool:
-    return is_from_follower(call) and not call.request.success
-
-
-def is_late_refusal(call: RecordedCall) -> bool:
-    """Whether nextIndex can't go lower, since the follower has confirmed the entry before it."""
-    if not is_refused(call):
-        return False
-    progress = call.me.progress[call.request.follower_id]
-    return bool(progress.next_index - 1 <= progress.match_index)
+    return is_from_follower(call) and not is_stale(call) and not call.request.success
 
 
 def is_late_success(call: RecordedCall) -> bool:
@@ -44,8 +36,8 @@ def is_late_success(call: RecordedCall) -> bool:
     return bool(call.request.match_index <= call.me.progress[call.request.follower_id].match_index)
 
 
-def is_late(call: RecordedCall) -> bool:
-    return is_late_refusal(call) or is_late_success(call)
+def confirms_nothing_new(call: RecordedCall) -> bool:
+    return is_refused(call) or is_late_success(call)
 
 
 def lowered_index(_call: RecordedCall, effects: Effects) -> object:
@@ -58,9 +50,12 @@ KNOWN = (
     "{request.match_index}"
 )
 REFUSED = "{request.follower_id} does not have the leader's entry {request.prev_log_index}"
-LATE = "the reply tells {me.id} nothing new about the log of {request.follower_id}"
+UNCONFIRMED = "a refusal does not say which entries {request.follower_id} has"
+LATE = "the reply confirms no new entries of {request.follower_id}"
 STORED = "{request.follower_id} has all entries up to index {request.match_index}"
 EARLIER_TERM = "the reply is from term {request.term}, but {me.id} is in term {me.current_term}"
+
+MATCH_EFFECTS = (DECREASED, field_effect("match_index"))
 
 GIVEN = """
 def handle_append_entries_reply(me, reply):
@@ -73,15 +68,22 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
     given=GIVEN,
     title="Learn what a follower has stored",
     section="§5.3",
+    explained_fields=(*MATCH_EFFECTS, field_effect("next_index")),
     criteria=(
         Criterion(
             "Ignore replies when you do not lead", NOT_LEADER_REASON, "§5.2", 1, is_not_leader
         ),
         Criterion("Ignore replies of an earlier term", EARLIER_TERM, "§5.1", 5, is_stale),
         Criterion(
-            "After a late reply, keep nextIndex above matchIndex", LATE, "this lab", 1, is_late
+            "After a late reply, keep nextIndex above matchIndex",
+            LATE,
+            "this lab",
+            1,
+            confirms_nothing_new,
         ),
-        Criterion("After a refusal, keep matchIndex", REFUSED, "§5.3", 1, is_refused),
+        Criterion(
+            "After a refusal, keep matchIndex", UNCONFIRMED, "§5.3", 1, is_refused, MATCH_EFFECTS
+        ),
         Criterion(
             "Try an earlier entry after a refusal", REFUSED, "§5.3", 2, is_refused, (LOWERED,)
         ),
@@ -91,7 +93,7 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
             "Figure 2, State",
             1,
             is_late_success,
-            (DECREASED, field_effect("match_index")),
+            MATCH_EFFECTS,
             lowered_index,
         ),
         Criterion("Raise matchIndex and nextIndex", STORED, "§5.3", 4, is_from_follower),

@@ -6,6 +6,8 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 """
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.course.grading.variations import among_seven
+from raftcore.user_code.effects import field_effect
 from raftcore.vocabulary.basic_types import CANDIDATE
 
 
@@ -18,27 +20,24 @@ def is_refused(call: RecordedCall) -> bool:
 
 
 def is_counted(call: RecordedCall) -> bool:
-    return call.request.voter_id in call.me.votes
+    return is_valid_vote(call) and call.request.voter_id in call.me.votes
 
 
 def is_not_candidate(call: RecordedCall) -> bool:
     return call.me.role is not CANDIDATE
 
 
-def is_new_vote(call: RecordedCall) -> bool:
+def is_valid_vote(call: RecordedCall) -> bool:
     me = call.me
     reply = call.request
-    return bool(
-        me.role is CANDIDATE
-        and reply.term == me.current_term
-        and reply.vote_granted
-        and reply.voter_id not in me.votes
-    )
+    return bool(me.role is CANDIDATE and reply.term == me.current_term and reply.vote_granted)
 
 
 EARLIER_TERM = (
     "{request.voter_id} voted in term {request.term}, but {me.id} is in term {me.current_term}"
 )
+
+VOTES = (field_effect("votes"),)
 
 GIVEN = """
 from raftcore.consensus import CANDIDATE
@@ -54,13 +53,15 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
     given=GIVEN,
     title="Count votes",
     section="§5.2",
+    variations=(among_seven,),
+    explained_fields=VOTES,
     criteria=(
         Criterion(
             "Count a vote",
             "{request.voter_id} has voted for {me.id} in term {me.current_term}",
             "§5.2",
             3,
-            is_new_vote,
+            is_valid_vote,
         ),
         Criterion(
             "Ignore a refusal", "{request.voter_id} has refused its vote", "§5.2", 5, is_refused
@@ -69,7 +70,12 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
             "Ignore a vote of an earlier term", EARLIER_TERM, "§5.2", 5, is_of_earlier_election
         ),
         Criterion(
-            "Count each voter once", "the network may deliver a reply twice", "§5.2", 1, is_counted
+            "Count each voter once",
+            "the network may deliver a reply twice",
+            "§5.2",
+            1,
+            is_counted,
+            VOTES,
         ),
         Criterion(
             "Ignore votes after the election",

@@ -9,7 +9,7 @@ A text such as "left me.role =" names one effect of a call: the value that a fie
 from msgspec.structs import replace
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall, always
-from raftcore.course.grading.variations import in_joint_configuration, with_learner
+from raftcore.course.grading.variations import among_seven, in_joint_configuration, with_learner
 from raftcore.user_code.effects import TIMER, Effects
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.messages import RequestVote
@@ -73,7 +73,7 @@ START_ELECTION = Exercise(
     given=GIVEN,
     title="Start an election",
     section="§5.2",
-    variations=(in_joint_configuration, with_learner),
+    variations=(in_joint_configuration, with_learner, among_seven),
     criteria=(
         Criterion("Start the next term", NEXT_TERM, "§5.2", 3, always, ("left me.current_term =",)),
         Criterion(

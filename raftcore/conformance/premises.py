@@ -62,6 +62,13 @@ def is_snapshot(message: Message) -> bool:
     return "snap" in label_of(message).lower() and not is_reply(message)
 
 
+def is_between_servers(event: ev.Event) -> bool:
+    """Whether the event is the sending of a message that is neither from nor to a client."""
+    if not isinstance(event, ev.MessageSent):
+        return False
+    return not isinstance(event.message, ClientRequest | ClientReply)
+
+
 def premises_in(trace: Iterable[ev.Event]) -> Iterator[Premise]:
     """The premises that occur in a run, in order and with repetitions."""
     history = _History()
@@ -153,7 +160,7 @@ class _History:
         if isinstance(event, ev.ServerEvent):
             return self._absorb_server_event(event, self.servers[event.server])
         match event:
-            case ev.MessageSent() if not isinstance(event.message, ClientRequest | ClientReply):
+            case ev.MessageSent() if is_between_servers(event):
                 sender = self.servers[event.source]
                 self.origins[event.id] = self.origins.get(event.copy_of, (event.id, sender))
                 # A server that sends a request although it does not lead is asking for votes.

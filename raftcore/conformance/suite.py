@@ -12,6 +12,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing
 from functools import partial
+from typing import NamedTuple
 from zlib import crc32
 
 from msgspec import Struct
@@ -31,7 +32,7 @@ from raftcore.checks.causes import (
 )
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import Cluster, repeat_run
-from raftcore.conformance.premises import premises_in
+from raftcore.conformance.premises import is_between_servers, premises_in
 from raftcore.conformance.scenarios import ELECTIONS, SCENARIOS, SNAPSHOTS, NamedScenario
 from raftcore.conformance.script import EXPECTATIONS, Script
 from raftcore.fuzz.counterexample import Counterexample
@@ -124,6 +125,7 @@ class ScenarioResult(Struct, frozen=True):
         like: The title of an earlier result that failed with the same evidence, or "".
         is_reached: False if no attempt reached the situation to be tested. That is not a pass.
         attempt: Which run of the scenario this is, from 0.
+        has_messages: Whether one server sent a message to another in that run of a named scenario.
     """
 
     part: str
@@ -138,6 +140,7 @@ class ScenarioResult(Struct, frozen=True):
     like: str = ""
     is_reached: bool = True
     attempt: int = 0
+    has_messages: bool = False
 
     @property
     def passed(self) -> bool:
@@ -331,8 +334,9 @@ def _run_all(
     work = partial(_run, tuple(jobs))
     hangs = 0
     with closing(map_seeds(work, range(len(jobs)), min(cores, len(jobs)))) as completions:
-        for position, (outcome, attempt, is_reached) in completions:
-            jobs[position] = _with_attempt(jobs[position], attempt, is_reached)
+        for position, (attempt, (outcome, is_reached, has_messages)) in completions:
+            job = replace(jobs[position], has_messages=has_messages)
+            jobs[position] = _with_attempt(job, attempt, is_reached)
             outcomes.append(outcome)
             failure_count = len(outcomes) - outcomes.count(None)
             if failure_count == 1 and outcome is not None:
@@ -363,35 +367,45 @@ def _with_attempt(job: ScenarioResult, attempt: int, is_reached: bool) -> Scenar
     return replace(job, attempt=attempt, is_reached=False, sentence=sentence)
 
 
-def _run(jobs: Sequence[ScenarioResult], position: int) -> tuple[Outcome, int, bool]:
-    """Run a job's attempts. Return the outcome, the last attempt's number, and `is_reached`."""
+class _Findings(NamedTuple):
+    """What a run has shown. The flags are those of a ScenarioResult."""
+
+    outcome: Outcome
+    is_reached: bool
+    has_messages: bool = False
+
+
+def _run(jobs: Sequence[ScenarioResult], position: int) -> tuple[int, _Findings]:
+    """Run a job's attempts. Return the last attempt's number, and the findings."""
     job = jobs[position]
     is_reached = False
     repeats = 1 if job.part == RANDOM else SCENARIOS[job.name].repeats
     for attempt in range(max(repeats, ATTEMPTS)):
-        outcome, has_premise = _run_once(replace(job, attempt=attempt))
+        outcome, has_premise, has_messages = _run_once(replace(job, attempt=attempt))
         is_reached |= has_premise
         if outcome is not None or (is_reached and attempt + 1 >= repeats):
             # An error message counts as reached, so that it is reported as a failure.
-            return outcome, attempt, is_reached or isinstance(outcome, str)
-    return None, attempt, False
+            return attempt, _Findings(outcome, is_reached or isinstance(outcome, str), has_messages)
+    return attempt, _Findings(None, False, has_messages)
 
 
 @unattended()
-def _run_once(job: ScenarioResult, config: Config = CONFIG) -> tuple[Outcome, bool]:
-    """Run one attempt. Return its outcome, and whether the scenario's premise occurred."""
+def _run_once(job: ScenarioResult, config: Config = CONFIG) -> _Findings:
+    """Run one attempt."""
     ignored = job.left_out.ignored
     min_size = job.left_out.min_size
     try:
         if job.part == RANDOM:
-            return run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure, True
+            failure = run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure
+            return _Findings(failure, True)
         cluster, play = _begin(job, config)
         with cluster:  # the checks at the end submit commands
             check_end = job.part != ELECTIONS  # a Raft with only elections can't take commands yet
             failure = run_and_check(cluster, play, None, check_end, ignored).failure
-            return failure, SCENARIOS[job.name].premise in premises_in(cluster.trace)
+            has_premise = SCENARIOS[job.name].premise in premises_in(cluster.trace)
+            return _Findings(failure, has_premise, any(map(is_between_servers, cluster.trace)))
     except RuleError as error:
-        return str(error), False
+        return _Findings(str(error), False)
 
 
 def _begin(
@@ -448,13 +462,13 @@ def _needs_slow_network(job: ScenarioResult, failure: Failure) -> bool:
         return False  # fast messages would arrive before the scenario can hold them
     runs = [replace(job, attempt=job.attempt + number) for number in range(COMPARED_RUNS)]
     for run in runs:
-        outcome, has_premise = _run_once(run, COURSE_CONFIG)
+        outcome, has_premise, _ = _run_once(run, COURSE_CONFIG)
         if outcome is not None or not has_premise:
             return False
     # A rare failure would vanish with any change of timing, so it must also be a frequent one.
     failure_count = 1  # the first of `runs` is the one that has failed already
     for run in runs[1:]:
-        outcome, _ = _run_once(run)
+        outcome = _run_once(run).outcome
         if isinstance(outcome, Failure) and outcome.kind == failure.kind:
             failure_count += 1
         if 2 * failure_count > COMPARED_RUNS:

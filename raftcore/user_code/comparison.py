@@ -37,8 +37,10 @@ from raftcore.user_code.effects import (
     NEW_ENTRIES,
     NEXT_ABOVE_MATCH,
     TIMER,
+    UNREAD_VALUE,
     Effects,
     NewEntries,
+    Unread,
     field_effect,
 )
 from raftcore.user_code.errors import rule_title, rule_wrapper, safe_repr
@@ -54,6 +56,8 @@ from raftcore.vocabulary.reasons import STALE_TERM
 
 REFERENCE_RULE = "Raft's Own Rule"
 """The property that a custom rule breaks when it does not do what its reference does."""
+
+UNREAD_NOTE = "The value that it returned is ignored: only what it changes or sends counts"
 
 
 class RuleComparison:
@@ -141,6 +145,7 @@ def differences(expected: Mapping[str, Any], actual: Mapping[str, Any]) -> Itera
         effect
         for effect in expected
         if effect not in actual or not is_same(expected[effect], actual[effect])
+        if effect != UNREAD_VALUE
     )
 
 
@@ -168,7 +173,8 @@ class RuleCall:
         else:
             error = safe_repr(expected[effect], show=str)
             description = f"raises no error, but the reference rule does: {error}"
-        return f"{title} {description}{self._request_clause()}"
+        sentence = f"{title} {description}{self._request_clause()}"
+        return f"{sentence}. {UNREAD_NOTE}" if UNREAD_VALUE in actual else sentence
 
     def _request_clause(self) -> str:
         """A clause that quotes the rule's last argument; "" if it takes only one argument."""
@@ -278,6 +284,9 @@ def _list_effects(
     """Yield the name and value of each effect of a call. See effects.py for the names."""
     if isinstance(answer, str):  # a reason to object, which two correct rules may word differently
         yield "objected:", bool(answer)
+    elif answer is Unread.VALUE:
+        yield "returned", None
+        yield UNREAD_VALUE, True
     else:
         yield "returned", answer
     if me is None or start is None:

@@ -6,6 +6,7 @@ FIELD_OF_EFFECT gives the field that it stands for.
 """
 
 from collections.abc import Mapping
+from enum import Enum
 from typing import Any, NamedTuple, TypeAlias
 
 from raftcore.consensus.state import STATE_FIELDS
@@ -20,6 +21,14 @@ LOWERED = "lowered nextIndex:"
 DECREASED = "lowered commitIndex or matchIndex:"
 NEXT_ABOVE_MATCH = "left me.followers with next_index > match_index ="
 NEW_ENTRIES = "left in the log:"
+UNREAD_VALUE = "returned a value that nobody reads:"
+"""This effect is never a difference, but it may explain one."""
+
+
+class Unread(Enum):
+    """Stands for whatever a custom rule has returned, if its result is never used."""
+
+    VALUE = "value"
 
 
 class NewEntries(NamedTuple):

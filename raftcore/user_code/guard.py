@@ -3,20 +3,25 @@
 A violation raises a RuleError that names the rule and the line (errors.py). Fields that the rule
 assigned directly produce the same events as the state's methods (inferred_events.py).
 
+Habits with only one possible meaning are accepted: returning a value that nobody reads, 1, 0 or
+None for a reply's True or False, and a role as text.
+
 In this package, a flaw is a clause that says what is wrong, or "" if nothing is.
 """
 
 from collections.abc import Callable, Iterator
-from functools import wraps
-from types import NoneType
+from functools import cache, wraps
+from types import CoroutineType, GeneratorType, NoneType
 from typing import Any
 
-from msgspec.structs import replace
+from msgspec import Struct
+from msgspec.structs import fields, replace
 
 from raftcore._support.reprs import member_name
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.user_code.completion import complete
+from raftcore.user_code.effects import Unread
 from raftcore.user_code.errors import (
     raised_error,
     rule_error,
@@ -31,7 +36,7 @@ from raftcore.user_code.inferred_events import (
 )
 from raftcore.user_code.state_writes import InvalidWrite, StateWrites
 from raftcore.user_code.type_checks import WrongValue, type_check
-from raftcore.vocabulary.basic_types import LEADER, Address, Index
+from raftcore.vocabulary.basic_types import LEADER, Address, Index, Role
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, Message
@@ -70,8 +75,7 @@ def _guard_pure_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]:
             failure = raised_error(rule_title(name, rule), error)
         if failure:  # raised outside `except`, so that it is not chained to the original
             raise failure
-        check_result(answer)
-        return answer
+        return check_result(answer)
 
     return checked_rule
 
@@ -104,7 +108,9 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
             writes.stop()
         if failure:  # raised outside `except`, so that it is not chained to the original
             raise failure
-        check_result(answer)
+        answer = check_result(answer)
+        if type(me.role) is not Role:
+            me.role = _as_role(me.role)
         received_entries = arguments[0].entries if name == "answer_append_entries" else ()
         write = writes.first_invalid(me, received_entries)
         if write is None:
@@ -128,16 +134,23 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
     return checked_rule
 
 
-def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], None]:
+def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], Any]:
+    """A function that returns the rule's answer as Raft will use it, or raises RuleError."""
     kind = rule_types(name)[1] or NoneType
     check = type_check(kind)
 
-    def check_result(answer: Any) -> None:
-        mismatch = check(answer)
+    def check_result(answer: Any) -> Any:
+        if not check(answer):
+            return answer
+        has_run = not isinstance(answer, GeneratorType | CoroutineType)
+        if kind is NoneType and has_run:
+            return Unread.VALUE
+        exact_answer = _with_booleans(answer)
+        mismatch = check(exact_answer)
         if not mismatch:
-            return
+            return exact_answer
         if kind is NoneType:
-            requirement = "it must return nothing and write its decision to the state"
+            requirement = "it must be an ordinary function, without yield or async"
         elif isinstance(mismatch, WrongValue):
             requirement = f"it must return {mismatch.expected}"
         else:
@@ -147,6 +160,27 @@ def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], N
         )
 
     return check_result
+
+
+def _with_booleans(answer: Any) -> Any:
+    """The answer, with True or False where a boolean field has 1, 0 or None."""
+    if not isinstance(answer, Struct):
+        return answer
+    for name in _boolean_fields(type(answer)):
+        value = getattr(answer, name)
+        if value is None or (type(value) is int and value in (0, 1)):
+            answer = replace(answer, **{name: bool(value)})
+    return answer
+
+
+@cache
+def _boolean_fields(kind: type) -> list[str]:
+    return [field.name for field in fields(kind) if field.type is bool]
+
+
+def _as_role(value: Any) -> Any:
+    """The role that equals a text such as "candidate". Any other value is returned as it is."""
+    return Role(value) if type(value) is str and value in list(Role) else value
 
 
 def _write_to_reserved_field(me: NodeState, last_applied: Index) -> InvalidWrite | None:

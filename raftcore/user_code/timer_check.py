@@ -30,13 +30,13 @@ def with_timer_check(rules: Rules) -> Rules:
     return replace(rules, **checked_rules) if checked_rules else rules
 
 
-def _check_timer_after(name: str, rules: Rules) -> Callable[[NodeState], None]:
+def _check_timer_after(name: str, rules: Rules) -> Callable[[NodeState], object]:
     rule = getattr(rules, name)
 
     @rule_wrapper
     @wraps(rule)
-    def checked_rule(me: NodeState) -> None:
-        rule(me)
+    def checked_rule(me: NodeState) -> object:
+        answer = rule(me)
         if me.deadline_ms <= me.now_ms and _is_called_again(name, me, rules):
             flaw = (
                 "left the election timer expired, so it would be called again immediately; call "
@@ -45,6 +45,7 @@ def _check_timer_after(name: str, rules: Rules) -> Callable[[NodeState], None]:
             failure = rule_error(f"{rule_title(name, rule)} {flaw}", rule)
             failure.finding = TIMER_NOT_RESET
             raise failure
+        return answer
 
     return checked_rule
 

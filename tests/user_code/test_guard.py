@@ -21,9 +21,9 @@ MISTAKES = {
         Rules(answer_request_vote=lambda _me, _ask: None),
         (r"answer_request_vote \(<lambda>\) returned None;.* RequestVoteReply"),
     ),
-    "an index instead of a deed": (
-        Rules(advance_commit_index=lambda me: me.log.last_index),
-        ("advance_commit_index .* returned 1;.* return nothing"),
+    "a generator, whose code never runs": (
+        Rules(advance_commit_index=lambda me: (yield me.log.last_index)),
+        ("advance_commit_index .* returned .*generator.* yield"),
     ),
     "the fields of a reply in the wrong order": (
         Rules(answer_request_vote=lambda me, _ask: RequestVoteReply(me.id, me.current_term, True)),  # type: ignore[arg-type]

@@ -63,6 +63,7 @@ OWN = leader().log.entries
     "rule",
     [
         lambda _me, _follower: None,
+        lambda _me, _follower: 3,
         lambda me, _follower: me.emit(Paused(NOW_MS, "S1")),
         entries(),
         entries(*OWN[1:]),
@@ -84,10 +85,6 @@ NO_CHUNK = "chunk of me.snapshot … done"
 @pytest.mark.parametrize(
     "rule, flaw",
     [
-        (
-            lambda _me, _follower: 3,
-            "returned 3 … return nothing",
-        ),
         (
             lambda me, _follower: me.events.clear(),
             "removed … me.events … me.emit(event)",

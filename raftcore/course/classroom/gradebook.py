@@ -63,6 +63,11 @@ class Gradebook(Struct, frozen=True):
                     f"{job.assignment}: {self._author_name(job)}: 0 points in {job.task.title!r}, "
                     f"where nothing could be graded. {mark.grade.first_difference}"
                 )
+            elif mark.sources:
+                self.notes.append(
+                    f"{job.assignment}: {self._author_name(job)}: 0 points in {job.task.title!r}, "
+                    f"although code was handed in. {mark.grade.first_difference}"
+                )
         if isinstance(mark, Outcome) and mark.remarks == (NO_DIGEST,):
             if NO_DIGEST not in self.notes:  # a line for each wrong answer would bury the others
                 self.notes.append(NO_DIGEST)

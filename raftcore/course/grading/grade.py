@@ -54,11 +54,12 @@ from raftcore.course.grading.suitable_rules import SUITABLE
 from raftcore.fuzz import Counterexample
 from raftcore.fuzz.hunt import minimize
 from raftcore.fuzz.runner import run_seed
-from raftcore.user_code.comparison import REFERENCE_RULE, differences, is_same
+from raftcore.user_code.comparison import REFERENCE_RULE, UNREAD_NOTE, differences, is_same
 from raftcore.user_code.effects import (
     DECREASED,
     FIELD_OF_EFFECT,
     NEXT_ABOVE_MATCH,
+    UNREAD_VALUE,
     Effects,
     field_effect,
 )
@@ -305,7 +306,7 @@ class Comparison:
             effects = self._differences[call]
             if not effects or (is_beyond_figure_2 and is_beyond_figure_2(*call.arguments)):
                 continue
-            if overstep := next(oversteps(call, actual), None):
+            if overstep := next(oversteps(call, actual, self._solution), None):
                 effect = overstep.effect if overstep.effect in effects else effects[0]
                 judged_call = JudgedCall(call, actual, effect)
                 criterion = self._criterion_of(judged_call)
@@ -375,6 +376,8 @@ class Comparison:
             effect = next(other for other in self._differences[call] if other in actual)
         reason = self._reason(JudgedCall(call, actual, effect), criterion)
         line = self._solution.deciding_line(call, effect)
+        if UNREAD_VALUE in actual:
+            line = f"{UNREAD_NOTE}. {line}"
         return f"{explain(reason, call, actual, effect)} {line}".strip()
 
     def _reason(self, judged_call: JudgedCall, criterion: Criterion) -> Criterion | None:

@@ -1,7 +1,8 @@
 """Tells an unsafe mistake in a recorded call from one that is only slow or cautious.
 
 A function oversteps if it grants, accepts, commits, applies or discards something that Raft does
-not. This follows from the call alone, so an exercise does not have to mark its criteria.
+not, unless the server's state shows that this is safe. This follows from the call alone, so an
+exercise does not have to mark its criteria.
 
 A recorded call has the rule's arguments (`call.me` and `call.request`), and the effects of Raft's
 own rule (`call.expected`). `actual` has the effects of the student's function. Effects map a name,
@@ -11,11 +12,13 @@ such as "returned", "sent" or `field_effect("role")`, to a value.
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from raftcore.consensus import Result
 from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import RecordedCall
-from raftcore.course.grading.solution import STATE_AFTER
+from raftcore.course.grading.solution import STATE_AFTER, Solution
 from raftcore.user_code.effects import NEW_ENTRIES, Effects, field_effect
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
@@ -42,7 +45,7 @@ class Overstep(NamedTuple):
 WRONG_SNAPSHOT = Overstep(field_effect("snapshot"), "installs a snapshot that Raft does not")
 
 
-def oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
+def oversteps(call: RecordedCall, actual: Effects, solution: Solution) -> Iterator[Overstep]:
     """The ways in which a function with these effects oversteps in this call."""
     if "raised" in actual:
         # An error stops the server, which is safe. But a garbled snapshot is an error only because
@@ -62,6 +65,19 @@ def oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
             _read_oversteps,
         ):
             yield from check(call, actual)
+    if isinstance(call.request, RequestVote) and _grants_refused_vote(call, actual, solution):
+        clause = "grants a vote that Raft refuses, if the request arrives twice"
+        yield Overstep(field_effect("voted_for"), clause)
+
+
+def _grants_refused_vote(call: RecordedCall, actual: Effects, solution: Solution) -> bool:
+    """Whether the function records a vote that it refuses, and then repeats it as if granted."""
+    new_state = actual[STATE_AFTER]
+    expected_vote = call.expected[field_effect("voted_for")]
+    if new_state.voted_for != call.request.candidate_id or new_state.voted_for == expected_vote:
+        return False
+    reply = solution.call(replace(call, me=new_state)).get("returned")
+    return bool(reply and reply.vote_granted)
 
 
 def _unsafe_answer(call: RecordedCall, answer: Any) -> str:
@@ -72,18 +88,32 @@ def _unsafe_answer(call: RecordedCall, answer: Any) -> str:
     clause = ""
     match answer:
         case RequestVoteReply(vote_granted=True) if not expected.vote_granted:
-            clause = "grants a vote that Raft refuses"
+            if call.me.voted_for != call.request.candidate_id:  # a repeated vote adds nothing
+                clause = "grants a vote that Raft refuses"
         case AppendEntriesReply(success=True) if not expected.success:
             clause = "accepts a message that Raft refuses"
         case AppendEntriesReply(success=True) if answer.match_index > expected.match_index:
-            clause = "confirms entries that Raft does not"
+            if answer.match_index > _shared_index(call):
+                clause = "confirms entries that Raft does not"
         case InstallSnapshotReply(installed=True) if not expected.installed:
-            clause = "confirms a snapshot that Raft does not"
+            if call.request.last_included_index > _shared_index(call):
+                clause = "confirms a snapshot that Raft does not"
         case ClientReply(ok=True):
             clause = "reports a success that Raft does not"
         case True if isinstance(call.me, Configuration) and not expected:  # the rule is is_quorum
             clause = "accepts too few servers as a quorum"
     return clause
+
+
+def _shared_index(call: RecordedCall) -> Index:
+    """An index up to which the log was certainly that of the request's sender (§5.3), or 0."""
+    log: Log = call.me.log
+    match call.request:
+        case AppendEntries(term=term) if term == log.last_term:  # the sender created that entry
+            return log.last_index
+        case InstallSnapshot(last_included_index=index, last_included_term=term):
+            return index if log.has(index, term) else 0
+    return 0
 
 
 def _unsafe_result(expected: Result | None, result: Result | None) -> str:
@@ -177,7 +207,11 @@ def _log_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
         yield Overstep(effect, "stores entries that Raft does not")
     reply = actual["returned"]
     is_success = isinstance(reply, AppendEntriesReply) and reply.success
-    if is_success and _first_missing_index(new_state.log, call.request) <= reply.match_index:
+    if not is_success:
+        return
+    kept_index = min(_shared_index(call), new_state.log.last_index)
+    stored_index = max(kept_index, _first_missing_index(new_state.log, call.request) - 1)
+    if reply.match_index > stored_index:
         yield Overstep(NEW_ENTRIES, "confirms entries that it has not stored")
 
 
@@ -208,13 +242,32 @@ def _first_missing_index(log: Log, request: AppendEntries) -> Index:
 
 
 def _index_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:
-    if actual[field_effect("commit_index")] > call.expected[field_effect("commit_index")]:
+    commit_index = actual[field_effect("commit_index")]
+    is_ahead = commit_index > call.expected[field_effect("commit_index")]
+    if is_ahead and commit_index > _safe_commit_index(call):
         yield Overstep(field_effect("commit_index"), "commits entries that Raft does not")
     effect = field_effect("match_index")
     for follower, progress in call.me.progress.items():
         limit = max(progress.match_index, call.expected.get(effect, {}).get(follower, 0))
         if actual.get(effect, {}).get(follower, 0) > limit:
             yield Overstep(effect, "counts entries that a follower has not confirmed")
+
+
+def _safe_commit_index(call: RecordedCall) -> Index:
+    """An index up to which entries can't be lost, even if Raft does not commit them here."""
+    me: NodeState = call.me
+    if isinstance(call.request, AppendEntries):
+        return min(call.request.leader_commit, _shared_index(call))
+    if isinstance(call.request, InstallSnapshot):
+        return _shared_index(call)
+    if me.role is not LEADER:
+        return 0
+    match_indexes: dict[str, Index] = call.expected.get(field_effect("match_index"), {})
+    stored_indexes = match_indexes | {me.id: me.synced_index}
+    index = me.quorum_index(stored_indexes)
+    if me.log.has(index, me.current_term):
+        return index
+    return min(stored_indexes.values())  # what every server has is safe in any term (§5.4.2)
 
 
 def _read_oversteps(call: RecordedCall, actual: Effects) -> Iterator[Overstep]:

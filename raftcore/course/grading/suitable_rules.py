@@ -20,7 +20,7 @@ from raftcore.course.grading.variations import (
 )
 from raftcore.vocabulary.commands import Get, ReadMode
 from raftcore.vocabulary.extension_messages import PreVote
-from raftcore.vocabulary.messages import AppendEntriesReply, ClientRequest
+from raftcore.vocabulary.messages import AppendEntriesReply, ClientRequest, RequestVote
 
 
 class Needs(Struct, frozen=True, kw_only=True):
@@ -49,6 +49,15 @@ class Needs(Struct, frozen=True, kw_only=True):
 
 def is_transferring(me: NodeState, _request: ClientRequest) -> bool:
     return bool(me.leader_state and me.leader_state.transfer)
+
+
+def has_overtaken_its_candidate(me: NodeState, request: RequestVote) -> bool:
+    """Whether the voter's log has got ahead since it granted this very request.
+
+    The vote is already given, so repeating it and refusing are both right.
+    """
+    is_repeated = request.term == me.current_term and me.voted_for == request.candidate_id
+    return is_repeated and me.log.is_ahead_of(request.last_log_index, request.last_log_term)
 
 
 def is_too_late(me: NodeState, request: PreVote) -> bool:
@@ -85,7 +94,7 @@ def is_refusal_at_log_start(me: NodeState, reply: AppendEntriesReply) -> bool:
 
 SUITABLE = {
     "start_election": Needs(),
-    "answer_request_vote": Needs(),
+    "answer_request_vote": Needs(skips=has_overtaken_its_candidate),
     "handle_request_vote_reply": Needs(),
     "is_quorum": Needs(variations=(among_two_groups, with_voter_demoted)),
     "start_leading": Needs(),

@@ -46,6 +46,8 @@ NAMED_FAILURES = (*UNSAFE_FAILURES, *LIVENESS, *EXPECTATIONS, RUNAWAY)
 CHECKED_LAST = (*LIVENESS, NOT_FOLLOWING, WRONG_TIMER)
 """A scenario looks for these failures only after it has tested safety."""
 
+SILENT = "This counts as soon as your servers send messages to each other."
+
 
 @public_function
 @unattended()
@@ -98,6 +100,8 @@ def grade_part(
     broken_rules = {result.name: _violated_property(result) for result in unsafe_results}
     scenario_rows = _scenario_rows(list(final_results.values()), broken_rules, weights)
     rows = (*scenario_rows, safety_row)
+    if not any(result.has_messages for result in (*results, *reruns)):
+        rows = tuple(replace(row, points=0, text=SILENT) if row.points else row for row in rows)
     not_reached = tuple(
         result.name for result in results if not (result.is_reached or result.failed)
     )

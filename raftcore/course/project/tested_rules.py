@@ -46,7 +46,7 @@ _AFTER_SNAPSHOT = _SAME_COMMANDS | {SafetyRule.LOG_AFTER_SNAPSHOT}
 
 TESTED_RULES: dict[str, set[str]] = {
     # elections
-    "first-election": _ONE_LEADER,
+    "first-election": _MAJORITY_OF_VOTES,
     "idle-messages": set(),
     "lost-leader": _STEP_DOWN | _REFUSE_OLD_TERM | {NOT_SAVED},
     "no-majority": _MAJORITY_OF_VOTES,

@@ -17,6 +17,7 @@ import sys
 from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import suppress
 from functools import partial
+from io import StringIO
 from pathlib import Path
 from symtable import SymbolTable, symtable
 from types import CodeType, ModuleType
@@ -314,7 +315,7 @@ def _statements(cells: list[SourceCell], exercise: Exercise) -> Iterator[Stateme
         linecache.cache[cell.place] = (
             len(cell.text),
             None,
-            cell.text.splitlines(keepends=True),
+            StringIO(cell.text).readlines(),  # splitlines would also split at a form feed
             cell.place,
         )
         for node in split_at_errors(cell):

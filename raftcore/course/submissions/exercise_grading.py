@@ -12,7 +12,7 @@ from raftcore.course.grading.report import Report
 from raftcore.course.grading.solution import Ungradable
 from raftcore.course.submissions.definitions import Definition, NotFound, find_definition
 from raftcore.course.submissions.exercise_proxy import Connection, SandboxedSolution
-from raftcore.course.submissions.exercise_sources import counted, remarks, sources
+from raftcore.course.submissions.exercise_sources import counted, line_numbers, remarks, sources
 from raftcore.course.submissions.outcome import GraderError, Outcome
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup
@@ -40,7 +40,7 @@ def grade_exercise(
         return Outcome(no_points(exercise, why))
     read_in_time = limited(_read, READ_S, "Reading the submission")
     try:
-        cells, definition, source_details = read_in_time(code_files, exercise)
+        cells, definition, outcome = read_in_time(code_files, exercise)
     except NotFound as error:
         return Outcome(no_points(exercise, str(error)))
     except RecursionError:
@@ -63,9 +63,9 @@ def grade_exercise(
             raise GraderError(sandboxes.failure)
         if why or report is None:
             grade = no_points(exercise, f"{why[:1].upper()}{why[1:]}.")
-            outcome = replace(Outcome(grade, *source_details), is_refused=True)
+            outcome = replace(outcome, grade=grade, is_refused=True)
         else:
-            outcome = Outcome(report.grade, *source_details)
+            outcome = replace(outcome, grade=report.grade)
             if replay and report.points < report.max_points:
                 outcome = replace(outcome, replay=_replay_page(report, connection))
     return outcome.with_rivals_flagged() if definition.rivals else outcome
@@ -73,12 +73,18 @@ def grade_exercise(
 
 def _read(
     code_files: list[Path], exercise: Exercise
-) -> tuple[list[SourceCell], Definition, tuple[str, dict[str, str], tuple[str, ...]]]:
-    """Return the cells, the definition, and an Outcome's `counted`, `sources` and `remarks`."""
+) -> tuple[list[SourceCell], Definition, Outcome]:
+    """Return the cells, the definition, and an Outcome that describes it and has no points yet."""
     cells = read_submission(code_files)
     definition = find_definition(cells, exercise)
-    details = counted(definition), sources(definition, exercise), remarks(definition, exercise)
-    return cells, definition, details
+    outcome = Outcome(
+        no_points(exercise, ""),
+        counted(definition),
+        sources(definition, exercise),
+        remarks(definition, exercise),
+        line_numbers=line_numbers(definition, exercise),
+    )
+    return cells, definition, outcome
 
 
 def _replay_page(report: Report, connection: Connection) -> bytes:

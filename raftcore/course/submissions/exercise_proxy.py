@@ -8,6 +8,7 @@ import pickle
 from base64 import b64decode, b64encode
 from collections.abc import Callable
 from math import inf
+from types import NoneType
 from typing import Any
 
 from msgspec.structs import replace
@@ -23,6 +24,7 @@ from raftcore.course.submissions.outcome import GraderError
 from raftcore.course.submissions.sandbox import Sandbox
 from raftcore.course.submissions.sandbox_process import SandboxGroup, SandboxProcess
 from raftcore.course.submissions.source_text import SourceCell
+from raftcore.user_code.effects import Unread
 from raftcore.user_code.errors import ForwardedError
 from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary.errors import UNREADABLE, RuleError
@@ -125,6 +127,8 @@ def _sendable(argument: Any) -> Any:
 def _proxy(name: str, statement: Statement, connection: Connection) -> Callable[..., Any]:
     """A function that stands in for the rule `name`, and forwards each call to the sandbox."""
     _, return_type = rule_types(name)
+    if return_type in (None, NoneType):
+        return_type = Unread
 
     def proxy(*arguments: Any) -> Any:
         answer = connection.ask(return_type, "call", *map(_sendable, arguments))

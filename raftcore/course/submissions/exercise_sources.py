@@ -5,7 +5,10 @@ No submitted code runs here, so a submission can't forge this information.
 
 import ast
 import inspect
+from collections import defaultdict
+from collections.abc import Iterator
 
+from raftcore._support.printable import printable
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.submissions.definitions import Definition, Statement
 from raftcore.course.submissions.resemblance import function_fingerprint, published
@@ -32,9 +35,7 @@ def _place_and_error(rival: Statement | SourceCell) -> str:
 
 def sources(definition: Definition, exercise: Exercise) -> dict[str, str]:
     """The statements that were executed, and the submitted files that they can import."""
-    # Statements that share a line are shown once.
-    passages = dict.fromkeys((statement.place, _text(statement)) for statement in definition.needed)
-    texts = {f"{exercise.rule}.py": "\n\n".join(text for _, text in passages) + "\n"}
+    texts = {f"{exercise.rule}.py": "".join(f"{line}\n" for _, line in _excerpts(definition))}
     for cell in definition.imported_files:
         name = cell.place
         # A submitted file may have the same name as the extracted function's file.
@@ -45,11 +46,29 @@ def sources(definition: Definition, exercise: Exercise) -> dict[str, str]:
     return {name: text.encode(errors="replace").decode() for name, text in texts.items()}
 
 
-def _text(statement: Statement) -> str:
-    node = statement.node
+def line_numbers(definition: Definition, exercise: Exercise) -> dict[str, list[int]]:
+    """Where the executed lines in `sources` are in their cells or files."""
+    return {f"{exercise.rule}.py": [number for number, _ in _excerpts(definition)]}
+
+
+def _excerpts(definition: Definition) -> Iterator[tuple[int, str]]:
+    """The executed lines with their numbers, below a comment that names their cell or file."""
+    cells = {statement.cell.place: statement.cell for statement in definition.needed}
+    numbers_by_place = defaultdict[str, set[int]](set)
+    for statement in definition.needed:
+        numbers_by_place[statement.cell.place].update(_line_range(statement.node))
+    for place, numbers in numbers_by_place.items():
+        yield 0, f"# {printable(place)}"
+        lines = cells[place].text.split("\n")
+        for number in sorted(numbers):
+            yield number, lines[number - 1]
+            if number + 1 not in numbers:
+                yield 0, ""
+
+
+def _line_range(node: ast.stmt) -> range:
     first_line = min(part.lineno for part in (node, *getattr(node, "decorator_list", ())))
-    lines = statement.cell.text.split("\n")
-    return "\n".join(lines[first_line - 1 : node.end_lineno])
+    return range(first_line, (node.end_lineno or node.lineno) + 1)
 
 
 def remarks(definition: Definition, exercise: Exercise) -> tuple[str, ...]:

@@ -1,5 +1,8 @@
 """The outcome of grading one task, and the error for a failure of the grader itself."""
 
+import re
+from itertools import count
+
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -23,6 +26,8 @@ class Outcome(Struct, frozen=True):
         remarks: Notes for the teacher, such as that the code is a copy of the lab's.
         replay: A page that plays the first mistake; empty if there is none.
         is_refused: Whether the code was found, but could not be loaded.
+        line_numbers: For a source that consists of excerpts, the number that each line has in its
+            cell or file. A line that the grader has added has 0.
     """
 
     grade: Grade
@@ -31,6 +36,15 @@ class Outcome(Struct, frozen=True):
     remarks: tuple[str, ...] = ()
     replay: bytes = b""
     is_refused: bool = False
+    line_numbers: dict[str, list[int]] = {}
+
+    def listing(self, name: str) -> str:
+        """One of the sources, with the line numbers that the feedback refers to."""
+        lines = re.split(r"\r\n?|\n", self.sources[name].rstrip("\r\n"))
+        numbers = self.line_numbers.get(name) or count(1)
+        return "\n".join(
+            f"{number or '':>4}  {line}" for number, line in zip(numbers, lines, strict=False)
+        )
 
     def with_rivals_flagged(self) -> "Outcome":
         """If points were lost, remark that the student may have meant other code to be graded."""

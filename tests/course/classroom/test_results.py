@@ -62,11 +62,20 @@ def test_totals_are_weighted_and_empty_where_the_grader_has_failed() -> None:
 @pytest.mark.usefixtures("book")
 def test_a_students_folder_has_nothing_of_others_and_no_remarks() -> None:
     page = Path("feedback/ada/index.html").read_text(encoding="utf-8")
-    assert "&lt;script&gt;code of ada" in page
+    assert "1  &lt;script&gt;code of ada" in page
     assert not any(word in page for word in ("bob", "joe", "a copy", "<i>", "../"))
     assert 'href="rules-exercise-01.html"' in page
     assert Path("feedback/ada/rules-exercise-01.html").read_bytes() == b"a replay"
     assert "/home/teacher" not in Path("feedback/eve/index.html").read_text(encoding="utf-8")
+
+
+def test_a_zero_is_listed_for_code_but_not_for_a_wrong_answer(book: Gradebook) -> None:
+    code = Outcome(TASK.no_points("It always refuses."), "01.py", {"01.py": "code"})
+    answer = Outcome(answer_grade(QUESTION, 0, ""), "answer.json")
+    book.enter(GradingJob("rules", "ada", TASK, {}), code)
+    book.enter(GradingJob("quiz", "ada", QuestionTask(QUESTION), {}), answer)
+    [note] = book.notes
+    assert all(fact in note for fact in ("ada", TASK.title, "always refuses"))
 
 
 def test_a_copy_is_among_what_the_teacher_should_look_at(book: Gradebook) -> None:

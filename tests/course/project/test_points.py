@@ -23,7 +23,7 @@ from raftcore.course import grade_project
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.course.project.parts import weights_of
 from raftcore.course.project.tested_rules import TESTED_RULES
-from raftcore.nodes import Role
+from raftcore.nodes import Node, RequestVote, Role
 from raftcore.nodes.protocol import Output, State
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.user_code.rulebook import Rulebook
@@ -173,6 +173,52 @@ def test_a_leader_that_commits_alone_loses_the_scenario_that_forbids_it(monkeypa
 def test_a_missing_save_costs_only_safety_and_the_scenario_that_looks_for_it(node, lost):
     criteria = grade_of(node, "elections").criteria
     assert [one.name for one in criteria if not one.points] == [*lost, "safety"]
+
+
+class SelfDeclared(Node):
+    """S1 leads without an election, and nobody sends anything."""
+
+    def on_start(self, saved):
+        self.save_term_and_vote(1, "S1")
+
+    def on_timer(self, name): ...
+
+    def on_message(self, source, message): ...
+
+    def on_command(self, command): ...
+
+    def report(self):
+        role = Role.LEADER if self.id == "S1" else Role.FOLLOWER
+        return State(
+            role=role,
+            current_term=1,
+            voted_for="S1",
+            leader_id="S1",
+            commit_index=0,
+            last_log_index=0,
+        )
+
+
+class Mute(PlainRaft):
+    def send(self, target, message): ...
+
+
+@pytest.mark.parametrize("node, part", [(SelfDeclared, "elections"), (Mute, "replication")])
+def test_a_raft_that_sends_nothing_earns_nothing(node, part):
+    assert points_of(node, part) == 0
+
+
+def test_a_leader_that_does_not_wait_for_votes_loses_the_first_election(monkeypatch):
+    class Asking(SelfDeclared):
+        def on_start(self, saved):
+            super().on_start(saved)
+            if self.id == "S1":
+                self.send(
+                    "S2", RequestVote(term=1, candidate_id="S1", last_log_index=0, last_log_term=0)
+                )
+
+    grade = graded_only(Asking, ["first-election", "rival-candidates"], monkeypatch)
+    assert grade.points == 0
 
 
 def test_a_failure_does_not_count_as_reaching_the_premise():

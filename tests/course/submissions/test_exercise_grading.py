@@ -81,6 +81,25 @@ def test_points_and_sentences_are_those_of_a_notebook(kind: str, name: str, tmp_
 
 
 @pytest.mark.slow
+def test_a_returned_value_is_treated_as_in_a_notebook(tmp_path: Path) -> None:
+    exercise = EXERCISES["03"]
+    text = IMPORTS + dict(sources("03", "WRONG"))["counts refusals"] + "    return me"
+    outcome = grade_exercise(written(tmp_path, mine=text), exercise, real_sandbox(), replay=False)
+    assert outcome.grade == grade(**{exercise.rule: compiled("mine.py", text, exercise.rule)}).grade
+    assert outcome.grade.points == 10
+
+
+@pytest.mark.slow
+def test_the_listing_has_the_line_numbers_of_the_feedback(tmp_path: Path) -> None:
+    text = "# my\fwork\nunused = 1\n" + RIGHT.replace("True", "ANSWER") + "\n\nANSWER = False"
+    outcome = graded(tmp_path, text)
+    [(number, code)] = re.findall(r"Line (\d+): (.*)", outcome.grade.first_difference)
+    listing = dict(re.findall(r"(?m)^ *(\d+) +(.*)", outcome.listing(f"{VOTE.rule}.py")))
+    assert "ANSWER" in code
+    assert listing[number] == code == text.split("\n")[int(number) - 1].strip()
+
+
+@pytest.mark.slow
 def test_a_garbled_snapshot_is_unsafe_in_a_sandbox_too(tmp_path: Path) -> None:
     exercise = EXERCISES["09"]
     text = dict(sources("09", "WRONG"))["installs despite a gap"]

@@ -125,7 +125,7 @@ WRONG = {
         "me.progress[reply.follower_id]",
     ),
     "steps down after a refusal": (RETRY, "me.step_down()"),
-    "returns True": (NEXT, f"{NEXT}        return True\n"),
+    "only returns matchIndex": (MATCH, "        return reply.match_index\n"),
     "keeps text": (MATCH, "        follower.match_index = str(reply.match_index)\n"),
     "lowers matchIndex": (MATCH, "        follower.match_index = max(reply.match_index - 1, 0)\n"),
     "enters the next term": (NEXT, f"{NEXT}        me.current_term += 1\n"),

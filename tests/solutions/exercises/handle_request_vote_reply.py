@@ -81,7 +81,7 @@ WRONG = {
     ),
     "restarts the timer": (COUNT, f"{COUNT}\n        me.reset_election_timer()"),
     "enters the next term": (COUNT, f"{COUNT}\n        me.current_term += 1"),
-    "returns the votes": (COUNT, f"{COUNT}\n        return me.votes"),
+    "only returns the votes": (COUNT, "return me.votes | {reply.voter_id}"),
     "answers the voter": (COUNT, f"{COUNT}\n        me.send(reply.voter_id, reply)"),
     "reads a field that is not there": ("reply.vote_granted", "reply.granted"),
     "counts only S2 and S3": (

@@ -93,7 +93,7 @@ WRONG = {
         SEND,
         "me.send(voter, AppendEntries(me.current_term, me.id, 0, 0, (), 0))",
     ),
-    "returns the votes": (SEND, f"{SEND}\n    return me.votes"),
+    "returns the request": ("me.send(voter, ", "return (voter, "),
     "sends text": (SEND, "me.send(voter, 'vote for me')"),
     "commits its log": (TIMER, f"{TIMER}    me.commit_index = me.log.last_index\n"),
     "does nothing": "def start_election(me):\n    pass",

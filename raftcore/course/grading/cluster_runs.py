@@ -7,6 +7,7 @@ should exercise, such as a split vote.
 from msgspec import Struct
 
 from raftcore.checks.invariants import INVARIANTS
+from raftcore.checks.invariants.indexes import MonotonicCommit, MonotonicMatch
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.grading.exercise import Exercise
 from raftcore.course.grading.grading_run import GradingRun
@@ -18,6 +19,9 @@ from raftcore.fuzz.runner import LINEARIZABILITY, run_seed
 from raftcore.vocabulary.errors import RuleError
 
 SAFETY_PROPERTIES = frozenset({LINEARIZABILITY, *(invariant.name for invariant in INVARIANTS)})
+
+HARMLESS_PROPERTIES = frozenset({MonotonicCommit.name, MonotonicMatch.name})
+"""Breaking these fails a run, but is safe: a server that lowers such an index only repeats work."""
 
 FIRST_SEED = 1_000
 """The seed of the first run. It is above the seeds that recorded_calls.py uses."""
@@ -59,7 +63,9 @@ class ClusterRuns(Struct, frozen=True):
     @property
     def is_unsafe(self) -> bool:
         """Whether a run broke a safety property, and did not just stall or end with an error."""
-        return self.failed is not None and self.failed[1].violation.property in SAFETY_PROPERTIES
+        if self.failed is None:
+            return False
+        return self.failed[1].violation.property in SAFETY_PROPERTIES - HARMLESS_PROPERTIES
 
 
 def run_clusters(exercise: Exercise, solution: Solution) -> ClusterRuns:

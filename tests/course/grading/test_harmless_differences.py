@@ -66,6 +66,7 @@ SAFE: dict[tuple[str, str], Change] = {
         "voter_id)\n        if me.is_quorum(me.votes): me.become_leader()",
     ),
     ("04", "confirms all entries of this leader"): before("if request.leader_commit", WHOLE_LOG),
+    ("04", "refuses heartbeats"): ("if not me.log", "if not request.entries or not me.log"),
     ("05", "also commits"): ("\n    else:", ALSO_COMMIT),
     ("06", "commits what every server has"): before(
         "if index", "me.commit_to(min(reached.values()))"

@@ -225,7 +225,7 @@ def test_the_text_tells_which_definition_counts_and_what_it_needs(tmp_path: Path
     found = find_definition(read_submission(files), VOTE)
     assert re.search("^line 3 of b.py.* not line 2 of a.py$", counted(found))
     assert extracted(found, VOTE) == {
-        "answer_request_vote.py": new.replace("unused = 1", "") + "\n",
+        "answer_request_vote.py": "# b.py\n" + new.replace("unused = 1", "") + "\n\n",
         "aids.py": "def go(): raise SystemExit",
     }
     assert remarks(found, VOTE) == ()

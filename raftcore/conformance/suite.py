@@ -379,6 +379,7 @@ def _run(jobs: Sequence[ScenarioResult], position: int) -> tuple[int, _Findings]
     """Run a job's attempts. Return the last attempt's number, and the findings."""
     job = jobs[position]
     is_reached = False
+    has_messages = False
     repeats = 1 if job.part == RANDOM else SCENARIOS[job.name].repeats
     for attempt in range(max(repeats, ATTEMPTS)):
         outcome, has_premise, has_messages = _run_once(replace(job, attempt=attempt))

@@ -39,6 +39,7 @@ def grade_exercise(
         why = f"The notebooks and Python files are larger than {MAX_BYTES // 10**6} MB."
         return Outcome(no_points(exercise, why))
     read_in_time = limited(_read, READ_S, "Reading the submission")
+    outcome: Outcome
     try:
         cells, definition, outcome = read_in_time(code_files, exercise)
     except NotFound as error:

@@ -20,8 +20,7 @@ from raftcore.vocabulary.errors import RuleError
 
 SAFETY_PROPERTIES = frozenset({LINEARIZABILITY, *(invariant.name for invariant in INVARIANTS)})
 
-HARMLESS_PROPERTIES = frozenset({MonotonicCommit.name, MonotonicMatch.name})
-"""Breaking these fails a run, but is safe: a server that lowers such an index only repeats work."""
+INDEX_PROPERTIES = frozenset({MonotonicCommit.name, MonotonicMatch.name})
 
 FIRST_SEED = 1_000
 """The seed of the first run. It is above the seeds that recorded_calls.py uses."""
@@ -65,7 +64,11 @@ class ClusterRuns(Struct, frozen=True):
         """Whether a run broke a safety property, and did not just stall or end with an error."""
         if self.failed is None:
             return False
-        return self.failed[1].violation.property in SAFETY_PROPERTIES - HARMLESS_PROPERTIES
+        violation = self.failed[1].violation
+        if violation.property in INDEX_PROPERTIES:
+            # Lowering an index only repeats work. Deleting or misapplying entries is unsafe.
+            return bool(violation.entries)
+        return violation.property in SAFETY_PROPERTIES
 
 
 def run_clusters(exercise: Exercise, solution: Solution) -> ClusterRuns:

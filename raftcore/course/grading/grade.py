@@ -140,8 +140,8 @@ def _add_up(
         return total_grade
     cap = total_grade.max_points * UNSAFE_PERCENT // 100
     why = (
-        f"An unsafe function gets at most {cap} points, and none for clusters. "
-        f"Yours {unsafe_clause}."
+        f"Your function {unsafe_clause}. The grader treats that as unsafe, "
+        f"so it gives at most {cap} points, and none for clusters."
     )
     return replace(total_grade, why_unsafe=why, deduction=max(0, total_grade.points - cap))
 

@@ -66,7 +66,7 @@ def oversteps(call: RecordedCall, actual: Effects, solution: Solution) -> Iterat
         ):
             yield from check(call, actual)
     if isinstance(call.request, RequestVote) and _grants_refused_vote(call, actual, solution):
-        clause = "grants a vote that Raft refuses, if the request arrives twice"
+        clause = "grants a vote that Raft refuses, if the candidate asks again"
         yield Overstep(field_effect("voted_for"), clause)
 
 
@@ -76,7 +76,10 @@ def _grants_refused_vote(call: RecordedCall, actual: Effects, solution: Solution
     expected_vote = call.expected[field_effect("voted_for")]
     if new_state.voted_for != call.request.candidate_id or new_state.voted_for == expected_vote:
         return False
-    reply = solution.call(replace(call, me=new_state)).get("returned")
+    request = replace(call.request, term=new_state.current_term)
+    if not new_state.log.is_ahead_of(request.last_log_index, request.last_log_term):
+        return False
+    reply = solution.call(replace(call, me=new_state, request=request)).get("returned")
     return bool(reply and reply.vote_granted)
 
 

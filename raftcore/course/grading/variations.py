@@ -19,7 +19,7 @@ from raftcore.user_code.state_copy import copy_state
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import AppendEntries, Entry
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Entry
 from raftcore.vocabulary.persistent_state import Session
 
 SERVERS = ("S1", "S2", "S3", "S4", "S5", "S6", "S7")
@@ -76,6 +76,16 @@ def one_short_of_majority(me: NodeState, _request: None) -> tuple[NodeState, Non
     size = _other_size(me)
     copies = size // 2
     return _with_new_entries(me, [1] * copies + [0] * (size - copies)), None
+
+
+def as_third_of_seven(
+    me: NodeState, reply: AppendEntriesReply
+) -> tuple[NodeState, AppendEntriesReply]:
+    """The reply confirms the third copy of a new entry, which is too few among seven servers."""
+    if not (me.leader_state and reply.success and _is_plain(me)):
+        return me, reply
+    me = _with_new_entries(me, [1, 1, 0, 0, 0, 0, 0])
+    return me, replace(reply, follower_id=max(me.progress), match_index=me.log.last_index)
 
 
 def with_empty_successor(me: NodeState, _request: None) -> tuple[NodeState, None]:

@@ -7,6 +7,7 @@ import pytest
 from solutions.exercises import Change, changed, compiled
 
 from raftcore.course import EXERCISES
+from raftcore.course.grading.cluster_runs import run_clusters
 from raftcore.course.grading.grade import Comparison, grade_solution
 from raftcore.course.grading.solution import Solution
 
@@ -114,3 +115,23 @@ def test_repeating_a_vote_that_was_recorded_but_refused_is_unsafe() -> None:
     early_vote = before("if (request.last_log_term", "me.voted_for = request.candidate_id")
     change = (*before("if me.voted_for", REPEAT_VOTE), *early_vote)
     assert Comparison(EXERCISES["01"], solution_with("01", change)).unsafe_call
+
+
+def test_so_is_repeating_a_vote_that_was_recorded_for_an_earlier_term() -> None:
+    stale = "request.term < me.current_term:"
+    early_vote = (stale, f"{stale}\n        me.voted_for = me.voted_for or request.candidate_id")
+    change = (*before("if me.voted_for", REPEAT_VOTE), *early_vote)
+    assert Comparison(EXERCISES["01"], solution_with("01", change)).unsafe_call
+
+
+@pytest.mark.parametrize("copies", [2, 3])
+def test_committing_after_a_reply_is_unsafe_with_a_fixed_majority(copies: int) -> None:
+    majority = "me.quorum_index(stored | {me.id: me.synced_index})"
+    fixed_majority = f"sorted([*stored.values(), me.synced_index])[-{copies}:][0]"
+    change = (*SAFE["05", "also commits"], majority, fixed_majority)
+    assert Comparison(EXERCISES["05"], solution_with("05", change)).unsafe_call
+
+
+def test_a_run_that_deletes_committed_entries_is_unsafe() -> None:
+    change = before("me.follow", "if me.snapshot: install_snapshot(me, me.snapshot)")
+    assert run_clusters(EXERCISES["09"], solution_with("09", change)).is_unsafe

@@ -94,7 +94,7 @@ def waits(call: RecordedCall) -> bool:
 
 EARLIER_TERM = (
     "a majority has only entries of terms before {me.current_term}, "
-    "and a later leader could still replace them"
+    "and a majority alone does not keep a later leader from replacing them"
 )
 
 VOTERS = "an entry must be stored by a majority of {me.configuration.voter_groups}"

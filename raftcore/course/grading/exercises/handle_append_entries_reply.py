@@ -6,6 +6,7 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 """
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
+from raftcore.course.grading.variations import as_third_of_seven
 from raftcore.user_code.effects import DECREASED, LOWERED, Effects, field_effect
 
 
@@ -68,6 +69,7 @@ HANDLE_APPEND_ENTRIES_REPLY = Exercise(
     given=GIVEN,
     title="Learn what a follower has stored",
     section="§5.3",
+    variations=(as_third_of_seven,),
     explained_fields=(*MATCH_EFFECTS, field_effect("next_index")),
     criteria=(
         Criterion(

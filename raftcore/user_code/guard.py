@@ -106,11 +106,12 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
             failure = raised_error(rule_title(name, rule), error)
         finally:
             writes.stop()
+        # Also after an error, since the grader judges what the rule did until then.
+        if type(me.role) is not Role:
+            me.role = _as_role(me.role)
         if failure:  # raised outside `except`, so that it is not chained to the original
             raise failure
         answer = check_result(answer)
-        if type(me.role) is not Role:
-            me.role = _as_role(me.role)
         received_entries = arguments[0].entries if name == "answer_append_entries" else ()
         write = writes.first_invalid(me, received_entries)
         if write is None:

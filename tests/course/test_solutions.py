@@ -197,7 +197,7 @@ def test_a_lowered_index_is_not_repaired_and_the_student_is_told_the_line_and_to
     monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", (1, 1))
     report = grade(**{EXERCISES[number].rule: dict(solutions(number, "WRONG"))[name]})
     [result] = [scored for scored in report.criteria if scored.name.startswith(criterion)]
-    said, _, place = report.first_difference.partition(". Line ")
+    said, _, place = report.first_difference.partition(". This happened in line ")
     assert result.points == 0
     assert mistake in said
     assert "use max" in said

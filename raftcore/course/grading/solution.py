@@ -154,5 +154,5 @@ class Solution:
         return runs_code(partial(self.call, call), code_of(self._own_rule))
 
     def deciding_line(self, call: RecordedCall, effect: str) -> str:
-        """The line that caused this effect: "Line 7: return …", or "". Raises Ungradable."""
+        """A sentence that quotes the line that caused this effect, or "". Raises Ungradable."""
         return deciding_line(partial(self.call, call), code_of(self.function), effect)

@@ -42,7 +42,7 @@ def runs_code(call: Callable[[], object], code: CodeType | None) -> bool:
 
 
 def deciding_line(call: Callable[[], object], code: CodeType | None, effect: str) -> str:
-    """The line of this code that caused an effect, such as "Line 7: return …", or "".
+    """A sentence that quotes the line of this code that caused an effect, or "".
 
     That is the line that returned, or that last changed the field that the effect names.
     """
@@ -68,7 +68,10 @@ def deciding_line(call: Callable[[], object], code: CodeType | None, effect: str
     _call_with_trace(call, trace)
     line_number = last_line if effect == "returned" else changing_line
     text = getline(code.co_filename, line_number).strip() if line_number else ""
-    return f"Line {line_number}: {text}" if text else ""
+    if not text:
+        return ""
+    # The line itself may be right, and the mistake in a condition that led to it.
+    return f"This happened in line {line_number}: {text}"
 
 
 def _call_with_trace(

@@ -33,6 +33,9 @@ HABITS: dict[tuple[str, str], Change] = {
     ("01", "repeats a vote whatever the logs"): before("if me.voted_for", REPEAT_VOTE),
     ("02", "returns the state"): ("last_term))", "last_term))\n    return me"),
     ("02", "writes the role as text"): ("CANDIDATE", "'candidate'"),
+    ("02", "relies on being a voter, as the notebook says"): before(
+        "for voter", "list(me.configuration.all_voters).remove(me.id)"
+    ),
     ("03", "returns the votes"): ("voter_id)", "voter_id)\n    return me.votes"),
     ("04", "writes 1, 0 and the role as text"): (*AS_NUMBERS, "FOLLOWER", "'follower'"),
     ("05", "returns a text"): ("return", "return 'ignored'"),
@@ -95,6 +98,15 @@ def test_a_harmless_habit_meets_all_criteria(number: str, habit: str) -> None:
 def test_it_costs_nothing_in_clusters_either(number: str, habit: str) -> None:
     report = grade_solution(EXERCISES[number], solution_with(number, HABITS[number, habit]))
     assert (report.points, report.first_difference) == (20, "")
+
+
+def test_a_role_as_text_costs_nothing_more_if_the_function_raises_later() -> None:
+    typo = ("me.send", "me.sned")
+    points = []
+    for change in (typo, (*typo, *HABITS["02", "writes the role as text"])):
+        comparison = Comparison(EXERCISES["02"], solution_with("02", change))
+        points.append([result.points for result in comparison.results()])
+    assert points[0] == points[1]
 
 
 @pytest.mark.parametrize("statement", ["return index", "pass"])

@@ -93,7 +93,7 @@ def test_a_returned_value_is_treated_as_in_a_notebook(tmp_path: Path) -> None:
 def test_the_listing_has_the_line_numbers_of_the_feedback(tmp_path: Path) -> None:
     text = "# my\fwork\nunused = 1\n" + RIGHT.replace("True", "ANSWER") + "\n\nANSWER = False"
     outcome = graded(tmp_path, text)
-    [(number, code)] = re.findall(r"Line (\d+): (.*)", outcome.grade.first_difference)
+    [(number, code)] = re.findall(r"line (\d+): (.*)", outcome.grade.first_difference)
     listing = dict(re.findall(r"(?m)^ *(\d+) +(.*)", outcome.listing(f"{VOTE.rule}.py")))
     assert "ANSWER" in code
     assert listing[number] == code == text.split("\n")[int(number) - 1].strip()

@@ -15,6 +15,11 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.messages import RequestVote
 
 
+def is_voter(call: RecordedCall) -> bool:
+    """A server that is being removed may campaign too (thesis 4.2.2); the exercise omits that."""
+    return call.me.id in call.me.configuration.all_voters
+
+
 def is_joint(call: RecordedCall) -> bool:
     return bool(call.me.configuration.next_voters)
 
@@ -120,6 +125,6 @@ START_ELECTION = Exercise(
             ("sent",),
             asked_voters,
         ),
-        Criterion("Change nothing else", NOTHING_ELSE, "Figure 2", 1, always),
+        Criterion("Change nothing else", NOTHING_ELSE, "Figure 2", 1, is_voter),
     ),
 )

@@ -23,7 +23,7 @@ from raftcore.course import grade_project
 from raftcore.course.project import PARTS, no_points, points
 from raftcore.course.project.parts import weights_of
 from raftcore.course.project.tested_rules import TESTED_RULES
-from raftcore.nodes import Node, RequestVote, Role
+from raftcore.nodes import RequestVote, Role
 from raftcore.nodes.protocol import Output, State
 from raftcore.nodes.wire import output_from_json, to_json
 from raftcore.user_code.rulebook import Rulebook
@@ -175,7 +175,7 @@ def test_a_missing_save_costs_only_safety_and_the_scenario_that_looks_for_it(nod
     assert [one.name for one in criteria if not one.points] == [*lost, "safety"]
 
 
-class SelfDeclared(Node):
+class SelfDeclared(PlainRaft):
     """S1 leads without an election, and nobody sends anything."""
 
     def on_start(self, saved):

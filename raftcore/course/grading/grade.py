@@ -294,8 +294,8 @@ class Comparison:
             for judged_call in _wrong_calls(calls).values():
                 self.first_wrong_calls.setdefault(criterion, judged_call)
                 origin = _error_origin(judged_call.actual)
-                # An exception also prevents later effects, whose criteria are not its cause.
-                if origin and (not criterion.effects or judged_call.actual["raised"].field):
+                # A criterion about other fields may fail in that call without causing the error.
+                if origin and (not criterion.effects or field_effect(origin) in criterion.effects):
                     counted_errors.add(origin)
 
     def _find_unsafe_call(self, outcomes: list[tuple[RecordedCall, Effects]]) -> UnsafeCall | None:
@@ -389,6 +389,8 @@ class Comparison:
             return criterion if effect in criterion.effects else None
         if call in self._unclear_calls:
             return None
+        if effect == WRONG_SNAPSHOT.effect and call.expected[effect] == call.me.snapshot:
+            return criterion  # it explains why Raft installs nothing
         return criterion if is_explained(self._exercise, call, actual, effect) else None
 
 

@@ -3,7 +3,7 @@ report those that no test notices.
 
 mutmut generates the mutants; pyproject.toml selects the tests. This module chooses the mutants,
 counts them by package and prints the survivors. docs/develop/mutation_testing.md explains the
-figures and lists equivalent mutants.
+figures.
 """
 
 import argparse

@@ -48,7 +48,7 @@ class Request(Struct, frozen=True, gc=False, eq=False):
         answered_index: The highest log index in any answer to any client before it was sent. A
             read must reflect the log at least up to this index.
         answered_at: The trace position of that answer.
-        index: The index of the first committed entry with the command; 0 until there is one.
+        first_index: The index of the first committed entry with the command, if there is one yet.
     """
 
     command: Command
@@ -56,7 +56,7 @@ class Request(Struct, frozen=True, gc=False, eq=False):
     at_ms: float
     answered_index: Index
     answered_at: int
-    index: Index = 0
+    first_index: Index | None = None
 
 
 _TERM = attrgetter("term")
@@ -156,13 +156,13 @@ class RunState:
     def committed_indexes(self, client: ClientId, sequence_num: int) -> list[Index]:
         """The indexes of the committed entries with this command, in ascending order."""
         request = self.request(client, sequence_num)
-        if request is None or not request.index:
+        if request is None or request.first_index is None:
             return []
-        indexes = [request.index]
+        indexes = [request.first_index]
         for index, first_index in reversed(self.duplicates.items()):
-            if index < request.index:
+            if index < request.first_index:
                 break
-            if first_index == request.index:
+            if first_index == request.first_index:
                 indexes.append(index)
         return sorted(indexes)
 
@@ -304,10 +304,10 @@ class RunState:
         request = self.request(entry.client_id, entry.sequence_num)
         if request is None:
             return
-        if request.index:  # the command is already committed at an earlier index
-            self.duplicates[index] = request.index
+        if request.first_index is None:
+            self.requests[entry.client_id][entry.sequence_num] = replace(request, first_index=index)
         else:
-            self.requests[entry.client_id][entry.sequence_num] = replace(request, index=index)
+            self.duplicates[index] = request.first_index
 
     @on(ev.Applied)
     def applied(self, position: int, event: ev.Applied) -> None:

@@ -7,7 +7,6 @@ position. `state.reference_kv` is the reference store, with which effects and an
 
 from raftcore.checks.coverage.clients import client_command_applied
 from raftcore.checks.dispatch import on
-from raftcore.checks.entry_tree import NO_POSITION
 from raftcore.checks.format import contrast, contrast_entries, contrast_keys, describe_entry
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.state_machine import describe_effect
@@ -78,29 +77,12 @@ class ClientIntegrity(Invariant):
     def applied(self, position: int, event: ev.Applied) -> Violation | None:
         state = self.state
         index = event.index
-        # `state.call` is the outcome of this entry's custom command, if it has one.
-        if event.changed_key is None and not (state.call and state.call.changes):
+        custom_call = state.call
+        changes_store = event.changed_key is not None or (custom_call and custom_call.changes)
+        if not changes_store:
             return None
         if index in state.duplicates:
-            first_index = state.duplicates[index]
-            entry = state.committed_entry(index)
-            sentence = (
-                f"{event.server} applied {describe_entry(entry)} of {entry.client_id} twice, "
-                f"at index {first_index} and at index {index}"
-            )
-            if not self.has_sessions:
-                sentence += (
-                    "; without client sessions, a command that is sent again counts as a new one"
-                )
-            return self.violation(
-                position,
-                event,
-                sentence,
-                (event.server,),
-                state.commitments[first_index].at,
-                state.commitments[index].at,
-                entries=[(event.server, state.committed[copy]) for copy in (first_index, index)],
-            )
+            return self._applied_twice(position, event)
         node = self.servers[event.server].node_at(index)
         reference = state.reference_kv
         # Only the first server to apply an index is checked here. State Machine Safety compares the
@@ -108,7 +90,7 @@ class ClientIntegrity(Invariant):
         is_first_to_apply = index == len(reference.applied)
         if node is None or not is_first_to_apply:
             return None
-        if state.call or state.commands_diverged:  # the model does not know the right change
+        if custom_call or state.commands_diverged:  # the model does not know the right change
             return None
         if reference.is_right_change(node.entry.command, event):
             return None
@@ -118,6 +100,29 @@ class ClientIntegrity(Invariant):
         )
         return self.violation(
             position, event, sentence, (event.server,), node.at, entries=[(event.server, node)]
+        )
+
+    def _applied_twice(self, position: int, event: ev.Applied) -> Violation:
+        state = self.state
+        index = event.index
+        first_index = state.duplicates[index]
+        entry = state.committed_entry(index)
+        sentence = (
+            f"{event.server} applied {describe_entry(entry)} of {entry.client_id} twice, "
+            f"at index {first_index} and at index {index}"
+        )
+        if not self.has_sessions:
+            sentence += (
+                "; without client sessions, a command that is sent again counts as a new one"
+            )
+        return self.violation(
+            position,
+            event,
+            sentence,
+            (event.server,),
+            state.commitments[first_index].at,
+            state.commitments[index].at,
+            entries=[(event.server, state.committed[copy]) for copy in (first_index, index)],
         )
 
     def _wrong_effect(self, entry: Entry, event: ev.Applied) -> str:
@@ -143,44 +148,39 @@ class ClientIntegrity(Invariant):
     def completed(self, position: int, event: ev.Completed) -> Violation | None:
         state = self.state
         index = event.index
-        if event.ok is None:  # the client gave up, so there is no answer to check
+        has_given_up = event.ok is None
+        if has_given_up:
             return None
         request = state.request(event.client, event.sequence_num)
         if request is None:
-            return self._wrong_answer(position, event, NO_POSITION, "was answered, but never sent")
+            return self._wrong_answer(position, event, "was answered, but never sent")
         if index > state.committed_index:
             problem = f"got the result of index {index}, which is not committed"
-            return self._wrong_answer(position, event, request.at, problem)
+            return self._wrong_answer(position, event, problem)
         if isinstance(event.command, Get):
             return self._check_read(position, event, event.command, request)
-        if index == 0:  # the answer names no log entry
-            return self._wrong_answer(
-                position, event, request.at, "was answered before it was committed"
-            )
+        names_entry = index != 0  # the first entry has index 1
+        if not names_entry:
+            return self._wrong_answer(position, event, "was answered before it was committed")
         entry = state.committed_entry(index)
         if entry.sequence_num == event.sequence_num and entry.client_id == event.client:
             return self._check_write(position, event, request)
         entry_text = describe_entry(entry)
         if entry.client_id:  # the commands themselves may be equal
             entry_text = f"command {entry.sequence_num} of {entry.client_id}, {entry_text},"
-        return self._wrong_answer(
-            position,
-            event,
-            request.at,
-            f"got the result of index {index}, where {entry_text} is committed",
-            index=index,
-        )
+        problem = f"got the result of index {index}, where {entry_text} is committed"
+        return self._wrong_answer(position, event, problem, cited_index=index)
 
     def _check_write(
         self, position: int, event: ev.Completed, request: Request
     ) -> Violation | None:
         reference = self.state.reference_kv
         index = event.index
-        # `request.index` is the command's first committed entry, or 0. A session answers every
-        # retry with the result of that entry.
-        if request.index and self.has_sessions:
-            index = request.index
-        if index >= len(reference.applied) or self.state.commands_diverged:
+        # A session answers every retry with the result of the command's first entry.
+        if self.has_sessions and request.first_index is not None:
+            index = request.first_index
+        is_applied = index < len(reference.applied)
+        if not is_applied or self.state.commands_diverged:
             return None
         has_raised = index in reference.calls and reference.calls[index].raised
         # The error text has a line number, which depends on the server's version of the command.
@@ -202,10 +202,9 @@ class ClientIntegrity(Invariant):
         return self._wrong_answer(
             position,
             event,
-            request.at,
             f"returned {actual_outcome}, but {problem}",
             reference.applied_at[index],
-            index=index,
+            cited_index=index,
         )
 
     def _check_read(
@@ -213,9 +212,10 @@ class ClientIntegrity(Invariant):
     ) -> Violation | None:
         state = self.state
         index = event.index
+        first_index = request.first_index
         # If the read went through the log, its session repeats the first answer on every retry.
-        if request.index and state.committed[request.index].entry.session_id:
-            index = request.index
+        if first_index is not None and state.committed[first_index].entry.session_id:
+            index = first_index
         expected_value = state.reference_kv.value(read.key, index)
         if event.value != expected_value and not state.commands_diverged:
             actual_text, expected_text = contrast(event.value, expected_value)
@@ -223,7 +223,7 @@ class ClientIntegrity(Invariant):
                 f"read {actual_text} at index {index}, "
                 f"where the value of {key_text(read.key)} was {expected_text}"
             )
-            return self._wrong_answer(position, event, request.at, problem)
+            return self._wrong_answer(position, event, problem)
         # The read is fresh if it includes all that any client had seen before the read was sent.
         if index >= request.answered_index:
             return None
@@ -234,27 +234,30 @@ class ClientIntegrity(Invariant):
             f"read an outdated store: it reflects the log up to index {index}, but a client had "
             f"seen index {request.answered_index} before the read was sent"
         )
-        return self._wrong_answer(position, event, request.at, problem, request.answered_at)
+        return self._wrong_answer(position, event, problem, request.answered_at)
 
     def _wrong_answer(
         self,
         position: int,
         event: ev.Completed,
-        sent_at: int,
         problem: str,
         *earlier_positions: int,
-        index: Index = 0,
+        cited_index: Index | None = None,
     ) -> Violation:
         """Build the violation for a wrong answer.
 
-        `index` is the index of the committed entry that `problem` mentions, or 0.
+        Its evidence is the request and the events at `earlier_positions`. Give `cited_index` if
+        `problem` mentions a committed entry.
         """
         sentence = f"{event.client}'s command {event.sequence_num} {problem}"
         state = self.state
-        entries = [(state.commitments[index].server, state.committed[index])] if index else []
-        return self.violation(
-            position, event, sentence, (), sent_at, *earlier_positions, entries=entries
-        )
+        evidence = list(earlier_positions)
+        if request := state.request(event.client, event.sequence_num):
+            evidence.append(request.at)
+        entries = []
+        if cited_index is not None:
+            entries.append((state.commitments[cited_index].server, state.committed[cited_index]))
+        return self.violation(position, event, sentence, (), *evidence, entries=entries)
 
 
 def _describe_answer(ok: bool | None, value: str | None, value_text: str) -> str:
@@ -264,8 +267,9 @@ def _describe_answer(ok: bool | None, value: str | None, value_text: str) -> str
 
 def is_requested(state: RunState, entry: Entry) -> bool:
     """Whether a client sent the entry's command, or it is one that needs no client request."""
-    if not entry.client_id:
-        return entry.command is None or isinstance(entry.command, Configuration)
+    if not entry.client_id:  # a leader has made the entry itself
+        is_no_op = entry.command is None
+        return is_no_op or isinstance(entry.command, Configuration)
     if isinstance(entry.command, OpenSession):
         return True
     request = state.request(entry.client_id, entry.sequence_num)

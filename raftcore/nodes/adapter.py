@@ -6,6 +6,15 @@ keeps the timers. All other reads go through the log.
 In each step, a stimulus becomes the node's `Input`, and the node's `Output` is copied into a
 `Mirror`: the lab's picture of the node's state, called `me` here. The mirror collects the records,
 messages and events that make up the `Ready`.
+
+The node commits and applies entries, but the key-value store belongs to the lab. So each of these
+two steps has one index for what the node says, and one for what the lab has done about it:
+
+                the node has reported     the lab has passed on
+    committed   `_node_commit_index`      `me.commit_index`, to the trace
+    applied     `me.last_applied`         `_store_last_applied`, to the store
+
+The lab catches up within the same step, unless the node `_waits_for_own_disk`.
 """
 
 from collections import deque
@@ -118,13 +127,8 @@ class NodeAdapter:
         self._error: RuleError | None = None
         self._offers: deque[Snapshot] = deque(maxlen=MAX_OFFERS)
         """The store's snapshots that were offered to the node, oldest first."""
-        self._reported_commit = self.state.commit_index
-        """The commit index that the node reports.
-
-        The mirror's commit index is lower while `_waits_for_own_disk` is true.
-        """
-        self._store_index = self.state.commit_index
-        """The last index that a `Ready` has passed to the store, as an entry or in a snapshot."""
+        self._node_commit_index = self.state.commit_index
+        self._store_last_applied = self.state.commit_index
         self._names_leader = False
         """Whether the node's latest report had a leader_id, which the protocol leaves optional."""
 
@@ -340,7 +344,7 @@ class NodeAdapter:
         me.check_log_end(state, is_start=type(node_input) is protocol.OnStart)
         if me.role is LEADER:
             me.note_progress(state)
-        self._reported_commit = state.commit_index
+        self._node_commit_index = state.commit_index
         if not self._waits_for_own_disk():
             me.note_commit(state.commit_index)
         for apply in applies:
@@ -420,26 +424,27 @@ class NodeAdapter:
     def _waits_for_own_disk(self) -> bool:
         """Whether the only voter reports a commit of entries that its disk has not synced yet.
 
-        No other server has those entries, so the lab holds back the commit until the sync.
+        No other server has those entries, so the lab commits and applies them only after the sync.
         """
         me = self.state
         return (
             len(me.configuration.voters) == 1
             and me.role is LEADER
-            and me.synced_index < self._reported_commit <= me.log.last_index
+            and me.synced_index < self._node_commit_index <= me.log.last_index
         )
 
     def _ready(self) -> Ready:
         """Build the step's Ready from the mirror's output and the newly applied entries."""
         me = self.state
         if me.installed_snapshot:
-            self._store_index = me.snapshot_index
-        first_index = self._store_index + 1
+            self._store_last_applied = me.snapshot_index
+        first_index = self._store_last_applied + 1
         entries: tuple[lab.Entry, ...] = ()
-        if first_index <= me.last_applied and not self._waits_for_own_disk():
-            me.note_commit(self._reported_commit)
-            entries = me.log.after(first_index - 1, me.last_applied - self._store_index)
-            self._store_index += len(entries)
+        new_count = me.last_applied - self._store_last_applied
+        if new_count > 0 and not self._waits_for_own_disk():
+            me.note_commit(self._node_commit_index)  # in case it was held back until this sync
+            entries = me.log.after(self._store_last_applied, new_count)
+            self._store_last_applied += len(entries)
         ready = Ready(
             me.records,
             me.outbox,

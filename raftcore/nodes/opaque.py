@@ -205,7 +205,7 @@ class OpaqueAdapter(NodeAdapter):
         me.installed_snapshot = snapshot
         me.commit_index = index
         me.last_applied = index
-        self._reported_commit = index
+        self._node_commit_index = index
         me.emit(ev.SnapshotInstalled(me.now_ms, me.id, index, term, False, snapshot.data))
 
     def _append(self, command: CommandWithTerm | None) -> None:
@@ -214,7 +214,7 @@ class OpaqueAdapter(NodeAdapter):
         entry = entry_of_node(Entry(command.term if command else 0, packed))
         index = me.log.append(entry)
         me.last_applied = index
-        self._reported_commit = index
+        self._node_commit_index = index
         me.emit(ev.EntriesAppended(me.now_ms, me.id, index, (entry,)))
         me.note_commit(index)
 

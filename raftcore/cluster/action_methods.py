@@ -99,7 +99,7 @@ class ActionMethods(ABC):
         Warns:
             UserWarning: There are too few clients for the rate.
         """
-        optional_settings = without_none(clients=clients, value_bytes=value_bytes)
+        optional_settings = without_none(value_bytes=value_bytes)
         if check_bool("always_busy", always_busy):
             optional_settings["always_busy"] = True
         if requests is not None:

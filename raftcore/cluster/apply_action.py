@@ -195,24 +195,20 @@ def apply_partition(world: SimWorld, action: act.Partition) -> None:
         world.check_address(name)
     for name in filter(is_client_name, itertools.chain(*action.groups)):
         world.client(name)  # creates the client if it is new
-    group_of = dict.fromkeys(world.server_ids, -1)  # the omitted servers form one more group
-    for number, group in enumerate(action.groups):
-        for name in group:
-            group_of[name] = number
+    servers = set(world.server_ids)
+    groups = all_groups(action, servers)
+    group_of = {name: group for group in groups for name in group}
     world.emit_action(action)
     # A client's links change only if this partition names it, or an earlier action changed them.
     ends_of_changed_links = {name for ends in world.network.changed_links() for name in ends}
     clients = sorted(world.clients.keys() & (group_of.keys() | ends_of_changed_links))
     for source, target in _links(world.server_ids, clients):
         has_omitted_client = source not in group_of or target not in group_of
-        up = has_omitted_client or group_of[source] == group_of[target]
+        up = has_omitted_client or target in group_of[source]
         _connect_or_cut(world, source, target, up)
     world.outsiders.clear()
-    servers = set(world.server_ids)
-    groups = all_groups(action, servers)
     for outsider in group_of.keys() - largest_group(groups, servers):
-        others = [name for name in servers if group_of[name] != group_of[outsider]]
-        world.outsiders.add(outsider, others)
+        world.outsiders.add(outsider, servers - group_of[outsider])
 
 
 @applies(act.Isolate)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 
 class _SavedState(NamedTuple):
-    """A generator's state before its first use at `at_ms`. An array needs a tenth of the memory."""
+    """A generator's state before its first use at `at_ms`, as `Random.getstate` gives it."""
 
     at_ms: float
     version: int
@@ -32,7 +32,8 @@ class CallerRandom:
         """The generator, for draws at this time."""
         if not self._states or self._states[-1].at_ms < now_ms:
             version, numbers, next_gauss = self._random.getstate()
-            words, position = array("I", numbers[:-1]), numbers[-1]
+            words = array("I", numbers[:-1])  # a tenth of the memory of a tuple
+            position = numbers[-1]
             # The words take 2.5 kB and change only every few hundred draws, so states share them.
             if self._states and self._states[-1].words == words:
                 words = self._states[-1].words

@@ -1,4 +1,4 @@
-"""Remembers whom a new server must not reach, so that it does not bridge a partition."""
+"""Tracks the addresses that a new server must not reach, or it would bridge a partition."""
 
 from collections.abc import Iterable, Iterator
 

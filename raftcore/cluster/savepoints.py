@@ -53,16 +53,16 @@ class RunSavepoint(Struct, frozen=True, kw_only=True):
     Attributes:
         world: A copy of the world, with an empty trace.
         position: The number of events so far.
-        requested: The number of actions requested so far.
-        taken: The number of actions taken so far.
+        requested_count: The number of actions requested so far.
+        taken_count: The number of actions taken so far.
         is_for_undo: Whether it was taken for a lab's Undo. A run keeps only the latest few.
         monitor: A copy of the monitor, if the savepoint is for Undo and the run is checked.
     """
 
     world: SimWorld
     position: int
-    requested: int
-    taken: int
+    requested_count: int
+    taken_count: int
     is_for_undo: bool = False
     monitor: Monitor | None = None
 
@@ -71,7 +71,7 @@ class RunSavepoint(Struct, frozen=True, kw_only=True):
 
         `position` is the action's place among the requested actions, and `at_ms` is its time.
         """
-        return self.requested <= position or self.world.now_ms < at_ms
+        return self.requested_count <= position or self.world.now_ms < at_ms
 
 
 Copy = TypeVar("Copy", RunSavepoint, Monitor)
@@ -100,7 +100,7 @@ def with_undo_savepoint(
     An older savepoint is dropped if no action was taken between it and the new one.
     """
     before_actions = [
-        savepoint for savepoint in savepoints if savepoint.taken < new_savepoint.taken
+        savepoint for savepoint in savepoints if savepoint.taken_count < new_savepoint.taken_count
     ]
     return [*before_actions, new_savepoint][-MAX_UNDO_SAVEPOINTS:]
 

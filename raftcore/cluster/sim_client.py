@@ -217,10 +217,10 @@ class SimClient:
         ):
             return
         if message.is_answer:
-            self._remember(message.server_id)
+            self._prefer_server(message.server_id)
             self._take_answer(operation, message)
         elif message.is_unknown:
-            self._remember(message.server_id)
+            self._prefer_server(message.server_id)
             # Don't retry: an earlier attempt may have been applied, and its answer is lost.
             if message.reason is Reason.SESSION_EXPIRED:
                 self._session_id = 0
@@ -239,7 +239,7 @@ class SimClient:
         if self._current_operation is not None:
             self._finish(self._current_operation, None)
 
-    def _remember(self, server: ServerId) -> None:
+    def _prefer_server(self, server: ServerId) -> None:
         """Send the next request to the server that answered, even if another was asked since."""
         if server in self._tried_servers:  # a user's rule may put any name in its reply
             self._target = server

@@ -134,8 +134,8 @@ class RequestedAction(Struct, gc=False):
     """An action requested at `requested_ms`, to be taken at its own `at_ms`.
 
     `is_undone` means that this run is a fork that leaves the action out. `was_refused` means that
-    the action was impossible when its time came. `is_planned` means that the run began with this
-    request in its future, from a scenario or from the run that an Undo left.
+    the action was impossible when its time came. `is_planned` means that the request was not made
+    in this run: it comes from a scenario, or was kept by an Undo.
     """
 
     requested_ms: float
@@ -683,8 +683,8 @@ class Simulation:
         return RunSavepoint(
             world=copy_world(self.world, Trace(())),
             position=len(self._trace),
-            requested=len(self.requested_actions),
-            taken=len(self.taken_actions),
+            requested_count=len(self.requested_actions),
+            taken_count=len(self.taken_actions),
         )
 
     def savepoints_for_fork(self, at_ms: float, without: Container[int]) -> list[RunSavepoint]:
@@ -729,7 +729,8 @@ class Simulation:
 
         kept_requests = []
         for request in requests:
-            # A call that failed at once never happened, but a plan may work without the gesture.
+            # A call that raised at once is dropped. A scheduled or planned action that was refused
+            # is kept, since the Undo may have made it possible.
             is_immediate = not request.is_planned and request.action.at_ms == request.requested_ms
             is_failed_call = request.was_refused and is_immediate
             is_undone = request.is_undone or request.gesture in undone_gestures
@@ -771,10 +772,10 @@ class Simulation:
         self.world = copy_world(savepoint.world, self._trace)
         # Later actions may swap in rule functions that were not yet known at the savepoint.
         self.world.rules = replace(self.world.rules, functions=self.initial_rules.functions)
-        self.taken_actions = parent.taken_actions[: savepoint.taken]
-        self.taken_gestures = parent.taken_gestures[: savepoint.taken]
+        self.taken_actions = parent.taken_actions[: savepoint.taken_count]
+        self.taken_gestures = parent.taken_gestures[: savepoint.taken_count]
         self._supervise_world()
-        for request in requests[: savepoint.requested]:
+        for request in requests[: savepoint.requested_count]:
             if request.action.at_ms > self.world.now_ms:
                 self._request(request)
             else:

@@ -229,13 +229,13 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     """Why a leader can't commit the entry yet by counting replicas (§5.3, §5.4.2)."""
     confirmed_voters = _confirmed_voters(leader, index)
     prefix = paused_prefix(leader)
-    queue = _queue_before_commit(view, leader, index)
+    queue_text = _queue_before_commit(view, leader, index)
     has_own_way_of_counting = leader.node or not view.uses("advance_commit_index", "is_quorum")
     if has_own_way_of_counting:
         departure = recent_departure(view, ABOUT_COMMITS)
-        return f"{prefix}{_what_raft_requires(view, leader, index)}{queue}{departure}"
+        return f"{prefix}{_what_raft_requires(view, leader, index)}{queue_text}{departure}"
     if leader.log.term_at(index) < leader.current_term:
-        return f"{prefix}{_of_an_earlier_term(view, leader, index)}{queue}"
+        return f"{prefix}{_of_an_earlier_term(view, leader, index)}{queue_text}"
     if not groups_without_majority(leader.configuration, confirmed_voters):
         return (
             f"{prefix}{leader.id} has just learned that a majority has stored entry {index}, "
@@ -247,7 +247,7 @@ def _not_counted_by_leader(view: ClusterView, leader: ServerView, index: Index) 
     return (
         f"{prefix}{leader.id} commits entry {index} once it knows that "
         f"{_quorum_has(leader)} stored it. "
-        f"{_known_so_far(confirmed_voters)}; {details}. {section}{queue}"
+        f"{_known_so_far(confirmed_voters)}; {details}. {section}{queue_text}"
     )
 
 

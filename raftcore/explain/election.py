@@ -65,9 +65,9 @@ def why_no_leader(view: ClusterView) -> str:
     if not view.uses("is_quorum"):
         return "No majority follows a leader. A custom rule decides what a quorum is."
     voters = view.configuration.all_voters
-    queue = queue_note(view, voters, voters)
+    queue_text = queue_note(view, voters, voters)
     if not view.reports_roles:
-        observations = f"{slow_parts(view)} {_reported_leadership(view)}{queue}".lstrip()
+        observations = f"{slow_parts(view)} {_reported_leadership(view)}{queue_text}".lstrip()
         return _too_few_running(view) or _no_connected_majority(view) or observations
     if somebody_can_win(view):
         obstacle = ""
@@ -84,7 +84,7 @@ def why_no_leader(view: ClusterView) -> str:
     sentences = filter(
         None, [_timing_problems(view), _one_way_candidates(view), current_state, _who_can_win(view)]
     )
-    return " ".join(sentences) + queue + recent_departure(view, ABOUT_ELECTIONS)
+    return " ".join(sentences) + queue_text + recent_departure(view, ABOUT_ELECTIONS)
 
 
 def _timing_problems(view: ClusterView) -> str:

@@ -118,13 +118,13 @@ def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
             and message_event.target == operation.client
             and operation.needs(reply.sequence_num)
         ):
-            queue = queue_note(view, [message_event.source], [operation.client])
+            queue_text = queue_note(view, [message_event.source], [operation.client])
             if reply.is_answer or reply.is_unknown:
                 is_for_session = reply.sequence_num < 0  # commands have positive numbers
                 session_suffix = "'s request for a session" if is_for_session else ""
                 return (
                     f"{message_event.source}'s answer to {operation.client}{session_suffix} "
-                    f"{_arrival_text(view, message_event)}. §8{queue}"
+                    f"{_arrival_text(view, message_event)}. §8{queue_text}"
                 )
             assert reply.reason  # a refusal has one
             redirect = f"ask {reply.leader_id}" if reply.leader_id else "ask again later"
@@ -132,7 +132,7 @@ def _reply_in_flight(view: ClusterView, operation: OperationView) -> str:
             return (
                 f"{message_event.source} refused ({reply.reason.value}); its reply, "
                 f"which tells {operation.client} to {redirect}, is {reply_state}. §8"
-                f"{queue or overload_note(view)}"
+                f"{queue_text or overload_note(view)}"
             )
     return ""
 
@@ -176,11 +176,11 @@ def _read_waits(view: ClusterView, operation: OperationView) -> str:
         if read is not None and view.uses("answer_read", "is_quorum"):
             obstacle = _why_round_unanswered(view, leader)
             voters = leader.configuration.all_voters
-            queue = "" if obstacle else queue_note(view, [leader.id], voters)
+            queue_text = "" if obstacle else queue_note(view, [leader.id], voters)
             return (
                 f"{paused_prefix(leader)}{leader.id} will answer the read once a majority has "
                 f"answered its heartbeat round {read.round}, which confirms that it is still the "
-                f"leader{obstacle}. Thesis 6.4{queue}"
+                f"leader{obstacle}. Thesis 6.4{queue_text}"
             )
     return ""
 

@@ -106,7 +106,7 @@ def parse_command(text: str, custom: Iterable[CustomCommand] = ()) -> Command:
 def parse_shell_value(argument: str, keeps_spelling: bool = False) -> str:
     """Encode a value that was typed on the command line, where spaces need no further quotes.
 
-    With `keeps_spelling`, 5e-05 is not respelled. Raises CommandError.
+    `keeps_spelling` is for APPEND, which must add 5e-05 exactly as typed. Raises CommandError.
 
     >>> [parse_shell_value(argument) for argument in ("New York", "12", '"12"', "[1, 2]")]
     ['New York', '12', '"12"', '[1,2]']
@@ -274,7 +274,7 @@ class _Reader:
         return _unquoted(self._match_word())
 
     def read_values(self, keeps_spelling: bool = False) -> Iterator[str]:
-        """Yield each remaining value, encoded. With `keeps_spelling`, 5e-05 is not respelled."""
+        """Yield each remaining value, encoded. With `keeps_spelling`, 5e-05 stays as typed."""
         while not self.is_at_end():
             if self._text.startswith(BRACKETS, self._position):
                 yield encode_value(self._read_list_or_dict())

@@ -70,7 +70,7 @@ class Fault(Struct):
         ended: The position at which it ended; infinite while it lasts.
         names: The servers and clients that it affects.
         parts: The parts that it still affects. It ends when none is left.
-        outsiders: Those whom a partition or an isolation also cuts off from a new server.
+        outsiders: For a partition or an isolation, the addresses that a new server can't reach.
     """
 
     kind: str

@@ -148,8 +148,8 @@ class ClientIntegrity(Invariant):
     def completed(self, position: int, event: ev.Completed) -> Violation | None:
         state = self.state
         index = event.index
-        has_given_up = event.ok is None
-        if has_given_up:
+        is_outcome_unknown = event.ok is None
+        if is_outcome_unknown:
             return None
         request = state.request(event.client, event.sequence_num)
         if request is None:

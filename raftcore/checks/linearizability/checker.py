@@ -178,7 +178,7 @@ def _search(searches: list[Search], budget: int) -> LinearizabilityResult:
                 search.cannot_follow,
                 budget - steps_left,
             )
-        if search.found:
+        if search.has_order:
             search.release()
         else:
             open_searches.append(search)

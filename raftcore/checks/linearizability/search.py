@@ -132,7 +132,7 @@ class Search:
     Operations without an answer may be missing from the order.
 
     Attributes:
-        found: Whether a legal order has been found.
+        has_order: Whether a legal order has been found.
         refuted: Whether it is certain that there is no legal order.
     """
 
@@ -180,7 +180,7 @@ class Search:
         self._shared_length = 0
         """How many calls at the start of `_furthest_order` are still those of `_order`."""
 
-        self.found = not self._list.answers_left
+        self.has_order = not self._list.answers_left
         self.refuted = False
 
     @property
@@ -241,7 +241,7 @@ class Search:
         self._barrier = barrier
         self._linearized = linearized
         self._state = state
-        self.found = not entries.answers_left
+        self.has_order = not entries.answers_left
         return steps
 
     def release(self) -> None:
@@ -303,7 +303,7 @@ class Search:
 
     def prefix(self) -> tuple[Operation, ...]:
         """The legal order if one was found; otherwise the partial order that got furthest."""
-        calls = [call for call, _, _ in self._order] if self.found else self._furthest_order
+        calls = [call for call, _, _ in self._order] if self.has_order else self._furthest_order
         return tuple(self._list.operation[call] for call in calls)
 
 

@@ -40,7 +40,7 @@ class Judgement(Struct, frozen=True):
     over: bool = False
     """Whether this run can no longer solve the challenge."""
     differs: bool = False
-    """Whether `verify` found another start than the challenge's, or could not repeat the run."""
+    """Whether the run starts differently from the challenge, or `verify` could not repeat it."""
 
     def __bool__(self) -> bool:
         """Whether the challenge is solved."""

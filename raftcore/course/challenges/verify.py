@@ -84,7 +84,7 @@ def verify(run: Run, challenge: str | ChallengeSpec, seed: int | None = None) ->
 
 
 def _digest_before(run: Run, end_ms: float) -> str:
-    """Leaves out the events at `end_ms`, since a run may have stopped between two of them."""
+    """The digest of the events before `end_ms`. A run may have only some of those at `end_ms`."""
     return run_digest(run.trace[: run.trace.position_before(end_ms)])
 
 

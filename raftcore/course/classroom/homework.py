@@ -20,7 +20,7 @@ from raftcore.course.student_seed import student_seed
 from raftcore.course.submissions.outcome import Outcome
 from raftcore.vocabulary.errors import FileError
 
-ADVICE = "Another release of the lab can cause this (see its changelog), and so can an edited file."
+CAUSES = "Another release of the lab can cause this (see its changelog), and so can an edited file."
 NO_DIGEST = (
     "Wrong answers saved by 1.0.0 don't record their run. Check them if the changelog says that "
     "their question has changed."
@@ -71,11 +71,11 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
             for name in sorted(names)
         ]
         if student.casefold() in {name.strip().casefold() for name in names}:
-            remarks = [f"The answer has the right id, but is for a different situation. {ADVICE}"]
+            remarks = [f"The answer has the right id, but is for a different situation. {CAUSES}"]
     else:
         why = f"No {FILE_NAME} has an answer to this question."
         remarks = [
-            f"There is an answer to the unknown question {title!r}. {ADVICE}"
+            f"There is an answer to the unknown question {title!r}. {CAUSES}"
             for title in sorted(unknown_questions)
         ]
     grade = answer_grade(question, 0, why + _unreadable_note(unreadable_files))
@@ -86,14 +86,14 @@ def _answer_outcome(prediction: Prediction, saved_answer: SavedAnswer, file: Pat
     if why := saved_answer.why_outdated(prediction):
         text = f"No point, since {why}."
         grade = answer_grade(saved_answer.question, 0, text)
-        return Outcome(grade, file.name, remarks=(f"{text} {ADVICE}",))
+        return Outcome(grade, file.name, remarks=(f"{text} {CAUSES}",))
     prediction.given = prediction.answer.parse(saved_answer.given)
     grade = answer_grade(saved_answer.question, int(prediction.is_right), prediction.verdict)
     remarks: tuple[str, ...] = ()
     if not saved_answer.digest and not prediction.is_right:
         remarks = (NO_DIGEST,)
     elif saved_answer.digest and prediction.is_right and not saved_answer.was_right:
-        remarks = (f"The answer is right, but was saved as wrong. {ADVICE}",)
+        remarks = (f"The answer is right, but was saved as wrong. {CAUSES}",)
     return Outcome(grade, file.name, remarks=remarks)
 
 
@@ -118,7 +118,7 @@ def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Ou
             attempts.append(Outcome(challenge_grade(challenge, judgement.points, text), file.name))
             if judgement.differs:
                 remarks.append(
-                    f"{file.name} starts or runs differently from this challenge. {ADVICE}"
+                    f"{file.name} starts or runs differently from this challenge. {CAUSES}"
                 )
     why = f"No saved run matches this challenge and the id {student!r}."
     why += _unreadable_note(unreadable_files)

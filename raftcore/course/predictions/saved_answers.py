@@ -79,7 +79,7 @@ class SavedAnswer(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True)
         return self.at_ms == prediction.at_ms or is_same_cell
 
     def why_outdated(self, prediction: Prediction) -> str:
-        """How the question differs from the one answered; "" if it doesn't, or nothing is lost."""
+        """How the question has changed since this answer; "" if it hasn't, or this is right."""
         try:
             given = prediction.answer.parse(self.given)
         except ConfigError:

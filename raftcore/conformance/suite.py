@@ -398,7 +398,7 @@ def _run_once(job: ScenarioResult, config: Config = CONFIG) -> _Findings:
     try:
         if job.part == RANDOM:
             failure = run_seed(job.seed, job.rules, ignored=ignored, min_size=min_size).failure
-            return _Findings(failure, True)
+            return _Findings(failure, is_reached=True)
         cluster, play = _begin(job, config)
         with cluster:  # the checks at the end submit commands
             check_end = job.part != ELECTIONS  # a Raft with only elections can't take commands yet
@@ -406,7 +406,7 @@ def _run_once(job: ScenarioResult, config: Config = CONFIG) -> _Findings:
             has_premise = SCENARIOS[job.name].premise in premises_in(cluster.trace)
             return _Findings(failure, has_premise, any(map(is_between_servers, cluster.trace)))
     except RuleError as error:
-        return _Findings(str(error), False)
+        return _Findings(str(error), is_reached=False)
 
 
 def _begin(

@@ -209,7 +209,7 @@ class Comparison:
         self.first_wrong_calls: dict[Criterion, JudgedCall] = {}
         """For each criterion that was not met, the first call that showed it."""
         self._unclear_calls: set[RecordedCall] = set()
-        """The wrong calls that a mistake in another case than their own may explain."""
+        """The wrong calls whose cause may be a mistake in a different case."""
         self._has_wrong_name = False
         """Whether a reply was already wrong only in NAME_FIELDS. That mistake counts once."""
 

@@ -104,9 +104,10 @@ def _count_calls(exercise: Exercise, calls_by_kind: CallsByKind) -> dict[Criteri
 
 
 def judging_criteria(exercise: Exercise, call: RecordedCall) -> list[Criterion]:
-    """The criteria for which a right call counts. A case with an aspect shares it with the next."""
+    """The criteria for which a right call counts."""
     criteria = [criterion for criterion in exercise.criteria if criterion.applies(call)]
     cases = [criterion for criterion in criteria if not criterion.effects]
+    # A case with an aspect judges only that part of the call, and the next case judges the rest.
     case_count = 2 if cases[0].aspect else 1
     return cases[:case_count] + [criterion for criterion in criteria if criterion.effects]
 

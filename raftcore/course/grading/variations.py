@@ -50,28 +50,28 @@ def _with_configuration(me: NodeState, configuration: Configuration) -> NodeStat
 
 def among_seven(me: NodeState, request: Any) -> tuple[NodeState, Any]:
     """The election takes place in a cluster of seven."""
-    if me.leader_state or not _is_plain(me):
+    if me.leader_state or not _can_move_to_other_cluster(me):
         return me, request
     return _with_configuration(me, Configuration(SERVERS)), request
 
 
 def with_spread_followers(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """Each server has a different number of new entries, so several are committed at once."""
-    if not _is_plain(me):
+    if not _can_move_to_other_cluster(me):
         return me, None
     return _with_new_entries(me, list(range(_other_size(me) + 1, 1, -1))), None
 
 
 def stored_everywhere(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """All of three servers have two new entries."""
-    if not _is_plain(me):
+    if not _can_move_to_other_cluster(me):
         return me, None
     return _with_new_entries(me, [2, 2, 2]), None
 
 
 def one_short_of_majority(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """A new entry needs one more copy."""
-    if not _is_plain(me):
+    if not _can_move_to_other_cluster(me):
         return me, None
     size = _other_size(me)
     copies = size // 2
@@ -82,7 +82,7 @@ def as_third_of_seven(
     me: NodeState, reply: AppendEntriesReply
 ) -> tuple[NodeState, AppendEntriesReply]:
     """The reply confirms the third copy of a new entry, which is too few among seven servers."""
-    if not (me.leader_state and reply.success and _is_plain(me)):
+    if not (me.leader_state and reply.success and _can_move_to_other_cluster(me)):
         return me, reply
     me = _with_new_entries(me, [1, 1, 0, 0, 0, 0, 0])
     return me, replace(reply, follower_id=max(me.progress), match_index=me.log.last_index)
@@ -90,7 +90,7 @@ def as_third_of_seven(
 
 def with_empty_successor(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """All old voters have a new entry, but the server that replaces them has an empty log."""
-    if not _is_plain(me):
+    if not _can_move_to_other_cluster(me):
         return me, None
     me = _with_new_entries(me, [1, 1, 1])
     successor = next(server for server in SERVERS if server not in me.configuration.voters)
@@ -98,7 +98,7 @@ def with_empty_successor(me: NodeState, _request: None) -> tuple[NodeState, None
     return _with_configuration(me, Configuration(me.configuration.voters, (successor,))), None
 
 
-def _is_plain(me: NodeState) -> bool:
+def _can_move_to_other_cluster(me: NodeState) -> bool:
     return me.log.last_index <= SHORT_LOG and {me.id, *me.peers}.issubset(SERVERS)
 
 
@@ -152,7 +152,7 @@ def with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
 
 def alone_with_slow_disk(me: NodeState, _request: None) -> tuple[NodeState, None]:
     """The leader is the only server, so its own disk alone decides what is committed."""
-    if not _is_plain(me):
+    if not _can_move_to_other_cluster(me):
         return me, None
     me, _ = with_slow_disk(_with_configuration(me, Configuration((me.id,))), None)
     me.progress.clear()

@@ -46,7 +46,7 @@ NAMED_FAILURES = (*UNSAFE_FAILURES, *LIVENESS, *EXPECTATIONS, RUNAWAY)
 CHECKED_LAST = (*LIVENESS, NOT_FOLLOWING, WRONG_TIMER)
 """A scenario looks for these failures only after it has tested safety."""
 
-SILENT = "This counts as soon as your servers send messages to each other."
+NO_RPCS = "This counts as soon as your servers send messages to each other."
 
 
 @public_function
@@ -101,7 +101,7 @@ def grade_part(
     scenario_rows = _scenario_rows(list(final_results.values()), broken_rules, weights)
     rows = (*scenario_rows, safety_row)
     if not any(result.has_messages for result in (*results, *reruns)):
-        rows = tuple(replace(row, points=0, text=SILENT) if row.points else row for row in rows)
+        rows = tuple(replace(row, points=0, text=NO_RPCS) if row.points else row for row in rows)
     not_reached = tuple(
         result.name for result in results if not (result.is_reached or result.failed)
     )

@@ -6,6 +6,7 @@ import inspect
 import re
 from importlib import import_module
 
+import pandas as pd
 import pytest
 from helpers.needs import needs_posix
 from helpers.notebooks import code_cells
@@ -48,6 +49,7 @@ def test_each_part_on_the_page_exists():
     objects["Cluster.start_workload"] = Cluster.start_workload
     objects["Recording.outages"] = recording.outages
     objects["Recording.faults"] = recording.faults
+    objects["Recording.parameters"] = pd.DataFrame([recording.parameters])
     for owner, parts in (PROVISIONAL_PARTS | STABLE_RULE_PARTS).items():
         for part in parts:
             if part.endswith("="):

@@ -102,7 +102,10 @@ def is_stable_parameter(path: str, parameter: str) -> bool:
     name = short_name(path)
     if name in STABLE_RULE_PARTS:
         return parameter in STABLE_RULE_PARTS[name]
-    return f"{parameter}=" not in PROVISIONAL_PARTS.get(name, [])
+    return not any(
+        path.endswith(f".{owner}") and f"{parameter}=" in parts
+        for owner, parts in PROVISIONAL_PARTS.items()
+    )
 
 
 def find(path: str) -> Any:

@@ -30,6 +30,7 @@ from widgets.play.player import LIFECYCLE_LOCK, Player
 from widgets.play.player_commands import open_run, show_run, switch_to_run
 from widgets.play.traits import PlayerTraits
 from widgets.timeline_view import Timeline
+from widgets.views.base import View
 from widgets.views.caption.caption import Caption
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import Drawer, make_panels
@@ -132,8 +133,6 @@ class Lab(Unsendable, VBox, PlayerTraits):
     _player: Player
     # A class attribute, because the garbage collector calls `close` even if `__init__` raised.
     _lifecycle = _Lifecycle.UNINITIALIZED
-    # The commands that the ring and the command bar offer. None means all of them.
-    _available_commands: tuple[str, ...] | None = None
 
     def __init__(
         self,
@@ -169,6 +168,7 @@ class Lab(Unsendable, VBox, PlayerTraits):
             with LIFECYCLE_LOCK:
                 _replace_predecessors(self, run)
                 self._player = Player.of(run)
+                self._configure_player(self._player)
                 self._create_views(run)
                 place(self, layout)
                 if show_match_index:
@@ -190,24 +190,26 @@ class Lab(Unsendable, VBox, PlayerTraits):
         player = self._player
         if isinstance(run, Cluster):
             player.guard(partial(skip_to_first_election, run))
-        views = RunViews(self._available_commands)
+        available_commands = self._available_commands()
+        views = RunViews(available_commands)
         bar = PlaybackBar()
         forks = ForkTree()
         narration = NarrationLine()
         status = StatusLine()
-        commands = CommandBar(available_commands=self._available_commands)
+        commands = CommandBar(available_commands=available_commands)
         for view in (*views.all, bar, forks, narration, status, commands):
             view.follow(player)
         views.ring.on_watch(self._watch)
         self._plot = views.plot
         self._timeline = Timeline()
         panels = make_panels(player, self._timeline)
-        runs = CompareLayout(player, views.box, panels.values(), self._available_commands)
+        runs = CompareLayout(player, views.box, panels.values(), available_commands)
         player.attach(runs)
         tabs = Drawer(tuple(panels)).follow(player)
         self._picture = StaticOutput(self._saved_svg, "The lab")
         player.attach(self._picture)
-        self._narration = Box([narration, forks, status], "rl-lab-narration")
+        extra_views = [view.follow(player) for view in self._create_extra_views()]
+        self._narration = Box([narration, *extra_views, forks, status], "rl-lab-narration")
         rows = [
             Box([bar], "rl-lab-playback"),
             self._narration,
@@ -319,10 +321,6 @@ class Lab(Unsendable, VBox, PlayerTraits):
     def _static_svg(self, view: ClusterView) -> str:
         return lab_svg(view, self._plot.static_svg(view))
 
-    def _saved_svg(self, view: ClusterView) -> str:
-        """The picture that a saved notebook shows in place of the lab."""
-        return self._static_svg(view)
-
     def close(self) -> None:
         """Stop the lab, and release its run.
 
@@ -346,6 +344,26 @@ class Lab(Unsendable, VBox, PlayerTraits):
         trace: TracebackType | None,
     ) -> None:
         self.close()
+
+    # ---- what subclasses may override
+
+    def _configure_player(self, player: Player) -> None:
+        """Set up the player, before any of the lab's views follows it."""
+
+    def _available_commands(self) -> tuple[str, ...] | None:
+        """The commands that the ring and the command bar offer. None means all of them."""
+        return None
+
+    def _create_extra_views(self) -> list[View]:
+        """Create the views that come after the narration."""
+        return []
+
+    def _display_preface(self) -> None:
+        """Display something first in the cell that shows the lab."""
+
+    def _saved_svg(self, view: ClusterView) -> str:
+        """The picture that a saved notebook shows in place of the lab."""
+        return self._static_svg(view)
 
     # ---- in a notebook
 
@@ -386,9 +404,6 @@ class Lab(Unsendable, VBox, PlayerTraits):
             self._picture.display(view)
             self._timeline.reserve_figure()
         return self
-
-    def _display_preface(self) -> None:
-        """A hook for subclasses to display something first in the cell that shows the lab."""
 
     def _leave_cell(self, cell: str) -> None:
         """Stop the lab because its cell runs again. Remove it unless another cell shows it."""

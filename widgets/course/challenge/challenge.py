@@ -1,5 +1,6 @@
 """The lab of a challenge."""
 
+from functools import partial
 from html import escape
 from math import inf
 
@@ -10,12 +11,14 @@ from raftcore.course.challenges import CHALLENGES, ChallengeSpec, find_challenge
 from raftcore.course.challenges.attempt import why_other_start
 from raftcore.course.challenges.challenge import ALL_ACTIONS, Start
 from raftcore.course.student_seed import student_seed
-from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.scenario import Scenario
 from widgets.course.challenge.challenge_panel import ChallengePanel
 from widgets.jupyter.boxes import LayoutLike
 from widgets.lab import Lab
+from widgets.play.player import Player
+from widgets.views.base import View
 from widgets.views.svg import column
 
 
@@ -51,23 +54,21 @@ class Challenge(Lab):
         spec = find_challenge(challenge)
         self._seed = seed if student is None else student_seed(student, spec.name)
         cluster = spec.start(self._seed)
-        start = Start(spec, cluster)
-        self._start = start
-        if spec.allowed != ALL_ACTIONS:
-            self._available_commands = tuple(kind.__name__ for kind in spec.allowed)
+        self._start = Start(spec, cluster)
         super().__init__(cluster if attempt is None else attempt, playing=False, layout=layout)
-        # A shared link holds only the challenge's name, so it works only for those in CHALLENGES.
-        # For another challenge, or a run with another start, the link opens an ordinary lab.
-        if CHALLENGES.get(spec.name) is spec:
-            self._player.challenge_of = lambda run: "" if why_other_start(start, run) else spec.name
 
-    def _create_views(self, run: Run) -> None:
+    def _configure_player(self, player: Player) -> None:
         # Never show which entries will survive (their fates), as that gives several solutions away.
-        self._player.hide_fates(inf)
-        super()._create_views(run)
-        self._panel = ChallengePanel(self._start, self._seed).follow(self._player)
-        narration, *other_views = self._narration.children
-        self._narration.children = (narration, self._panel, *other_views)
+        player.hide_fates(inf)
+        player.challenge_of = partial(_name_in_link, self._start)
+
+    def _available_commands(self) -> tuple[str, ...] | None:
+        actions = self._start.challenge.allowed
+        return None if actions == ALL_ACTIONS else tuple(action.__name__ for action in actions)
+
+    def _create_extra_views(self) -> list[View]:
+        self._panel = ChallengePanel(self._start, self._seed)
+        return [self._panel]
 
     def _display_preface(self) -> None:
         challenge = self._start.challenge
@@ -79,3 +80,12 @@ class Challenge(Lab):
 
     def _saved_svg(self, view: ClusterView) -> str:
         return column(self._panel.static_svg(view), super()._saved_svg(view))
+
+
+def _name_in_link(start: Start, scenario: Scenario) -> str:
+    """The challenge's name for a link to this run, or "" if the link must open an ordinary lab."""
+    challenge = start.challenge
+    # A link holds only the name, so it can't open a challenge that is not in CHALLENGES.
+    if CHALLENGES.get(challenge.name) is not challenge or why_other_start(start, scenario):
+        return ""
+    return challenge.name

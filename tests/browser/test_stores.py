@@ -224,6 +224,27 @@ def test_the_keys_out_of_sight_are_counted(stores: Locator):
     wait_until(stores.page, is_counted)
 
 
+def test_the_legend_is_never_half_cut_off(browser: Browser, tmp_path: Path):
+    cluster = Cluster(size=3)
+    cluster.client().run("SET x 1")
+    to_html(cluster, tmp_path / "run.html")
+    with browser.new_page() as page:
+        page.goto((tmp_path / "run.html").as_uri())
+        expect(page.locator(".rl-kv [data-store=S1]")).to_be_visible(timeout=LIMIT_MS)
+        page.keyboard.press("End")
+        legend = page.locator(".rl-kv footer").get_by_text("●")
+        expect(legend).to_be_visible(timeout=LIMIT_MS)
+
+        stores = page.get_by_role("region", name="kvStore")
+        box = legend.bounding_box()
+        height = box["y"] + box["height"] / 2 - stores.bounding_box()["y"]
+        page.add_style_tag(content=f"[aria-label=kvStore] {{ max-height: {height}px }}")
+        expect(legend).to_be_hidden(timeout=LIMIT_MS)
+
+        page.locator(".rl-kv .rl-keys").evaluate("(box) => { box.scrollTop = box.scrollHeight }")
+        expect(legend).to_be_visible(timeout=LIMIT_MS)
+
+
 def test_compared_runs_show_their_stores_below_the_logs_while_there_is_room(notebook: Page):
     screen = Screen(notebook, Size(1920, 950, ring_px=220))
     screen.open("5 servers")

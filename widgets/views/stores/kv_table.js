@@ -70,10 +70,13 @@ class KvTable {
     const head = html("header", { role: "none" }, title, this.differingButton, this.filter);
     const labels = STORES.columns.map((label) => html("small", {}, label));
     const columns = html("div", { class: "rl-key-columns" }, ...labels, this.names);
-    this.note = html("footer", { role: "none" });
+    this.note = html("div");
+    this.legend = html("div", {}, STORES.legend);
+    const footer = html("footer", { role: "none" }, this.note, this.legend);
     this.lastLine = html("small", { class: "rl-more-keys", hidden: true });
-    this.scroller = new KeyScroller(this.note, () => {
+    this.scroller = new KeyScroller(footer, () => {
       this.askForRowsInView();
+      this.hideCutLegend();
       this.drawLastLine();
     });
     this.refreshTabStop = shareTabStop(this.scroller.rows, "[role=button]");
@@ -147,6 +150,7 @@ class KvTable {
     this.refreshTabStop();
     this.drawNotes();
     this.scroll();
+    this.hideCutLegend();
     this.drawLastLine();
   }
 
@@ -288,7 +292,16 @@ class KvTable {
       this.pinnedNotes += `   ${sentences.shift()}`;
     }
     setAttributes(this.lastLine, { hidden: hasRoomForAll });
-    setAttributes(this.note, { text: sentences.join("\n") });
+    const notes = sentences.filter((sentence) => sentence !== STORES.legend);
+    setAttributes(this.note, { text: notes.join("\n") });
+    setAttributes(this.legend, { hidden: !sentences.includes(STORES.legend) });
+  }
+
+  /** A legend that the box would cut off keeps its room, so that scrolling can reveal it. */
+  hideCutLegend() {
+    const edge = this.scroller.box.getBoundingClientRect().bottom;
+    const isCut = this.legend.getBoundingClientRect().bottom > edge + 1;
+    setAttributes(this.legend, { style: isCut && "visibility: hidden" });
   }
 
   drawLastLine() {

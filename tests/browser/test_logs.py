@@ -48,13 +48,13 @@ def test_the_lab_and_a_picture_have_the_same_lines_bands_and_notes(browser: Brow
             cluster.run_for(70)
             view = cluster.view
             layout = LogLayout(view, Space(700, 11, 3 + step % 5))
-            room = [log_state(view, None, 50), list(layout.indexes), len(layout.listed)]
+            room = [log_state(view, None, 50), list(layout.indexes), len(layout.listed_lines)]
             lab = page.evaluate(CHOICES_OF_LAB, json.dumps(room))
             assert lab["lines"] == [
                 [line.index, list(line.holders), line.fate or "", line.note]
-                for line in layout.listed
+                for line in layout.listed_lines
             ]
             servers = view.servers.values()
             assert lab["rows"] == [[layout.bands_of(it), layout.row_notes(it)] for it in servers]
-            fates.update(line.fate for line in layout.listed)
+            fates.update(line.fate for line in layout.listed_lines)
     assert "will be overwritten" in fates

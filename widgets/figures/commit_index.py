@@ -1,6 +1,6 @@
 """The commit indexes of all servers over time, with the leaders and faults that explain them.
 
-Each leadership is a band above the lines, and each fault one behind them, labelled below them.
+Leaderships are bands above the lines. Faults are bands behind the lines, with their labels below.
 Bands lie in rows called lanes. They share the y axis with the lines, so heights in pixels are
 converted to log indexes. A line is a list of (time, index), with NaN while its server is down.
 """
@@ -127,7 +127,7 @@ class CommitIndexes(Lines):
             for edge, stack in ((y_range[1], upper_lanes), (bottom, fault_lanes))
             for place, lane in enumerate(stack)
         }
-        restarted = [
+        restarted_servers = [
             name
             for name, server in series.servers.items()
             if any(from_ms <= at_ms <= to_ms for at_ms, _ in server.restarts)
@@ -137,7 +137,7 @@ class CommitIndexes(Lines):
         if is_end_cut:
             xaxis |= _ticks_before_cut(time_span, now_ms, xaxis["nticks"])
         return PanelDrawing(
-            title=f"<b>{title}</b>   {restart_legend(restarted)}".rstrip(),
+            title=f"<b>{title}</b>   {restart_legend(restarted_servers)}".rstrip(),
             height_px=lines_px + lane_px * len(lanes),
             right_px=room.scaled(right_px),
             traces=[

@@ -2,7 +2,6 @@
 
 type AnswerKind = "choice" | "several" | "number" | "order";
 type VerdictName = "holds" | "broken" | "idle" | "skipped" | "ahead" | "unknown" | "waits";
-type NoteState = [number, number, string[], string, string];
 type RoleName = "follower" | "candidate" | "leader" | "non-leader";
 type ServerPlace = "voter" | "learner" | "outsider";
 type VoteStatus = "held" | "flying" | "refused" | "none";
@@ -484,6 +483,15 @@ interface EntryState {
   kind: "command" | "configuration" | "session" | "filler";
 }
 
+/** A note on the entries that `holders` have from index `first` to `last`. `fate` may be "". */
+interface NoteState {
+  first: number;
+  last: number;
+  holders: string[];
+  fate: string;
+  text: string;
+}
+
 /** The compacted beginning of a log, up to `index`. */
 interface SnapshotState {
   index: number;
@@ -554,7 +562,7 @@ interface LogSummary {
   is_figure: boolean;
   source: "reported" | "saved" | "applied";
   copies: CopiesState[];
-  notes: [number, number, string[], string, string][];
+  notes: NoteState[];
   servers: LogRowState[];
 }
 
@@ -581,7 +589,7 @@ interface LogState {
   is_figure: boolean;
   source: "reported" | "saved" | "applied";
   copies: CopiesState[];
-  notes: [number, number, string[], string, string][];
+  notes: NoteState[];
   servers: LogRowState[];
   first: number;
   last: number;

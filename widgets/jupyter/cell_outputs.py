@@ -112,4 +112,4 @@ def _kernel() -> Any:
 
 
 _import_message = _current_message()
-"""The request that imported the lab. It names the front end, which a callback's does not."""
+"""The request that imported the lab. Unlike a callback's request, it reveals the front end."""

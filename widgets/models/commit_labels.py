@@ -16,7 +16,7 @@ DIGIT_PX = 8
 
 
 class CommitLabel(Struct, frozen=True):
-    """A commit index, rows of names from the number's row down, and the y of that row's middle."""
+    """A commit index and rows of names. The first row also has the index, and its middle at `y`."""
 
     index: Index
     rows: list[list[ServerId]]

@@ -15,7 +15,7 @@ SPAN_MS = 5_000.0
 """The longest axis. On a longer one, a delay of one heartbeat would be less than a pixel wide."""
 
 QUIET_MS = 1_000.0
-"""The most that a quiet period takes of the axis. It leaves room for a fault's label."""
+"""Longer quiet periods are shortened to this, which leaves room for a fault's label."""
 
 AFTER_CUT_MS = 300.0
 """How much of QUIET_MS follows the cut."""
@@ -31,12 +31,12 @@ def quiet_periods(
     for bars in commit_bars(series, begin_ms, end_ms):
         changes.update(at_ms for bar in bars for at_ms in (bar.begin_ms, bar.end_ms))
     moments = sorted(at_ms for at_ms in changes if begin_ms <= at_ms <= end_ms)
-    ended = [(first, last) for first, last in pairwise(moments) if last - first > QUIET_MS]
-    return [*ended, (moments[-1], None)]
+    periods = [(first, last) for first, last in pairwise(moments) if last - first > QUIET_MS]
+    return [*periods, (moments[-1], None)]
 
 
 class TimeAxis:
-    """The time up to `end_ms` that is at most `span_ms` long without its `cuts`.
+    """An axis that ends at `end_ms` and shows at most `span_ms`. It skips the periods in `cuts`.
 
     >>> axis = TimeAxis([(2_000, None)], 60_000)
     >>> axis.begin_ms, axis.cuts, axis.share(1_500)

@@ -63,7 +63,7 @@ LONGEST_HOVER = 100
 COLUMNS_AHEAD = 5
 """How many columns follow the end of the most up-to-date log, if another log is longer."""
 SHORTEST_BAND = 6
-"""The fewest entries of a band."""
+"""A band joins the cells of at least this many committed entries of one term."""
 SHORT_LOG = 12
 """Logs up to this index, as in Figure 7, have no bands."""
 LAGGING_COLUMNS = 8
@@ -97,7 +97,7 @@ class LogLayout:
     Attributes:
         indexes: The indexes that have a column.
         has_commands: Whether the cells hold the commands.
-        listed: The lines in the list of commands below the logs.
+        listed_lines: The lines in the list of commands below the logs.
     """
 
     def __init__(
@@ -124,7 +124,7 @@ class LogLayout:
         self._choose_columns()
         self._hovers = [_hover(line) for line in self._lines]
         self._row_px = round(2.5 * space.text_px) if self.has_commands else space.line_px + 1
-        self.listed: list[LogLine] = []
+        self.listed_lines: list[LogLine] = []
         self._value_lines = VALUE_LINES
         self.picture = self._draw()
 
@@ -231,12 +231,12 @@ class LogLayout:
             shapes += self._row_shapes(server, top)
             top += self._row_px
         legend = self._legend(shapes)
-        self.listed = [] if self.has_commands else self._lines_above_notes(legend, top)
-        top += GAP_PX if self.listed else 0
-        for line in self._with_terms(self.listed):
+        self.listed_lines = [] if self.has_commands else self._lines_above_notes(legend, top)
+        top += GAP_PX if self.listed_lines else 0
+        for line in self._with_terms(self.listed_lines):
             shapes += self._list_item_shapes(line, top)
             top += self._rows_of(line) * space.line_px
-        notes = space.notes([self._omission_note(self.listed), legend], top + PADDING_PX)
+        notes = space.notes([self._omission_note(self.listed_lines), legend], top + PADDING_PX)
         height = top + PADDING_PX + len(notes) * space.line_px
         return Picture(TITLES[self._source], space.width_px, height, [*shapes, *notes])
 
@@ -425,27 +425,28 @@ class LogLayout:
         is_unlimited = bool(self._chosen_indexes) and self._space.height_px is None
         if is_unlimited or not self._listable_lines:
             return self._listable_lines
-        groups = [list(lines) for _, lines in groupby(self._listable_lines, lambda it: it.index)]
+        lines_by_index = groupby(self._listable_lines, lambda line: line.index)
+        groups = [list(lines) for _, lines in lines_by_index]
         anchor = self.indexes.start if self._chosen_indexes else self._newest_index
-        earlier = [lines for lines in reversed(groups) if lines[0].index <= anchor]
-        later = groups[len(earlier) :]
+        earlier_groups = [lines for lines in reversed(groups) if lines[0].index <= anchor]
+        later_groups = groups[len(earlier_groups) :]
         conflicts = [line for lines in groups if len(lines) > 1 for line in lines]
         writes_in_conflict = [
             [line]
             for line in reversed(conflicts)
             if not is_bookkeeping(line.entry) and not self._chosen_indexes
         ]
-        listed = list((earlier or later)[0])
-        room -= sum(map(self._rows_of, listed))
-        for candidates in (writes_in_conflict, earlier, later):
+        chosen_lines = list((earlier_groups or later_groups)[0])
+        room -= sum(map(self._rows_of, chosen_lines))
+        for candidates in (writes_in_conflict, earlier_groups, later_groups):
             for lines in candidates:
-                new_lines = [line for line in lines if line not in listed]
+                new_lines = [line for line in lines if line not in chosen_lines]
                 rows = sum(map(self._rows_of, new_lines))
                 if rows > room:
                     break
-                listed += new_lines
+                chosen_lines += new_lines
                 room -= rows
-        return sorted(listed, key=lambda line: (line.index, -line.entry.term))
+        return sorted(chosen_lines, key=lambda line: (line.index, -line.entry.term))
 
     def _with_terms(self, lines: list[LogLine]) -> Iterator[LogLine]:
         """Name each term once, on its first line that has room and no other note."""

@@ -201,7 +201,7 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, li
 
 
 def loss_text(view: ClusterView, entries: Iterable[tuple[ServerId, Index]]) -> str:
-    """The end of entries that conflict with safe ones. A crash may have left none to overwrite."""
+    """What becomes of conflicting entries: "lost" if a crash may already have erased one."""
     if any(may_have_lost(view.servers[name], index) for name, index in entries):
         return "will be lost"
     return "will be overwritten"

@@ -112,7 +112,7 @@ class FaultBand(Struct, frozen=True, gc=False):
 
     Attributes:
         summary: A word or two, for where `label` does not fit. It names no server.
-        brief: Like `label`, but of a partition it names only those outside the largest group.
+        brief: Like `label`, but it leaves out the largest group of a partition.
     """
 
     begin_ms: float

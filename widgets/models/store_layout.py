@@ -43,7 +43,7 @@ from widgets.models.stores import StoreKeys
 LEGEND = f"{HAS_VALUE} has this value, {OTHER_VALUE} another, {NO_KEY} not set"
 
 KEYS_SHARE = 0.8
-"""A key that takes more of the width for keys and values does not widen the keys' column."""
+"""The keys' column takes at most this share of the width for keys and values."""
 MIN_KEYS_EM = 4.5
 GAP_PX = 8
 NARROW_TEXT_EM = 18
@@ -228,7 +228,7 @@ class StoreLayout:
         return texts
 
     def _other_value(self, value: StoreValue, label: str, value_lines: int) -> list[Text]:
-        """A value after the reason why it differs. The first line is at y = 0."""
+        """A word such as "stale", and then the value. The first line is at y = 0."""
         space = self._space
         size = space.text_px
         reason = value["condition"]
@@ -251,7 +251,7 @@ class StoreLayout:
         return max(min_left, min(self._keys_px, max_left)) if min_left <= max_left else None
 
     def _labels(self, row: KeyRow, value_lines: int) -> dict[int, str]:
-        """The labels of the values with a line. If any is too long, excerpts that differ."""
+        """The labels of the values that get a line. Long ones are cut to show where they differ."""
         labels = {
             number: value["label"]
             for number, value in enumerate(row["values"])

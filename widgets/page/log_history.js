@@ -27,7 +27,7 @@ export function logState(tables, logs, request) {
   ]);
   const skipped = tables.skipped
     .slice(0, logs.skipped)
-    .filter(([index]) => first <= index && index <= last);
+    .filter((note) => first <= note.first && note.last <= last);
   return {
     ...logs,
     first,

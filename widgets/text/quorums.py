@@ -23,7 +23,7 @@ class Quorum(Struct, frozen=True):
     """
 
     voters: tuple[ServerId, ...]
-    counted: tuple[ServerId, ...]
+    counted_voters: tuple[ServerId, ...]
 
     @property
     def majority(self) -> int:
@@ -31,7 +31,7 @@ class Quorum(Struct, frozen=True):
 
     @property
     def is_met(self) -> bool:
-        return len(self.counted) >= self.majority
+        return len(self.counted_voters) >= self.majority
 
     def text(self, verb: str) -> str:
         """A clause that says how many voters do what `verb` says, and whether they are enough.
@@ -41,7 +41,7 @@ class Quorum(Struct, frozen=True):
         >>> Quorum(("S1", "S2", "S3"), ("S1",)).text("run")
         '1 of 3 runs: a majority is 2'
         """
-        if len(self.counted) == len(self.voters) > 1:
+        if len(self.counted_voters) == len(self.voters) > 1:
             return f"all {len(self.voters)} servers {verb}"
         verdict = "a majority" if self.is_met else f"a majority is {self.majority}"
         return f"{self.count_text(verb)}: {verdict}"
@@ -49,7 +49,7 @@ class Quorum(Struct, frozen=True):
     def count_text(self, verb: str) -> str:
         """A clause such as "2 of 3 vote for S1", or "1 of 3 votes for S1"."""
         first_word, space, rest = verb.partition(" ")
-        ending = "s" if len(self.counted) == 1 else ""
+        ending = "s" if len(self.counted_voters) == 1 else ""
         return f"{tally([self])} {first_word}{ending}{space}{rest}"
 
 
@@ -71,7 +71,7 @@ def quorums(configuration: Configuration, supporters: Container[ServerId]) -> li
 
 def tally(groups: Iterable[Quorum]) -> str:
     """The number of counted voters in each group: "3 of 5", or "2 of 3 and 1 of 3"."""
-    return " and ".join(f"{len(group.counted)} of {len(group.voters)}" for group in groups)
+    return " and ".join(f"{len(group.counted_voters)} of {len(group.voters)}" for group in groups)
 
 
 def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
@@ -84,7 +84,7 @@ def true_followers(view: ClusterView, leader: ServerView) -> set[ServerId]:
 
 
 def _supporters(view: ClusterView, leader: ServerView) -> set[ServerId]:
-    """The leader's followers. Until they are a quorum, also its voters that can answer it."""
+    """The leader's followers and, until they are a quorum, reachable servers that voted for it."""
     followers = true_followers(view, leader)
     if all(group.is_met for group in quorums(leader.configuration, followers)):
         return followers

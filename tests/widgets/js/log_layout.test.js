@@ -118,7 +118,8 @@ function listOf(values, width, conflict = 0, height = 170) {
   for (const id of Object.keys(state.cells)) state.cells[id] = [...values.keys()];
   if (conflict) {
     for (const id of ["S4", "S5"]) state.cells[id][conflict - 1] = values.length;
-    state.notes = [[conflict, conflict, ["S4", "S5"], "", "S4 S5: will be overwritten"]];
+    const text = "S4 S5: will be overwritten";
+    state.notes = [{ first: conflict, last: conflict, holders: ["S4", "S5"], fate: "", text }];
   }
   return new LogLines(layout);
 }

@@ -64,7 +64,7 @@ def test_the_end_of_the_most_up_to_date_log_is_in_view_and_never_called_behind(s
         assert state["first"] <= len(best) <= state["last"]
         assert state["newest"] == len(best)
         assert len(best) in layout.indexes
-        assert len(best) in [line.index for line in layout.listed]
+        assert len(best) in [line.index for line in layout.listed_lines]
         for row in state["servers"]:
             terms = logs[row["id"]]
             shared = sum(own == other for own, other in zip(terms, best, strict=False))

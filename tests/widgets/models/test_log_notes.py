@@ -36,7 +36,7 @@ def test_a_live_plot_shows_the_write_of_each_of_three_leaders():
 
     text = drawn_text(LivePlot(cluster))
     assert all(gate in text for gate in gates.values())
-    listed = LogLayout(cluster.view, Space(420, 11, 3)).listed
+    listed = LogLayout(cluster.view, Space(420, 11, 3)).listed_lines
     assert [line.entry.command.value for line in listed] == list(gates.values())
 
 

@@ -143,15 +143,15 @@ def check_rows(layout: LogLayout, view: ClusterView) -> None:
 
 def check_list(layout: LogLayout, view: ClusterView) -> None:
     text = written(layout.picture.texts)
-    listed = {line.index for line in layout.listed}
+    listed = {line.index for line in layout.listed_lines}
     # An index that all servers have compacted has no command to list.
     held = [it for it in layout.indexes if any(holds(s.log, it) for s in view.servers.values())]
     assert bool(listed) == (bool(held) and not layout.has_commands)
-    for line in layout.listed:
+    for line in layout.listed_lines:
         command = view.servers[line.holders[0]].log[line.index].command
         if isinstance(command, Set):
             assert f"{line.index}SET{command.key}{command.value[:20]}" in text
-    has_all_commands = layout.has_commands or layout.listed == log_lines(view, held)
+    has_all_commands = layout.has_commands or layout.listed_lines == log_lines(view, held)
     if layout.indexes:
         assert ("Notshown" not in text) == (layout.indexes == extent(view) and has_all_commands)
 
@@ -370,7 +370,7 @@ def test_a_long_value_leaves_room_for_other_keys_and_commands():
     cluster.run_for(200)
 
     assert len(StoreLayout(followed(cluster.view), Space(410, 11, 7)).keys) == 5
-    assert len(LogLayout(cluster.view, Space(410, 11, 4)).listed) > 1
+    assert len(LogLayout(cluster.view, Space(410, 11, 4)).listed_lines) > 1
     assert "applied 1 entry" in remark(followed(cluster.view))  # not the log's lag
 
 

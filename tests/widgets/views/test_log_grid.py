@@ -180,8 +180,10 @@ def test_a_run_with_many_snapshots_is_drawn_at_every_moment():
 
 
 def notes_of(notes: list, index: int, name: str) -> tuple[str, str]:
-    covering = (it[3:] for it in notes if it[0] <= index <= it[1] and name in it[2])
-    return next(covering, ("", ""))
+    for note in notes:
+        if note["first"] <= index <= note["last"] and name in note["holders"]:
+            return note["fate"], note["text"]
+    return "", ""
 
 
 @pytest.mark.parametrize("seed", range(3))

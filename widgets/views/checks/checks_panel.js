@@ -102,11 +102,7 @@ class ChecksPanel {
   makeEvidence(events) {
     const buttons = events.map(({ position, at_ms, text }) => {
       const go = () => this.send({ type: "GoToEvent", position });
-      return button(clockText(at_ms), {
-        "data-position": position,
-        title: `Go there: ${text}`,
-        onclick: go,
-      });
+      return button(clockText(at_ms), { title: `Go there: ${text}`, onclick: go });
     });
     return html(
       "span",

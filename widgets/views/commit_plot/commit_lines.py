@@ -53,7 +53,7 @@ class RecentLines:
         """A new object whenever the lines have changed."""
 
     def moved_to(self, trace: Trace, at_ms: float) -> "RecentLines":
-        """The lines up to this moment: these, continued, if possible."""
+        """This reader, advanced to the moment; or a new one if it can't continue to there."""
         if trace is not self._trace or not self._at_ms <= at_ms <= self._renewal_ms:
             return RecentLines(trace, at_ms)
         if self._absorb(at_ms):
@@ -71,7 +71,7 @@ class RecentLines:
 
     def _current_lines(self) -> CommitLinesState:
         lines = commit_lines(self._series, self._begin_ms, self._at_ms)
-        # The margin keeps a quiet period at the start of the axis as long as it is.
+        # Without the margin, a quiet period at the start of the axis would lose its beginning.
         axis = TimeAxis(lines["quiet"], self._at_ms, SPAN_MS + QUIET_MS)
         self._begin_ms = max(self._begin_ms, axis.begin_ms)
         return lines

@@ -36,7 +36,7 @@ export class TimeAxis {
     return shown;
   }
 
-  /** It is rounded, so that nothing is drawn again while nothing moves. */
+  /** The x of a moment. It is rounded, so that tiny changes cause no redrawing. */
   x = (/** @type {number} */ ms) => {
     const share = Math.max(this.shownBefore(Math.min(ms, this.end)), 0) / this.length;
     return Math.round(10 * share * this.width) / 10;
@@ -50,8 +50,8 @@ export class TimeAxis {
   }
 
   /**
-   * The labels that keep clear of each other, by their middles: the end, and round moments. The
-   * first one after a cut begins with "…".
+   * Labels for the end, and for the round moments that have room. Each `x` is a label's middle.
+   * The first label after a cut begins with "…".
    * @param {number} leftRoom How far a label may reach to the left of the axis.
    */
   labels(leftRoom) {

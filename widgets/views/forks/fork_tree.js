@@ -26,7 +26,7 @@ class ForkTree {
     /** @type {DifferenceState | null} */
     this.difference = null;
     this.rows = html("div", { class: "rl-fork-rows", role: "group", "aria-label": "runs" });
-    this.text = html("p", { class: "rl-fork-said", role: "status" });
+    this.text = html("p", { role: "status" });
     this.sentence = new Sentence(root, this.text, "difference");
     const goThere = () => send({ type: "GoToTime", at_ms: this.difference?.at_ms ?? 0 });
     this.goThereButton = button("Go there", {

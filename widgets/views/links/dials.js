@@ -87,7 +87,6 @@ export function makeDials(send) {
       min: 0,
       max: dial.max,
       step: dial.step,
-      "data-dial": name,
       "aria-label": label,
     });
     const show = (/** @type {number} */ value) =>

@@ -45,7 +45,6 @@ class LinksPanel {
   makeShapes() {
     const buttons = Object.entries(SHAPES).map(([name, { label, about }]) =>
       button(label, {
-        "data-shape": name,
         title: about,
         onclick: () => this.applyShape(/** @type {keyof typeof SHAPES} */ (name)),
       }),

@@ -186,9 +186,11 @@ def log_summary(view: ClusterView, indexes: range, notes: list[NoteState]) -> Lo
     """
     all_indexes = extent(view)
     fate_indexes: set[Index] = set()
-    for first, last, _, fate, _ in notes:
-        if fate:
-            fate_indexes.update(range(max(first, indexes.start), min(last + 1, indexes.stop)))
+    for note in notes:
+        if note["fate"]:
+            start = max(note["first"], indexes.start)
+            stop = min(note["last"] + 1, indexes.stop)
+            fate_indexes.update(range(start, stop))
     if history := view.entry_history:
         fate_indexes.update(index for index in recent_indexes(view) if index in history.skipped)
     sentence = fate_sentence(view, sorted(fate_indexes))

@@ -48,7 +48,7 @@ const NARROWEST_PX = 18;
 const ROOMY_PX = 54;
 /** How many columns are shown after the last index of the list. */
 const COLUMNS_AHEAD = 5;
-/** The fewest entries of a band. */
+/** A band joins the cells of at least this many committed entries of one term. */
 const SHORTEST_BAND = 6;
 /** Logs up to this index, as in Figure 7, have no bands. */
 const SHORT_LOG = 12;
@@ -469,10 +469,9 @@ export class LogLayout {
    */
   noteAt(index, server) {
     const coveringNote = this.state.notes.find(
-      ([first, last, holders]) => first <= index && index <= last && holders.includes(server.id),
+      ({ first, last, holders }) => first <= index && index <= last && holders.includes(server.id),
     );
-    const [, , , fate = "", note = ""] = coveringNote ?? [];
-    return { fate, note };
+    return { fate: coveringNote?.fate ?? "", note: coveringNote?.text ?? "" };
   }
 
   /** The first wording that fits, or "". @param {string[]} wordings @param {number} width */

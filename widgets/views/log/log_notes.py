@@ -19,14 +19,7 @@ from widgets.views.log.state import NoteState
 
 def unsettled_notes(view: ClusterView, indexes: range) -> list[NoteState]:
     """The notes on entries that are neither plainly committed nor skipped."""
-    notes: list[NoteState] = []
-    for span in _unsettled_spans(view, indexes):
-        for part, lines in _uniform_parts(view, span):
-            for line in lines:
-                if _note_of(line):
-                    fate = line.fate.value if line.fate else ""
-                    notes.append((part[0], part[-1], list(line.holders), fate, line.note))
-    return notes
+    return [note for span in _unsettled_spans(view, indexes) for note in _notes_in(view, span)]
 
 
 def skipped_note(view: ClusterView, index: Index) -> NoteState:
@@ -35,44 +28,57 @@ def skipped_note(view: ClusterView, index: Index) -> NoteState:
     It names all servers. A server with a different entry at this index has a note earlier in the
     list, which takes precedence.
     """
-    return index, index, list(view.servers), Fate.SKIPPED.value, SKIPPED_NOTE
+    return NoteState(
+        first=index,
+        last=index,
+        holders=list(view.servers),
+        fate=Fate.SKIPPED.value,
+        text=SKIPPED_NOTE,
+    )
 
 
 def _unsettled_spans(view: ClusterView, indexes: range) -> Iterator[range]:
     """The indexes that may have notes, split wherever a log begins or ends."""
     servers = view.servers.values()
     commit_index = max((server.commit_index for server in servers if server.alive), default=0)
-    # Each tail is a server's last settled index and its last index.
-    tails = [
-        (min(server.known_committed, commit_index), server.log.last_index) for server in servers
+    unsettled_tails = [
+        range(min(server.known_committed, commit_index) + 1, server.log.last_index + 1)
+        for server in servers
     ]
-    bounds = {bound for tail in tails for bound in tail}
-    bounds.update(server.log.base_index for server in servers)
-    for previous_bound, last in pairwise(sorted(bounds)):
-        span = range(max(previous_bound + 1, indexes.start), min(last + 1, indexes.stop))
-        # No tail begins or ends inside the span, so its last index can stand for all of it.
-        if span and any(settled_index < last <= end for settled_index, end in tails):
+    bounds = {server.log.base_index + 1 for server in servers}
+    bounds.update(tail.start for tail in unsettled_tails)
+    bounds.update(tail.stop for tail in unsettled_tails)
+    for start, stop in pairwise(sorted(bounds)):
+        span = range(max(start, indexes.start), min(stop, indexes.stop))
+        # No tail begins or ends inside the span, so its first index can stand for all of it.
+        if span and any(span.start in tail for tail in unsettled_tails):
             yield span
 
 
-def _uniform_parts(view: ClusterView, span: range) -> Iterator[tuple[range, list[LogLine]]]:
-    """Split the span into parts in which only the commands differ.
-
-    Each part comes with the lines of its first index: one line for each distinct entry there.
-    A span counts as uniform if its first and last index are alike, and is halved otherwise.
-    """
+def _notes_in(view: ClusterView, span: range) -> Iterator[NoteState]:
+    """The notes of a span, which is halved until its first and last index are alike."""
     lines = log_lines(view, span[:1])
-    if len(span) == 1 or _outline(lines) == _outline(log_lines(view, span[-1:])):
-        yield span, lines
+    if len(span) > 1 and not _are_alike(lines, log_lines(view, span[-1:])):
+        middle = len(span) // 2
+        yield from _notes_in(view, span[:middle])
+        yield from _notes_in(view, span[middle:])
         return
-    middle = len(span) // 2
-    yield from _uniform_parts(view, span[:middle])
-    yield from _uniform_parts(view, span[middle:])
+    for line in lines:
+        if _note_of(line):
+            fate = line.fate.value if line.fate else ""
+            yield NoteState(
+                first=span[0], last=span[-1], holders=list(line.holders), fate=fate, text=line.note
+            )
 
 
-def _outline(lines: list[LogLine]) -> list[object]:
-    """Everything about these lines except their index and commands, for comparison."""
-    return [(line.entry.term, line.holders, _note_of(line)) for line in lines]
+def _are_alike(lines: list[LogLine], other_lines: list[LogLine]) -> bool:
+    """Whether the lines of two indexes differ only in their commands."""
+    return len(lines) == len(other_lines) and all(
+        line.entry.term == other.entry.term
+        and line.holders == other.holders
+        and _note_of(line) == _note_of(other)
+        for line, other in zip(lines, other_lines, strict=True)
+    )
 
 
 def _note_of(line: LogLine) -> str:

@@ -297,7 +297,7 @@ function updateEntry(cell, { columns, band }, server, layout, { highlighted, poi
   const [box] = cell.children;
   const { label, ...attributes } = entry
     ? entryAttributes(entry, index, server, facts)
-    : { class: "rl-entry rl-none", title: null, label: "" };
+    : { class: "rl-entry", title: null, label: "" };
   setAttributes(cell, cellAttributes);
   setAttributes(box, { ...attributes, ...buttonRole(box, label || false) });
   writeEntry(box, term, start, end);

@@ -5,7 +5,7 @@ An exported page omits the fields that are NotRequired.
 An entry's fate is what will become of it, such as "safe" or "will be overwritten".
 """
 
-from typing import Literal, NotRequired, TypeAlias, TypedDict
+from typing import Literal, NotRequired, TypedDict
 
 from raftcore.vocabulary.basic_types import Index, ServerId, Term
 from widgets.views.ring.state import RoleName, ServerPlace
@@ -28,8 +28,14 @@ class EntryState(TypedDict):
     kind: Literal["command", "configuration", "session", "filler"]
 
 
-NoteState: TypeAlias = tuple[Index, Index, list[ServerId], str, str]
-"""A note on entries: their first and last index, their holders, their fate or "", and the text."""
+class NoteState(TypedDict):
+    """A note on the entries that `holders` have from index `first` to `last`. `fate` may be ""."""
+
+    first: Index
+    last: Index
+    holders: list[ServerId]
+    fate: str
+    text: str
 
 
 class SnapshotState(TypedDict):

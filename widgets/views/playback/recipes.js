@@ -80,12 +80,7 @@ export class Recipes {
       this.name = ""; // This shows the note again, even if the same recipe is chosen twice.
       this.send({ type: "OpenRecipe", name });
     };
-    return button(
-      "",
-      { "data-recipe": name, onclick: open },
-      html("b", {}, name),
-      html("span", {}, watch),
-    );
+    return button("", { onclick: open }, html("b", {}, name), html("span", {}, watch));
   }
 
   /** @param {string} name The recipe or challenge that the run began with, or "". */

@@ -4,7 +4,6 @@
 import { button, html, setAttributes } from "../../js/nodes.js";
 import { LINK_MENU } from "../../text/controls.js";
 import { makeLinkNumbers, sendChange } from "../links/link_numbers.js";
-import { linkName } from "./links.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { LinkPair } from "./links.js" */
@@ -84,11 +83,7 @@ function makeDirection(send) {
     const direction = `${link.source} → ${link.target}`;
     const verb = link.up ? LINK_MENU.cutOne : LINK_MENU.restoreOne;
     setAttributes(name, { text: direction });
-    setAttributes(toggle, {
-      text: verb,
-      "data-direction": linkName(link.source, link.target),
-      "aria-label": `${verb} ${direction}`,
-    });
+    setAttributes(toggle, { text: verb, "aria-label": `${verb} ${direction}` });
     numbers.update(link);
   }
 

@@ -17,13 +17,7 @@ export function updateTransfers(layer, leaders, ring) {
     layer,
     transfers,
     (transfer) => transfer.id,
-    ({ id }) =>
-      svg(
-        "g",
-        { class: "transfer", "data-transfer": id },
-        svg("line"),
-        svg("path", { d: "M-9 -6 2 0 -9 6" }),
-      ),
+    () => svg("g", { class: "transfer" }, svg("line"), svg("path", { d: "M-9 -6 2 0 -9 6" })),
     (node, { id, target }) => {
       const path = pathBetween(ring, id, target);
       const end = pointOn(path, 1, ARROW_OFFSET);
@@ -48,7 +42,7 @@ export function updateQuorums(node, membership) {
     (group) =>
       html(
         "div",
-        { class: "rl-quorum", "data-group": group.name },
+        { class: "rl-quorum" },
         html("b", {}, group.name),
         html("span", { class: "rl-chips" }),
         html("span"),

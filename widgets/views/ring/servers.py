@@ -211,7 +211,7 @@ def membership_state(view: ClusterView) -> MembershipState:
 
 def quorum_state(name: QuorumName, group: Quorum, verb: str) -> QuorumState:
     servers: list[QuorumMember] = [
-        {"id": voter, "counts": voter in group.counted} for voter in group.voters
+        {"id": voter, "counts": voter in group.counted_voters} for voter in group.voters
     ]
     return {
         "name": name,

@@ -48,13 +48,7 @@ function makeForkProgress(send) {
     "data-do": "give-up",
     onclick: () => send({ type: "CancelFork" }),
   });
-  const node = html(
-    "div",
-    { class: "rl-toast rl-forking", role: "status", hidden: true },
-    text,
-    bar,
-    stop,
-  );
+  const node = html("div", { class: "rl-toast", role: "status", hidden: true }, text, bar, stop);
 
   /** @param {ForkProgressState | null} progress */
   function update(progress) {

@@ -1,5 +1,6 @@
 """A live plot beside a docked lab in a real JupyterLab."""
 
+import re
 from itertools import pairwise
 
 from playwright.sync_api import Locator, Page, expect
@@ -24,6 +25,21 @@ LOAD_ANOTHER_PLOTLY = """async () => {
 TITLE_TOPS = """(plot) => [0, 1, 2].map((index) =>
     plot.querySelector(`.annotation[data-index="${index}"]`).getBoundingClientRect().top)"""
 
+# The next drawing seems to take a minute, so the rest after it outlasts the test.
+SLOW_DOWN_ONE_DRAWING = """async () => {
+    const plotly = await window.rlLoadedPlotly;
+    const react = plotly.react;
+    plotly.react = (...parameters) => {
+        plotly.react = react;
+        const drawing = react(...parameters);
+        const later = performance.now() + 60_000;
+        performance.now = () => later;
+        queueMicrotask(() => delete performance.now);
+        window.hasDrawnSlowly = true;
+        return drawing;
+    };
+}"""
+
 
 def hover_over_first_entry(plot: Locator) -> str:
     plot.page.mouse.move(0, 0)
@@ -36,6 +52,11 @@ def fills_of_hover_box(plot: Locator) -> list[str]:
     plot.get_by_role("figure").hover()
     box = plot.locator(".hoverlayer .legend .bg")
     return list(box.evaluate_all("(found) => found.map((it) => getComputedStyle(it).fill)"))
+
+
+def moment_ms(view: Locator) -> int:
+    times = re.findall(r"([\d,]+)\sms(?!/s)", view.inner_text())
+    return int(times[0].replace(",", ""))
 
 
 def time_shown(plot: Locator) -> list[float]:
@@ -77,6 +98,23 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     run_all(page)
     expect(plot).to_have_count(1, timeout=LIMIT_MS)
     expect(plot).to_contain_text("Commit index", timeout=LIMIT_MS)
+
+
+def test_a_slow_plot_catches_up_when_the_lab_is_paused(notebook: Page):
+    page = opened(notebook, f"{PAUSED}.dock()", "LivePlot(cluster, 'commit_index')")
+    plot = page.locator(".rl-live-plot")
+    moment = plot.locator(".rl-live-plot-moment")
+    expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
+    button(page, "play").click()
+    expect(moment).not_to_have_text("2,000 ms", timeout=LIMIT_MS)
+    page.evaluate(SLOW_DOWN_ONE_DRAWING)
+    page.wait_for_function("window.hasDrawnSlowly", timeout=LIMIT_MS)
+    playback = page.locator(".rl-lab-playback")
+    wait_until(page, lambda: moment_ms(playback) > moment_ms(moment) + 10)
+
+    button(page, "pause").click()
+
+    wait_until(page, lambda: abs(moment_ms(playback) - moment_ms(moment)) <= 1)
 
 
 def test_a_plot_takes_the_size_of_its_view_also_in_a_tab_that_was_hidden(notebook: Page):

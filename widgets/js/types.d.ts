@@ -123,12 +123,14 @@ interface PredictionState {
 Attributes:
     figure: Plotly's JSON, or an SVG where there is no plotly.
     moment: The time shown, in words.
+    playing: Whether the lab is playing.
     problem: What went wrong in the user's function, or "".
     width_px: The width that the figure is laid out for; None until a browser reports one.
     whole_run: Whether the button "Whole run" is pressed; None if the plot needs no such button. */
 interface LivePlotState {
   figure: string;
   moment: string;
+  playing: boolean;
   problem: string;
   width_px: number | null;
   whole_run: boolean | null;

@@ -323,6 +323,7 @@ class LivePlot(View):
         return {
             "figure": figure,
             "moment": _moment_text(frame),
+            "playing": frame.lab.playing,
             "problem": problem,
             "width_px": width_px,
             "whole_run": self._shows_whole_run if self._has_long_commit_lines(frame) else None,

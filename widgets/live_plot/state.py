@@ -9,6 +9,7 @@ class LivePlotState(TypedDict):
     Attributes:
         figure: Plotly's JSON, or an SVG where there is no plotly.
         moment: The time shown, in words.
+        playing: Whether the lab is playing.
         problem: What went wrong in the user's function, or "".
         width_px: The width that the figure is laid out for; None until a browser reports one.
         whole_run: Whether the button "Whole run" is pressed; None if the plot needs no such button.
@@ -16,6 +17,7 @@ class LivePlotState(TypedDict):
 
     figure: str
     moment: str
+    playing: bool
     problem: str
     width_px: int | None
     whole_run: bool | None

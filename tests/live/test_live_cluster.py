@@ -9,6 +9,7 @@ import subprocess
 import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from itertools import permutations
 from pathlib import Path
 from threading import Timer
 
@@ -47,6 +48,11 @@ async def leader_of(client: LiveClient) -> ServerId:
 async def set_x(cluster: LiveCluster) -> None:
     async with LiveClient(cluster.data) as client:
         assert await client.set("x", 1)
+
+
+def cut_links(cluster: LiveCluster) -> set[tuple[str, str]]:
+    """The cut links in the view, which follows the trace files and can be a moment behind."""
+    return {ends for ends, link in cluster.view.links.items() if not link.up}
 
 
 @pytest.mark.slow
@@ -146,11 +152,8 @@ def test_an_isolated_leader_is_replaced(cluster: LiveCluster):
             cluster.isolate(first)
             assert await client.cas("x", 1, 2)
             assert await leader_of(client) != first
-            wait_until(
-                lambda: all(
-                    link.up is (first not in ends) for ends, link in cluster.view.links.items()
-                )
-            )
+            its_links = {ends for ends in permutations(cluster.server_ids, 2) if first in ends}
+            wait_until(lambda: cut_links(cluster) == its_links)
             cluster.heal()
 
     run_async(isolate())
@@ -184,9 +187,8 @@ def test_a_silent_server_keeps_no_other_link_whole(
         with pytest.raises(ControlError, match="S1 is not answering"):
             cluster.isolate("S3")
     os.kill(silent, signal.SIGCONT)
-    # The view follows the servers' trace files, and can be a moment behind them.
-    wait_until(lambda: not cluster.view.links["S2", "S3"].up)
-    wait_until(lambda: not cluster.view.links["S1", "S3"].up)  # S1 reads the request late
+    wait_until(lambda: ("S2", "S3") in cut_links(cluster))
+    wait_until(lambda: ("S1", "S3") in cut_links(cluster))  # S1 reads the request late
     cluster.heal()
     wait_until(lambda: {*cluster.view.links.values()} == {cluster.view.config.healthy_link})
 
@@ -396,7 +398,7 @@ def test_a_server_that_can_not_trust_its_log_does_not_start_and_the_others_do(tm
         with pytest.raises(ControlError, match=r"log is damaged.*byte 0"):
             cluster.start()
         assert cluster.is_running("S2")
-        wait_until(lambda: not cluster.view.links["S2", "S1"].up)
+        wait_until(lambda: ("S2", "S1") in cut_links(cluster))
     with pytest.raises(ControlError, match=r"closed.*new LiveCluster"):
         cluster.start()
     with (

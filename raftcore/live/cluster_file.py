@@ -201,12 +201,13 @@ def start_clock(data: DataDirectory) -> RealClock:
     It shows the time since the cluster was created, by the system date. If the date has been
     corrected, it follows the latest trace instead, so that new events fit the recorded ones.
     """
-    now_s = time.time()
-    by_date_ms = max(now_s - data.cluster.created_at_s, 0.0) * 1_000
     written_s, file = max(
         ((file.stat().st_mtime, file) for file in data.path.glob("*.trace")), default=(0.0, None)
     )
     last_event = latest_event(file) if file else None
+    # Read the date last, or the clock would stay behind by the time that reading the files took.
+    now_s = time.time()
+    by_date_ms = max(now_s - data.cluster.created_at_s, 0.0) * 1_000
     if last_event is None:
         return RealClock(by_date_ms)
     by_trace_ms = last_event.at_ms + max(now_s - written_s, 0.0) * 1_000

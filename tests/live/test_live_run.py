@@ -155,6 +155,23 @@ def test_time_goes_on_where_the_trace_ends_if_the_date_was_corrected(
     )
 
 
+def test_a_clock_counts_the_time_spent_reading_the_traces(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    """Otherwise it stays behind the clocks of the servers, and their latest events are hidden."""
+    data = create_cluster(tmp_path / "data", 1, traced=True)
+    date_s = data.cluster.created_at_s
+
+    def read_for_a_second(_file: Path) -> None:
+        nonlocal date_s
+        date_s += 1
+
+    monkeypatch.setattr(time, "time", lambda: date_s)
+    monkeypatch.setattr(cluster_file, "latest_event", read_for_a_second)
+    monkeypatch.setattr(cluster_file, "RealClock", round)
+    assert start_clock(data) == 1_000
+
+
 def test_an_interrupted_look_at_a_run_loses_no_event(tmp_path: Path):
     data = create_cluster(tmp_path / "data", 1, traced=True)
     # These times have passed when the test looks at the run.

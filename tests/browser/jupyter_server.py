@@ -83,7 +83,16 @@ def run_jupyter(home: Path) -> Iterator[Jupyter]:
             yield server
             server.end_kernels()
         finally:
-            process.terminate()
+            stop_server(process)
+
+
+def stop_server(process: subprocess.Popen) -> None:
+    """Shut down Jupyter. Occasionally, an idle thread of AnyIO then keeps its process alive."""
+    process.terminate()
+    try:
+        process.communicate(timeout=30)
+    except subprocess.TimeoutExpired:
+        process.kill()
 
 
 def free_port() -> int:

@@ -12,7 +12,7 @@ import pytest
 from helpers.paths import RAFT_LAB
 from playwright.sync_api import Browser, Page, expect
 
-from browser.jupyter_server import WINDOW, free_port
+from browser.jupyter_server import WINDOW, free_port, stop_server
 from browser.notebook_page import CONNECTED, LIMIT_MS, run_cell
 from raftcore._support.lab_files import lab_files
 from tools.dist import build
@@ -52,8 +52,7 @@ def from_the_wheel(browser: Browser, tmp_path: Path) -> Iterator[Page]:
             page.wait_for_function(CONNECTED, timeout=LIMIT_MS)
             yield page
         finally:
-            process.terminate()
-            process.communicate()
+            stop_server(process)
 
 
 def test_the_tour_opens_and_its_first_cell_shows_the_lab(from_the_wheel: Page, tmp_path: Path):

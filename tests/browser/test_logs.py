@@ -1,10 +1,12 @@
-"""Given the same columns and rows, the lab and the pictures choose the same entries and marks."""
+"""The lab chooses the same lines and notes as the pictures, and its logs are calm in motion."""
 
 import json
+from collections.abc import Iterator
+from itertools import groupby
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Browser
+from playwright.sync_api import Browser, Page
 
 import widgets
 from raftcore import Cluster
@@ -22,39 +24,75 @@ CHOICES_OF_LAB = """async (json) => {
     const layout = new LogLayout(state, box, { title: "Logs" });
     const columns = indexes.map((index) => ({ index }));
     Object.assign(layout, { hasList: true, listRows, columns });
-    const lines = new LogLines(layout).around(state.newest);
+    const list = new LogLines(layout);
+    list.cutTo = () => []; // A picture does not fill its last rows with the beginning of a line.
+    const lines = list.around(state.newest);
     return {
-        lines: lines.map(({ index, holders, fate, note }) => [index, holders, fate, note]),
-        rows: state.servers.map((server) => [layout.bandsOf(server), layout.rowNotes(server)]),
+        lines: lines.map((it) => [it.index, it.holders, it.fate, it.note, it.gap?.text ?? ""]),
+        rows: state.servers.map((server) => layout.rowNotes(server)),
     };
+}"""
+SIZES_IN_EACH_FRAME = """async (json) => {
+    const { arrange, LogLayout } = await import("/views/log/log_layout.js");
+    const { TextFitter } = await import("/js/text_fitter.js");
+    const box = { width: 358, height: 180, text: new TextFitter("sans-serif", 11) };
+    return JSON.parse(json).map((state) => {
+        const layout = new LogLayout(state, box, { title: "Logs" });
+        arrange([layout], state.newest, true);
+        const { fixed, columns, labelStep, rowHeight, listRows, lineHead } = layout;
+        return JSON.stringify([fixed, columns[0].width, labelStep, rowHeight, listRows, lineHead]);
+    });
 }"""
 
 
-@pytest.mark.parametrize("size", [3, 5, 9])
-def test_the_lab_and_a_picture_have_the_same_lines_bands_and_notes(browser: Browser, size: int):
-    cluster = Cluster(size=size, seed=size)
-    cluster.start_workload(rate=40)
-    cluster.run_for(1_500)
+@pytest.fixture
+def modules(browser: Browser) -> Iterator[Page]:
+    """A page that can import the views' modules."""
     folder = Path(widgets.__file__).parent
-    fates = set()
     with browser.new_page() as page:
         page.route("**", lambda it: it.fulfill(path=folder / it.request.url.removeprefix(ORIGIN)))
         page.goto(f"{ORIGIN}package.json")
-        for step in range(45):
-            if step % 15 == 0:
-                cluster.heal()
-                cluster.run_for(500)
-                cluster.partition({cluster.leader}, cluster.followers)
-            cluster.run_for(70)
-            view = cluster.view
-            layout = LogLayout(view, Space(700, 11, 3 + step % 5))
-            room = [log_state(view, None, 50), list(layout.indexes), len(layout.listed_lines)]
-            lab = page.evaluate(CHOICES_OF_LAB, json.dumps(room))
-            assert lab["lines"] == [
-                [line.index, list(line.holders), line.fate or "", line.note]
-                for line in layout.listed_lines
-            ]
-            servers = view.servers.values()
-            assert lab["rows"] == [[layout.bands_of(it), layout.row_notes(it)] for it in servers]
-            fates.update(line.fate for line in layout.listed_lines)
+        yield page
+
+
+@pytest.mark.parametrize("size", [3, 5, 9])
+def test_the_lab_and_a_picture_have_the_same_lines_gaps_and_notes(modules: Page, size: int):
+    cluster = Cluster(size=size, seed=size)
+    cluster.start_workload(rate=40)
+    cluster.run_for(1_500)
+    fates = set()
+    for step in range(45):
+        if step % 15 == 0:
+            cluster.heal()
+            cluster.run_for(500)
+            cluster.partition({cluster.leader}, cluster.followers)
+        cluster.run_for(70)
+        view = cluster.view
+        rows = 3 + step % 5
+        layout = LogLayout(view, Space(700, 11, rows))
+        room = [log_state(view, None, 50), list(layout.indexes), rows]
+        lab = modules.evaluate(CHOICES_OF_LAB, json.dumps(room))
+        assert lab["lines"] == [
+            [line.index, list(line.holders), line.fate or "", line.note, gap_text]
+            for line, gap_text in layout.command_list.with_gaps(layout.listed_lines)
+        ]
+        servers = view.servers.values()
+        assert lab["rows"] == [layout.row_notes(it) for it in servers]
+        fates.update(line.fate for line in layout.listed_lines)
     assert "will be overwritten" in fates
+
+
+@pytest.mark.parametrize("size", [3, 5, 9])
+def test_no_size_changes_back_and_forth_in_a_busy_run_with_faults(modules: Page, size: int):
+    cluster = Cluster(size=size, seed=size, snapshot_every=30)
+    cluster.start_workload(rate=60)
+    cluster.run_until(lambda: cluster.servers["S1"].last_index > 20)
+    cluster.start_nemesis()
+    states = []
+    for _ in range(300):
+        cluster.run_for(20)
+        states.append(log_state(cluster.view))
+    frames = modules.evaluate(SIZES_IN_EACH_FRAME, json.dumps(states))
+    periods = [sizes for sizes, _ in groupby(frames)]
+    # The first snapshot changes sizes, and so does another digit in an index or a term.
+    assert len(set(periods)) == len(periods) <= 4

@@ -175,10 +175,7 @@ def test_the_logs_scroll_by_click_wheel_and_keys(notebook: Page):
     expect(notebook.locator("[data-log=S2] [data-index='5']")).to_be_visible(timeout=LIMIT_MS)
     expect(newest).to_be_hidden()
 
-    column = notebook.locator("[data-column='12']").bounding_box()
-    row = notebook.locator("[data-log=S1]").bounding_box()
-    notebook.mouse.move(column["x"] + column["width"] / 2, row["y"] + row["height"] / 2)
-    expect(entry(12)).to_be_visible()
+    entry(12).hover()
     expect(notebook.locator("[data-line][data-pointed]")).to_have_attribute("data-line", "12")
     notebook.mouse.move(0, 0)
     notebook.locator("[data-line='4']").hover()

@@ -111,6 +111,19 @@ def test_a_docked_lab_has_15_indexes_and_4_commands_and_a_larger_one_no_fewer(no
     assert not screen.defects, screen.report()
 
 
+def test_the_logs_name_what_is_out_of_view(notebook: Page):
+    screen = Screen(notebook)
+    screen.open("long conflict")
+    screen.check("as it opens", scrolls_logs=True)
+    logs = screen.logs_in_view()
+    cells = [cell for row in logs["rows"].values() for cell in row["cells"]]
+    assert sum("conflict" in cell for cell in cells) == 2
+    assert sum("snapshot" in cell for cell in cells) == 1
+    assert any(line["gap"] for line in logs["allLines"])
+    check_fork(screen)
+    assert not screen.defects, screen.report()
+
+
 def test_a_story_scrolls_to_its_entry(notebook: Page):
     screen = Screen(notebook)
     screen.open("story")
@@ -138,7 +151,10 @@ PLANTED = [
     ("store", "[data-key=city] [data-has]", "delete node.dataset.has"),
     ("store", "[data-key=city] [role=button]", "node.textContent = 'c…y'"),
     ("log", f"{ENTRY} > div", "node.textContent = '7'"),
-    ("log", "[data-line='8'] span + span", "node.textContent = 'ale'"),
+    ("log", "[data-line='8'] b", "node.textContent = 'ale'"),
+    ("log", "[data-line='8'] i", "node.textContent = 'term 7'"),
+    ("log", "[data-line='7'] em", "node.textContent = 'then a no-op'"),
+    ("log", "[data-log=S1] .rl-row-note", "node.textContent = 'from 3'"),
     ("log", "[data-column='8'] span", "node.textContent = '7'"),
     ("log", ENTRY, "node.style.visibility = 'hidden'"),
     ("commit", ENTRY, "delete node.dataset.commit"),

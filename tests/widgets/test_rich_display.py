@@ -47,7 +47,8 @@ def test_the_picture_has_the_servers_and_the_ends_of_their_logs(shown: Any):
             f"{cluster.now_ms:,.0f} ms: {cluster.leader} leads term 1"
         )
         words = list(ET.fromstring(picture["image/svg+xml"]).itertext())
-        assert {"S1", "S2", "S3", "down", "SET x l"} <= set(words)
+        assert {"S1", "S2", "S3", "down"} <= set(words)
+        assert "SET x l" in "".join(words)
         assert "a" not in words
 
 

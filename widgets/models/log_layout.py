@@ -9,18 +9,16 @@ wrap into several rows of text. Its fate says what will become of it, such as be
 
 from collections.abc import Iterator
 from functools import partial
-from itertools import accumulate, groupby
+from itertools import accumulate
 from math import ceil
-
-from msgspec.structs import replace
 
 from raftcore.explain.fates import Fate
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import Index, Role
-from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.models.log_lines import LogLine, end_text, log_lines, loss_note
+from widgets.models.log_lines import LogLine, end_text, first_loss, log_lines, loss_note
+from widgets.models.log_list import GAP_PX, PADDING_PX, STRUCK_FATES, LogList, command_colour
 from widgets.models.logs import (
     LogSource,
     extent,
@@ -42,19 +40,13 @@ from widgets.models.shapes import (
     Space,
     Text,
 )
-from widgets.palette import term_colour, term_tint
+from widgets.palette import term_tint
 from widgets.text.cluster_status import lacks_majority
-from widgets.text.commands import cell_text, checksum_suffix, line_text
+from widgets.text.commands import cell_text, checksum_suffix, line_text, server_ranges
 from widgets.text.format import clip
 
-PADDING_PX = 3
-"""The space between a text and the edge of its cell."""
-GAP_PX = 6
-"""The space between two texts, and above the list."""
 BAR_PX = 3
 NARROWEST_CELL_EM = 1.8
-NOTES_EM = 50
-"""Where the notes of the list end in a wide picture, so that they stay near their commands."""
 CORNER_SCALE = 0.85
 """The size of the term in a cell's corner, relative to other text."""
 FAINT_PERCENT = 12
@@ -62,16 +54,10 @@ FAINT_PERCENT = 12
 LONGEST_HOVER = 100
 COLUMNS_AHEAD = 5
 """How many columns follow the end of the most up-to-date log, if another log is longer."""
-SHORTEST_BAND = 6
-"""A band joins the cells of at least this many committed entries of one term."""
-SHORT_LOG = 12
-"""Logs up to this index, as in Figure 7, have no bands."""
 LAGGING_COLUMNS = 8
 """A log that ends this many columns early says so. With fewer, the note would flicker."""
-ROUND_LABEL_STEP = 5
 
 SNAPSHOT = "snapshot"
-STRUCK_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED)
 DASH_LEGENDS = {
     LogSource.REPORTED: "dashed: not known to be committed",
     LogSource.SAVED: "dashed: saved, but not applied",
@@ -97,7 +83,7 @@ class LogLayout:
     Attributes:
         indexes: The indexes that have a column.
         has_commands: Whether the cells hold the commands.
-        listed_lines: The lines in the list of commands below the logs.
+        command_list: The list of commands below the logs. It is empty if the cells hold them.
     """
 
     def __init__(
@@ -124,9 +110,12 @@ class LogLayout:
         self._choose_columns()
         self._hovers = [_hover(line) for line in self._lines]
         self._row_px = round(2.5 * space.text_px) if self.has_commands else space.line_px + 1
-        self.listed_lines: list[LogLine] = []
-        self._value_lines = VALUE_LINES
+        self.command_list = LogList([], space, VALUE_LINES)
         self.picture = self._draw()
+
+    @property
+    def listed_lines(self) -> list[LogLine]:
+        return self.command_list.lines
 
     # ---- columns
 
@@ -137,8 +126,7 @@ class LogLayout:
             # Keep only the chosen indexes that some log holds.
             start = min(max(self._chosen_indexes.start, candidates.start), candidates.stop)
             candidates = range(start, max(min(self._chosen_indexes.stop, candidates.stop), start))
-        term_px = self._space.measure(str(self._latest_term)) + 2 * PADDING_PX + BAR_PX
-        cell_px = ceil(max(term_px, NARROWEST_CELL_EM * self._space.text_px))
+        cell_px = self._cell_width()
         right = self._right
         self.indexes = self._fitting_indexes(candidates, cell_px, right)
         # If logs continue beyond the last column, make room for a label such as "to 120 ▸".
@@ -149,7 +137,7 @@ class LogLayout:
             self.indexes = self._fitting_indexes(candidates, cell_px, right)
         self._lines = log_lines(self._view, self.indexes)
         self._listable_lines = [line for line in self._lines if not self._is_blank(line.entry)]
-        left = self._grid_left(self.indexes)
+        left = self._grid_left
         widths = self._command_widths(cell_px) if self.indexes == candidates else []
         if left + sum(widths) > right:
             command_indexes = {line.index for line in self._lines if not is_bookkeeping(line.entry)}
@@ -160,18 +148,19 @@ class LogLayout:
             widths = [cell_px] * len(self.indexes)
         self._edges = list(accumulate(widths, initial=left))
 
-    def _fitting_indexes(self, candidates: range, cell_px: int, right: float) -> range:
+    def _cell_width(self) -> float:
+        """The width of a column of terms. It narrows to make room for the snapshots' column."""
+        term_px = self._space.measure(str(self._latest_term)) + 2 * PADDING_PX + BAR_PX
+        usual_px = ceil(max(term_px, NARROWEST_CELL_EM * self._space.text_px))
+        share = (self._right - self._grid_left) / max(self._right - self._left, 1)
+        return max(share * usual_px, term_px)
+
+    def _fitting_indexes(self, candidates: range, cell_px: float, right: float) -> range:
         """The candidates that get a column, if columns are `cell_px` wide and end by `right`."""
-        count = max(int((right - self._grid_left(candidates)) // cell_px), 1)
-        if (
-            self._chosen_indexes
-            or len(candidates) <= count
-            or self._last_column(count) in candidates[:count]
-        ):
+        count = max(int((right - self._grid_left) // cell_px), 1)
+        if self._chosen_indexes:
             return candidates[:count]
-        # The first candidate is left out, so no room is needed for the snapshots to its left.
-        count = max(int((right - self._left) // cell_px), 1)
-        first = max(self._last_column(count) - count + 1, candidates.start + 1)
+        first = max(self._last_column(count) - count + 1, candidates.start)
         return range(first, candidates.stop)[:count]
 
     def _last_column(self, count: int) -> Index:
@@ -184,14 +173,14 @@ class LogLayout:
             first + count - 1, self._newest_index + COLUMNS_AHEAD, self._held_indexes.stop - 1
         )
 
-    def _grid_left(self, indexes: range) -> float:
-        """The left edge of the first column, with room for snapshots that end just before it."""
-        follows_snapshots = indexes.start > 1 and indexes.start == self._held_indexes.start
-        if follows_snapshots:
+    @property
+    def _grid_left(self) -> float:
+        """The left edge of the first index. Snapshots have a column before it."""
+        if any(server.log.base_index for server in self._view.servers.values()):
             return self._left + self._space.measure(SNAPSHOT) + 2 * GAP_PX
         return self._left
 
-    def _command_widths(self, cell_px: int) -> list[int]:
+    def _command_widths(self, cell_px: float) -> list[float]:
         """The width that each column needs for its commands; empty if no cell has any text."""
         space = self._space
         widths = dict.fromkeys(self.indexes, cell_px)
@@ -231,28 +220,41 @@ class LogLayout:
             shapes += self._row_shapes(server, top)
             top += self._row_px
         legend = self._legend(shapes)
-        self.listed_lines = [] if self.has_commands else self._lines_above_notes(legend, top)
-        top += GAP_PX if self.listed_lines else 0
-        for line in self._with_terms(self.listed_lines):
-            shapes += self._list_item_shapes(line, top)
-            top += self._rows_of(line) * space.line_px
-        notes = space.notes([self._omission_note(self.listed_lines), legend], top + PADDING_PX)
+        if self._listable_lines and not self.has_commands:
+            self.command_list = self._list_above_notes(legend, top)
+            shapes += self.command_list.shapes(top + GAP_PX)
+            top += GAP_PX + self.command_list.row_count(self.listed_lines) * space.line_px
+        notes = self._notes(self.listed_lines, legend, top + PADDING_PX)
         height = top + PADDING_PX + len(notes) * space.line_px
         return Picture(TITLES[self._source], space.width_px, height, [*shapes, *notes])
 
     def _headings(self) -> Iterator[Text]:
         """The indexes above the columns. Some are skipped if they are wider than the columns."""
         space = self._space
+        y = space.line_px / 2
         label_px = space.measure(str(self.indexes.stop - 1)) + PADDING_PX
         widths = [self._edge_after(index) - self._edge_after(index - 1) for index in self.indexes]
         step = ceil(label_px / min(widths, default=label_px))
-        if not self.has_commands and 2 * ROUND_LABEL_STEP <= len(widths) < self._held_indexes[-1]:
-            step = ROUND_LABEL_STEP
+        if self._edges[0] > self._left:
+            x = (self._left + self._edges[0]) / 2
+            yield Text(x, y, space.text_px, SNAPSHOT, colour="soft", anchor="middle")
         for index in self.indexes:
             x = (self._edge_after(index - 1) + self._edge_after(index)) / 2
             if index % step == 0 and x + label_px / 2 <= space.width_px:
-                y = space.line_px / 2
                 yield Text(x, y, space.text_px, str(index), colour="soft", anchor="middle")
+
+    def _notes(self, listed_lines: list[LogLine], legend: str, top: float) -> list[Text]:
+        omissions = " ".join([self._omission_note(listed_lines), *self._conflict_notes()])
+        return self._space.notes([omissions.strip(), legend], top)
+
+    def _conflict_notes(self) -> Iterator[str]:
+        """Where the conflicts begin that reach beyond the left edge."""
+        names_by_note: dict[str, list[ServerId]] = {}
+        for server in self._view.servers.values():
+            if note := self._hidden_loss_note(server):
+                names_by_note.setdefault(note, []).append(server.id)
+        for note, names in names_by_note.items():
+            yield f"{server_ranges(names)}: {note}."
 
     def _omission_note(self, listed_lines: list[LogLine]) -> str:
         """Which indexes have no column, and which commands are not in the list."""
@@ -284,24 +286,18 @@ class LogLayout:
 
     # ---- rows
 
-    def bands_of(self, server: ServerView) -> list[list[Index]]:
-        """The indexes of each long run of committed entries of one term, none of them marked."""
-
-        def plain_term(line: LogLine) -> int | None:
-            is_marked = _outline(server, line) or isinstance(line.entry.command, Configuration)
-            return None if is_marked else line.entry.term
-
-        is_short = all(other.log.last_index <= SHORT_LOG for other in self._view.servers.values())
-        if self.has_commands or is_short:
-            return []
-        groups = groupby((line for line in self._lines if server.id in line.holders), plain_term)
-        runs = [[line.index for line in run] for term, run in groups if term is not None]
-        return [run for run in runs if len(run) >= SHORTEST_BAND]
+    def _hidden_loss_note(self, server: ServerView) -> str:
+        """Name the first entry that a server will lose, if it is left of the columns."""
+        index = first_loss(self._view, server)
+        if index is None or index >= self.indexes.start:
+            return ""
+        return f"{loss_note(self._view, server)} from {index}"
 
     def row_notes(self, server: ServerView) -> list[str]:
         """The wordings of the note after a log's last entry."""
         if loss := loss_note(self._view, server):
-            return [loss]
+            long_note = self._hidden_loss_note(server)
+            return [long_note, loss] if long_note else [loss]
         last = server.log.last_index
         if self.has_commands or self.indexes.stop - 1 - last < LAGGING_COLUMNS:
             return []
@@ -325,22 +321,22 @@ class LogLayout:
         log = server.log
         first = self.indexes.start
         snapshot_px = self._edge_after(log.base_index) - self._left
-        has_snapshot = log.base_index >= first - 1 and snapshot_px > 0
-        if has_snapshot:
+        if log.base_index and snapshot_px:
             yield from self._snapshot_shapes(server, top, snapshot_px)
-        elif log.last_index < first or not self.indexes:
+        snapshot_reaches_columns = snapshot_px > 0 and log.base_index >= max(first - 1, 1)
+        if not snapshot_reaches_columns and (log.last_index < first or not self.indexes):
             yield self._end_label(server, top)
             return
-        bands = {index: band for band in self.bands_of(server) for index in band}
         for line, hover in zip(self._lines, self._hovers, strict=True):
             if server.id in line.holders:
-                band = bands.get(line.index, [])
-                box = self._cell_box(server, line, top, hover, is_in_band=bool(band))
+                box = self._cell_box(server, line, top, hover)
                 yield box
-                if line.index not in band[1:-1]:
-                    yield from self._cell_texts(line, box)
+                yield from self._cell_contents(line, box)
         yield from self._texts_after_log(server, top + self._row_px / 2)
-        is_in_view = first - 1 <= server.commit_index < self.indexes.stop
+        # A bar right after a snapshot that ends earlier would seem to mark that snapshot's end.
+        has_bar_at_edge = snapshot_reaches_columns or not snapshot_px
+        is_at_edge = has_bar_at_edge and server.commit_index == first - 1
+        is_in_view = is_at_edge or server.commit_index in self.indexes
         if server.alive and server.commit_index and is_in_view:
             left = self._edge_after(server.commit_index) - BAR_PX
             hover = f"{server.id}'s {self._bar_name} is {server.commit_index:,}"
@@ -359,7 +355,7 @@ class LogLayout:
         index = server.log.base_index
         hover = f"{server.id}'s snapshot replaces the entries up to index {index:,}"
         yield Box(self._left + 1, top + 1, width - 2, self._row_px - 2, "line", hover=hover)
-        labels = [f"{SNAPSHOT} to {index:,}", SNAPSHOT, "…"]
+        labels = [f"{SNAPSHOT} to {index:,}", f"to {index:,}", str(index), "…"]
         label = self._first_fitting_label(labels, width - 2 * PADDING_PX)
         y = top + self._row_px / 2
         yield Text(self._left + width / 2, y, self._space.text_px, label, anchor="middle")
@@ -370,22 +366,21 @@ class LogLayout:
         labels = [f"◂ ends at {last}" if last else "empty"]
         if last < self._held_indexes.stop - 1:
             labels.insert(0, f"◂ {end_text(self._view, server)}")
-        label = self._first_fitting_label(labels, self._right - self._left)
-        return Text(self._left, top + self._row_px / 2, self._space.text_px, label, colour="soft")
+        left = self._edges[0]
+        label = self._first_fitting_label([*labels, f"◂ {last}"], self._right - left)
+        return Text(left, top + self._row_px / 2, self._space.text_px, label, colour="soft")
 
     def _first_fitting_label(self, labels: list[str], width: float) -> str:
         return next((label for label in labels if self._space.measure(label) <= width), labels[-1])
 
-    def _cell_box(
-        self, server: ServerView, line: LogLine, top: float, hover: str, *, is_in_band: bool
-    ) -> Box:
+    def _cell_box(self, server: ServerView, line: LogLine, top: float, hover: str) -> Box:
         left = self._edge_after(line.index - 1) + 1
-        width = self._edge_after(line.index) - left - (0 if is_in_band else 1)
+        width = self._edge_after(line.index) - left - 1
         outline = _outline(server, line)
         fill = term_tint(line.entry.term, FAINT_PERCENT) if outline else term_tint(line.entry.term)
         return Box(left, top + 1, width, self._row_px - 2, fill, outline, f"{server.id}, {hover}")
 
-    def _cell_texts(self, line: LogLine, box: Box) -> Iterator[Text]:
+    def _cell_contents(self, line: LogLine, box: Box) -> Iterator[Shape]:
         size = self._space.text_px
         term = _term_text(line.entry)
         x = box.left + (box.width - 1) / 2
@@ -393,12 +388,15 @@ class LogLayout:
         centred = partial(Text, anchor="middle", is_struck=line.fate in STRUCK_FATES)
         upper_text, lower_text = self._cell_text(line) if self.has_commands else ("", "")
         if not upper_text:
-            yield centred(x, y, size, term)
+            colour = "bad" if line.fate is Fate.WILL_BE_OVERWRITTEN else "ink"
+            yield Text(x, y, size, term, colour=colour, anchor="middle")
             return
-        yield Text(box.left + 2, box.top + 0.6 * size, CORNER_SCALE * size, term, colour="soft")
-        upper_x = x + CORNER_SCALE * self._space.measure(term) / 2
+        corner_px = CORNER_SCALE * self._space.measure(term) + PADDING_PX
+        yield Box(box.left, box.top, corner_px, size + 1, term_tint(line.entry.term))
+        yield Text(box.left + PADDING_PX / 2, box.top + 0.55 * size, CORNER_SCALE * size, term)
+        upper_x = x + (corner_px - 1) / 2
         shift = 0.55 * size if lower_text else 0
-        yield centred(upper_x, y - shift, size, upper_text, colour=_command_colour(line))
+        yield centred(upper_x, y - shift, size, upper_text, colour=command_colour(line))
         if lower_text and is_bookkeeping(line.entry):
             yield centred(x, y + shift, size, lower_text, colour="soft")
         elif lower_text:
@@ -406,103 +404,22 @@ class LogLayout:
 
     # ---- the list
 
-    def _lines_above_notes(self, legend: str, top: float) -> list[LogLine]:
-        """The lines that fit between `top` and the notes, leaving room for a note on omissions."""
+    def _list_above_notes(self, legend: str, top: float) -> LogList:
+        """The list that fits between `top` and the notes, leaving room for a note on omissions."""
         space = self._space
+        lines = self._listable_lines
         # To reserve room for the note on omissions, assume that only one line will be listed.
-        shortest_list = self._listable_lines[:1]
-        notes_px = space.line_px * len(space.notes([self._omission_note(shortest_list), legend], 0))
+        notes_px = space.line_px * len(self._notes(lines[:1], legend, 0))
         room = space.lines_beside(top + GAP_PX + PADDING_PX + notes_px)
-        lines = self._fitting_lines(room)
-        if self._chosen_indexes or len(lines) == len(self._listable_lines):
-            return lines
-        # Not all commands fit, so cut long values: one command gets at most half of the rows.
-        self._value_lines = min(max(room // 2 - 1, 1), VALUE_LINES)
-        return self._fitting_lines(room)
-
-    def _fitting_lines(self, room: int) -> list[LogLine]:
-        """The lines that fit into `room` rows, chosen in the same order as in log_lines.js."""
-        is_unlimited = bool(self._chosen_indexes) and self._space.height_px is None
-        if is_unlimited or not self._listable_lines:
-            return self._listable_lines
-        lines_by_index = groupby(self._listable_lines, lambda line: line.index)
-        groups = [list(lines) for _, lines in lines_by_index]
-        anchor = self.indexes.start if self._chosen_indexes else self._newest_index
-        earlier_groups = [lines for lines in reversed(groups) if lines[0].index <= anchor]
-        later_groups = groups[len(earlier_groups) :]
-        conflicts = [line for lines in groups if len(lines) > 1 for line in lines]
-        writes_in_conflict = [
-            [line]
-            for line in reversed(conflicts)
-            if not is_bookkeeping(line.entry) and not self._chosen_indexes
-        ]
-        chosen_lines = list((earlier_groups or later_groups)[0])
-        room -= sum(map(self._rows_of, chosen_lines))
-        for candidates in (writes_in_conflict, earlier_groups, later_groups):
-            for lines in candidates:
-                new_lines = [line for line in lines if line not in chosen_lines]
-                rows = sum(map(self._rows_of, new_lines))
-                if rows > room:
-                    break
-                chosen_lines += new_lines
-                room -= rows
-        return sorted(chosen_lines, key=lambda line: (line.index, -line.entry.term))
-
-    def _with_terms(self, lines: list[LogLine]) -> Iterator[LogLine]:
-        """Name each term once, on its first line that has room and no other note."""
-        named_terms = {0}  # 0 means that the term is unknown
-        for line in lines:
-            term = line.entry.term
-            named_line = replace(line, note=f"term {term}")
-            if line.note or term in named_terms or self._rows_of(named_line) > self._rows_of(line):
-                yield line
-            else:
-                named_terms.add(term)
-                yield named_line
-
-    def _rows_of(self, line: LogLine) -> int:
-        return ceil(max(text.y for text in self._command_texts(line, 0)) / self._space.line_px)
-
-    @property
-    def _index_right(self) -> float:
-        return MARGIN_PX + self._space.measure(str(self.indexes.stop - 1))
-
-    def _list_item_shapes(self, line: LogLine, top: float) -> Iterator[Shape]:
-        space = self._space
-        x = self._index_right
-        y = top + space.line_px / 2
-        yield Text(x, y, space.text_px, str(line.index), colour="soft", anchor="end")
-        height = self._rows_of(line) * space.line_px
-        yield Box(x + PADDING_PX, top, BAR_PX, height, term_colour(line.entry.term))
-        yield from self._command_texts(line, top)
-
-    def _command_texts(self, line: LogLine, top: float) -> list[Text]:
-        """A command, and its note, which takes the next row if it does not fit beside it."""
-        space = self._space
-        left = self._index_right + PADDING_PX + BAR_PX + GAP_PX
-        width = self._right - left
-        start, value = line_text(line.entry.command)
-        most_rows = len(space.wrap(start, width)) + self._value_lines
-        styled = partial(Text, colour=_command_colour(line), is_struck=line.fate in STRUCK_FATES)
-        texts = [
-            styled(left, top + (row + 0.5) * space.line_px, space.text_px, words)
-            for row, words in enumerate(space.cut(start + value, width, most_rows))
-        ]
-        last_text = texts[-1]
-        end = last_text.x + space.measure(last_text.words)
-        needed_right = end + GAP_PX + space.measure(line.note)
-        is_beside = needed_right <= self._right
-        right = min(max(needed_right, NOTES_EM * space.text_px), self._right)
-        y = last_text.y if is_beside else last_text.y + space.line_px
-        colour = "bad" if line.fate is Fate.WILL_BE_OVERWRITTEN else "soft"
-        for words in space.wrap(line.note, width):
-            texts.append(Text(right, y, space.text_px, words, colour=colour, anchor="end"))
-            y += space.line_px
-        return texts
-
-
-def _command_colour(line: LogLine) -> str:
-    return "soft" if is_bookkeeping(line.entry) else "ink"
+        command_list = LogList(lines, space, VALUE_LINES)
+        if self._chosen_indexes:
+            if space.height_px is not None:
+                command_list.keep_first(room)
+        elif len(lines) > room or command_list.row_count(lines) > room:
+            # Not all commands fit, so cut long values: one command gets at most half of the rows.
+            command_list = LogList(lines, space, min(max(room // 2 - 1, 1), VALUE_LINES))
+            command_list.keep_newest(self._newest_index, room)
+        return command_list
 
 
 def _term_text(entry: Entry) -> str:

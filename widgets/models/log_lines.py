@@ -5,7 +5,6 @@ Committed entries have no note. Any other entry has a note that explains its sta
 or it is open, which means that it can still be either committed or lost.
 """
 
-import re
 from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
@@ -17,8 +16,15 @@ from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.quorum import majority
 from raftcore.vocabulary.wording import counted
-from widgets.models.logs import first_conflict, holds, loss_text, marked_fate, most_up_to_date
-from widgets.text.commands import server_numbers
+from widgets.models.logs import (
+    first_conflict,
+    holds,
+    is_bookkeeping,
+    loss_text,
+    marked_fate,
+    most_up_to_date,
+)
+from widgets.text.commands import server_ranges
 
 SKIPPED_NOTE = "skipped as a repeat"
 
@@ -65,7 +71,8 @@ def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: 
     if fate is Fate.SKIPPED:
         return SKIPPED_NOTE
     if fate:
-        return f"{_names(holders)}: {_fate_note(view, index, holders, fate)}"
+        names = server_ranges(server.id for server in holders)
+        return f"{names}: {_fate_note(view, index, holders, fate)}"
     if any(server.known_committed >= index for server in holders):
         return ""
     if entry_fate(view, holders[0].id, index) is Fate.COMMITTED:
@@ -93,9 +100,11 @@ def _fate_note(view: ClusterView, index: Index, holders: Sequence[ServerView], f
     return loss_text(view, [(server.id, index) for server in holders])
 
 
-def _names(servers: Sequence[ServerView]) -> str:
-    """Names in little room, such as "S1–S4 S6"."""
-    return re.sub(r"(\d+)", r"S\1", server_numbers(server.id for server in servers))
+def request_id(entry: Entry) -> str:
+    """What an entry has in common with its client's retries; "" if it is not a client's command."""
+    if not entry.client_id or is_bookkeeping(entry):
+        return ""
+    return f"{entry.client_id} {entry.sequence_num}"
 
 
 def loss_note(view: ClusterView, server: ServerView) -> str:
@@ -106,6 +115,18 @@ def loss_note(view: ClusterView, server: ServerView) -> str:
     if is_outdated and entry_fate(view, server.id, index) is Fate.WILL_BE_OVERWRITTEN:
         return loss_text(view, [(server.id, index)])
     return ""
+
+
+def first_loss(view: ClusterView, server: ServerView) -> Index | None:
+    """The index of the server's first entry that will never be committed, if that is known."""
+    if not loss_note(view, server):
+        return None
+    reference = most_up_to_date(view)
+    index = first_conflict(server.log, reference)
+    # If the logs also differ before that index, a snapshot hides where the conflict begins.
+    if index and server.log.term_at(index - 1) == reference.term_at(index - 1):
+        return index
+    return None
 
 
 def kept_until(server: ServerView) -> Index:

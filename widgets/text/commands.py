@@ -45,23 +45,33 @@ LONGEST_FAILURE = 160
 
 def configuration_label(configuration: Configuration) -> str:
     """A configuration in short: "voters 1–3, learner 4", or "1–3→2–4" if joint."""
-    voters = _voter_numbers(configuration)
-    if configuration.learners:
-        return ", ".join(_configuration_lines(configuration))
+    voters = "→".join(map(server_numbers, configuration.voter_groups))
+    if learners := configuration.learners:
+        return f"voters {voters}, {_learner_noun(configuration)} {server_numbers(learners)}"
     return voters if configuration.is_joint else f"voters {voters}"
 
 
-def _configuration_lines(configuration: Configuration) -> tuple[str, str]:
-    voters = _voter_numbers(configuration)
-    learners = configuration.learners
-    if not learners:
-        return "voters", voters
-    noun = "learner" if len(learners) == 1 else "learners"
-    return f"voters {voters}", f"{noun} {server_numbers(learners)}"
+def _configuration_parts(configuration: Configuration) -> tuple[str, str]:
+    """A configuration in a log, in two parts, such as "old voters S1–S3, " and "new S2–S4"."""
+    groups = [server_ranges(group) for group in configuration.voter_groups]
+    if configuration.is_joint:
+        parts = [f"old voters {groups[0]}", f"new {groups[1]}"]
+    else:
+        parts = [f"voters {groups[0]}"]
+    if configuration.learners:
+        parts.append(f"{_learner_noun(configuration)} {server_ranges(configuration.learners)}")
+    if len(parts) == 1:
+        return "voters ", groups[0]
+    return f"{parts[0]}, ", ", ".join(parts[1:])
 
 
-def _voter_numbers(configuration: Configuration) -> str:
-    return "→".join(map(server_numbers, configuration.voter_groups))
+def _learner_noun(configuration: Configuration) -> str:
+    return "learner" if len(configuration.learners) == 1 else "learners"
+
+
+def server_ranges(servers: Iterable[ServerId]) -> str:
+    """Names in little room, such as "S1–S4 S6"."""
+    return re.sub(r"(\d+)", r"S\1", server_numbers(servers))
 
 
 def server_numbers(servers: Iterable[ServerId]) -> str:
@@ -123,8 +133,7 @@ def cell_text(command: Command | Configuration | None) -> tuple[str, str]:
     """
     match command:
         case Configuration():
-            first, second = _configuration_lines(command)
-            return f"{first}, " if command.learners else f"{first} ", second
+            return _configuration_parts(command)
         case Set() | Append() | Cas():
             return _write_cell_text(command)
         case OpenSession() | Get() | Delete():
@@ -153,8 +162,10 @@ def line_text(command: Command | Configuration | None) -> tuple[str, str]:
     (('SET city ', '"New York"'), ('PAY ', 'ada 30'), ('no-op', ''))
     """
     match command:
-        case None | Configuration():
+        case None:
             return command_text(command), ""
+        case Configuration():
+            return "".join(_configuration_parts(command)), ""
         case OpenSession() | Get() | Delete() | Call(arguments=()):
             return whole_command_text(command), ""
         case Call():

@@ -264,20 +264,21 @@ function columnsOf(node, heads) {
   return heads.filter(({ middle }) => left < middle && middle < right).map(({ index }) => index);
 }
 
-/** An entry, a snapshot, or the text of a log that ends outside the columns. */
+/** An entry, a snapshot, or a text on what lies outside the columns. */
 function readLogCell(box, heads) {
   const columns = columnsOf(box, heads);
-  if (box.dataset.snapshot) return { columns, snapshot: Number(box.dataset.snapshot) };
+  if (box.dataset.snapshot)
+    return { columns, snapshot: Number(box.dataset.snapshot), label: box.textContent };
+  if (box.matches(".rl-conflict")) return { columns, conflict: box.textContent };
   if (box.dataset.end) return { columns, end: box.textContent };
   const [term = "", start = "", end = ""] = [...box.childNodes].map((part) => part.textContent);
   return { columns, term, command: start + end, isUncommitted: box.matches(".rl-open") };
 }
 
 function readLogLine(line) {
-  const [index, , rest] = line.children;
-  const [verb, key, value, note] = [...rest.children].map((part) => part.textContent);
-  const term = line.title.match(/.* — term (\d+)/s)?.[1] ?? "?";
-  return { index: Number(index.textContent), term, command: verb + key + value, note };
+  const [index, term, , gap] = [...line.children].map((part) => part.textContent);
+  const [key, value, note] = [...line.children[2].children].map((part) => part.textContent);
+  return { index: Number(index), term, command: key + value, note, gap };
 }
 
 /** What is in view, without scrolling. */
@@ -288,13 +289,14 @@ function readLogWindow(logs) {
     return { index: Number(head.dataset.column), label, middle: x + width / 2 };
   });
   const readRow = (row) => ({
-    cells: visible(row, "td > [role=button], [data-stretch] > div").map((box) =>
-      readLogCell(box, heads),
-    ),
+    cells: visible(row, "td > [role=button]").map((box) => readLogCell(box, heads)),
     bars: visible(row, "[data-commit]").map(lastIndex),
+    note: row.querySelector(".rl-row-note")?.textContent ?? "",
   });
   const lines = visible(logs, "[data-line]:not([data-partial])").map(readLogLine);
-  return { heads, rows: readEach(logs, "log", readRow), lines };
+  const allLines = visible(logs, "[data-line]").map(readLogLine);
+  const hasSnapshotColumn = logs.querySelector("thead").textContent.includes("snapshot");
+  return { heads, hasSnapshotColumn, rows: readEach(logs, "log", readRow), lines, allLines };
 }
 
 /** Moves the slider, and waits until the list has that index. */

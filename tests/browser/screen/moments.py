@@ -73,6 +73,19 @@ def twenty_commands_and_a_partition() -> Cluster:
     return cluster
 
 
+def long_conflict() -> Cluster:
+    """S1 and S2 will lose 16 writes, of which the first is out of view. S3 has a snapshot."""
+    cluster = twenty_commands(clients=17)
+    cluster.take_snapshot("S3")
+    cluster.partition({"S1", "S2"})
+    for number in range(2, 18):
+        cluster.submit(f"SET seat {number}", client=f"C{number}", through="S2")
+    cluster.run_for(600)
+    for number in range(20):
+        cluster.submit(f"SET gate {number}", client="C1", through=cluster.leader).result()
+    return cluster
+
+
 def readme_partition() -> Cluster:
     """Steps 1 to 4 of the README, while only the minority has Berlin."""
     cluster = Cluster(seed=2)

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from itertools import zip_longest
 from typing import Any, TypeAlias
 
 from raftcore.explain.fates import Fate, entry_fate
@@ -47,21 +48,26 @@ def _window(window: Reading, view: ClusterView) -> Iterator[str]:
     for head in window["heads"]:
         if head["label"].removeprefix("to ") not in ("", str(head["index"])):
             yield f"log: column {head['index']} has the label {head['label']}"
+        if not head["label"] and all(it.log.last_index < 100 for it in view.servers.values()):
+            yield f"log: column {head['index']} has no label"
     for name, row in rows.items():
         server = view.servers[name]
         yield from _row(row["cells"], server, columns, has_list=bool(window["lines"]))
+        yield from _snapshot(row["cells"], server, window)
+        yield from _labels(row, server, view)
         # The cell before the bar is empty if a wrong rule has deleted committed entries.
         has_bar = server.alive and server.commit_index in columns
         if row["bars"] != ([server.commit_index] if has_bar else []):
             yield f"commit: {name} is at {server.commit_index}, and has bars after {row['bars']}"
     for index in {line["index"] for line in window["lines"]}:
         yield from _lines([it for it in window["lines"] if it["index"] == index], index, view)
+    yield from _gaps(window["allLines"], view)
 
 
 def _row(
     cells: list[Reading], server: ServerView, columns: list[int], *, has_list: bool
 ) -> Iterator[str]:
-    """Each index is in the snapshot's block, or in a cell. Or the row says where the log ends."""
+    """Each entry has a cell, or is in a conflict's block. Or the row says where the log ends."""
     log = server.log
     if columns and columns[0] > max(1, log.last_index):
         text = " ".join(cell.get("end", "") for cell in cells)
@@ -71,26 +77,65 @@ def _row(
     ends = [re.sub(r"\D", "", cell["end"]) for cell in cells if "end" in cell]
     if ends != ([str(log.last_index)] if columns and log.last_index > columns[-1] else []):
         yield f"log: {server.id} ends at {log.last_index}, and says that it continues to {ends}"
-    compacted = [index for index in columns if index <= log.base_index]
-    blocks = [cell for cell in cells if "snapshot" in cell]
-    if blocks != ([{"columns": compacted, "snapshot": log.base_index}] if compacted else []):
-        yield f"log: the snapshot of {server.id} ends at {log.base_index}, and is {blocks}"
-    entries = list(_entries(cells))
-    if [cell["columns"] for cell in entries] != [[it] for it in columns if it in _held(server)]:
+    entries = [cell for cell in cells if "term" in cell]
+    in_conflict = [[index] for cell in cells if "conflict" in cell for index in cell["columns"]]
+    held_columns = [[index] for index in columns if index in _held(server)]
+    if in_conflict + [cell["columns"] for cell in entries] != held_columns:
         yield f"log: {server.id} has entries in the wrong columns"
         return
     for cell in entries:
         yield from _cell(cell, server, has_list=has_list)
 
 
-def _entries(cells: list[Reading]) -> Iterator[Reading]:
-    """A cell for each entry. Inside a band, the term is the last one that was written."""
-    term = ""
-    for cell in cells:
-        if "term" in cell:
-            term = cell["term"] or term
-            for index in cell["columns"]:
-                yield {**cell, "columns": [index], "term": term}
+def _snapshot(cells: list[Reading], server: ServerView, window: Reading) -> Iterator[str]:
+    base = server.log.base_index
+    compacted = [head["index"] for head in window["heads"] if head["index"] <= base]
+    is_headed = base > 0 and window["hasSnapshotColumn"]
+    blocks = [cell for cell in cells if "snapshot" in cell]
+    extents = [(block["columns"], block["snapshot"]) for block in blocks]
+    if extents != ([(compacted, base)] if compacted or is_headed else []):
+        yield f"log: the snapshot of {server.id} ends at {base}, and is {blocks}"
+    for block in blocks:
+        number = re.sub(r"\D", "", block["label"])
+        if (number or is_headed) and number != str(base):
+            yield f"log: the snapshot of {server.id} ends at {base}, and says {block['label']!r}"
+
+
+def _labels(row: Reading, server: ServerView, view: ClusterView) -> Iterator[str]:
+    """What a row says in words: where it ends, and which entries it will lose."""
+    labels = [cell.get("conflict") or cell.get("end", "") for cell in row["cells"]]
+    text = " ".join([*labels, row["note"]])
+
+    def is_lost(index: int) -> bool:
+        if index not in _held(server):
+            return False
+        return entry_fate(view, server.id, index) is Fate.WILL_BE_OVERWRITTEN
+
+    term, last = server.log.end
+    first_losses = map(int, re.findall(r"from (\d+)", text))
+    claims = [is_lost(index) and not is_lost(index - 1) for index in first_losses]
+    claims += [int(number) == last for number in re.findall(r"ends at (\d+)", text)]
+    claims += [int(number) == term for number in re.findall(r"term (\d+)", text)]
+    if "will be" in text:
+        claims.append(is_lost(last))
+    if not all(claims):
+        yield f"log: the row of {server.id} says {text.strip()!r}"
+
+
+def _gaps(lines: list[Reading], view: ClusterView) -> Iterator[str]:
+    """Wherever the list skips indexes, and only there, it names them or counts their no-ops."""
+    servers = view.servers.values()
+    for line, next_line in zip_longest(lines, lines[1:]):
+        gap = range(line["index"] + 1, (next_line or line)["index"])
+        numbers = {int(number) for number in re.findall(r"\d+", line["gap"])}
+        if "no-op" in line["gap"]:
+            entries = [it.log[index] for it in servers for index in gap if index in _held(it)]
+            are_no_ops = all(entry.command is None for entry in entries)
+            is_true = are_no_ops and max(numbers, default=1) == len(gap)
+        else:
+            is_true = numbers == {*gap[:1], *gap[-1:]}
+        if not is_true:
+            yield f"log: the list skips {list(gap)}, and says {line['gap']!r}"
 
 
 def _cell(cell: Reading, server: ServerView, *, has_list: bool) -> Iterator[str]:
@@ -128,13 +173,12 @@ def _lines(lines: list[Reading], index: int, view: ClusterView) -> Iterator[str]
         fate = entry_fate(view, servers[0].id, index)
         is_committed = fate is Fate.COMMITTED or any(it.known_committed >= index for it in servers)
         is_false = "overwritten" in line["note"] and fate is not Fate.WILL_BE_OVERWRITTEN
-        has_status = line["note"] not in ("", f"term {line['term']}")
-        if is_false or not (is_committed or has_status):
+        if is_false or not (is_committed or line["note"]):
             yield f"log: entry {index} of {servers[0].id} has the note {line['note']!r}"
 
 
 def _is_line_of(line: Reading, entry: Entry) -> bool:
-    if line["term"] != str(entry.term or "?"):
+    if line["term"] != f"term {entry.term or '?'}":
         return False
     if not isinstance(entry.command, KeyCommand | Call):
         return True

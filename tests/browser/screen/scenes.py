@@ -197,7 +197,7 @@ GROUPS = {
     },
 }
 SCENES = (
-    {"story": Scene(Stage.show_story)}
+    {"story": Scene(Stage.show_story), "long conflict": _cluster(moments.long_conflict)}
     | MOMENTS
     | RANDOM_MOMENTS
     | {name: it for group in GROUPS.values() for name, it in group.items()}

@@ -183,7 +183,7 @@ test("the first label of an index stays clear of the title", () => {
   assert.ok(layout.fixed.name - overhang >= layout.fixedWidths().name);
 });
 
-test("the columns of sessions shrink before the commands leave the cells", () => {
+test("the columns of sessions shrink, the oldest first, before the commands leave the cells", () => {
   const forms = new Set();
   for (let width = 700; width > 150; width -= 5) {
     const layout = unarranged({ cell: ["city=", "Berlin"], end: 6, width });
@@ -194,5 +194,21 @@ test("the columns of sessions shrink before the commands leave the cells", () =>
     const shrunk = layout.columns.filter(({ isShrunk }) => isShrunk).map(({ index }) => index);
     forms.add(layout.hasList ? "list" : shrunk.join());
   }
-  assert.deepEqual([...forms], ["", "1,2", "list"]);
+  assert.deepEqual([...forms], ["", "1", "1,2", "list"]);
+});
+
+test("the cells narrow before only an entry or two scroll away", () => {
+  for (let width = 260; width < 700; width += 7)
+    for (let end = 10; end < 50; end++) {
+      const { columns } = layoutOf({ cell: ["city=", "Berlin"], end, width });
+      assert.ok(columns.length === end || columns.length < end - 2);
+    }
+});
+
+test("the list does not move while a write is replicated", () => {
+  for (const note of ["on 1 of 5; not committed", "on 3 of 5; S1 awaits confirmation", ""]) {
+    const list = listOf(Array(9).fill("Copenhagen"), 330);
+    list.layout.state.notes = [{ first: 9, last: 9, holders: ["S1"], fate: "", text: note }];
+    assert.equal(list.around(9).length, list.layout.listRows);
+  }
 });

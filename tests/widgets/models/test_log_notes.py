@@ -84,8 +84,57 @@ def test_the_note_on_an_open_entry_of_a_majority_names_who_could_overwrite_it():
     assert "S5" in of_majority.note
 
 
-def test_a_long_run_has_its_term_at_its_ends_and_a_short_one_in_every_cell():
+def test_every_cell_has_its_term():
     view = by_hand({"S1": "71 " * 5 + "72 " * 12}).view
     view.servers["S1"] = replace(view.servers["S1"], commit_index=17)
     words = [text.words for text in LogLayout(view, Space(700, 11, 4)).picture.texts]
-    assert (words.count("71"), words.count("72")) == (5, 2)
+    assert (words.count("71"), words.count("72")) == (5, 12)
+
+
+def picture_texts(cluster: Cluster, lines: int = 4) -> list[str]:
+    picture = LogLayout(cluster.view, Space(460, 11, lines)).picture
+    return [text.words + text.strong for text in picture.texts]
+
+
+def test_the_list_prefers_a_write_to_no_ops_and_says_how_many_it_skips():
+    cluster = Cluster(size=3, seed=1)
+    for number in range(12):
+        cluster.client().set("seats", number)
+    for _ in range(6):
+        cluster.time_out(cluster.followers[0])
+        cluster.run_for(200)
+    texts = picture_texts(cluster)
+    assert "5 no-ops" in texts[texts.index("SET seats 11") + 1]
+
+
+def test_a_write_that_will_be_overwritten_is_listed_only_with_its_retry():
+    cluster = Cluster(size=5, seed=1)
+    for number in range(12):
+        cluster.client().set("seats", number)
+    old = cluster.leader
+    cluster.partition({old})
+    cluster.submit("SET city Rome", through=old).result()
+    counts = set()
+    for number in range(8):
+        cluster.client().set("seats", number)
+        for lines in range(2, 7):
+            texts = picture_texts(cluster, lines)
+            if f"{old}: will be overwritten" in texts:
+                counts.add(texts.count("SET city Rome"))
+    assert counts == {2}
+
+
+def test_the_first_loss_is_named_unless_a_snapshot_hides_it():
+    cluster = Cluster(logs={"S1": "1 1 " + "2 " * 40, "S2": "1 1 3", "S3": "1 1 3"})
+    cluster.isolate("S1")
+    cluster.client().set("x", 1)
+    cluster.run_for(200)
+    assert log_state(cluster.view)["servers"][0]["first_loss"] == 3
+    compacted = cluster.fork()
+    for name in ("S2", "S3"):
+        compacted.take_snapshot(name)
+    for number in range(25):
+        cluster.client().set("x", number)
+        compacted.client().set("x", number)
+    assert "from 3" in "".join(picture_texts(cluster))
+    assert log_state(compacted.view)["servers"][0]["first_loss"] is None

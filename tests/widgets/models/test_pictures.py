@@ -118,11 +118,7 @@ def check_rows(layout: LogLayout, view: ClusterView) -> None:
             inside = written([text for text in picture.texts if overlap(bounds(text), cell)])
             term = log[index].term
             command = log[index].command
-            if not inside:  # the term is at the ends of its band
-                assert held[0] < index < held[-1]
-                assert log[index - 1].term == term == log[index + 1].term
-                assert not cell.outline
-            elif not layout.has_commands:
+            if not layout.has_commands:
                 assert inside == str(term)
             elif isinstance(command, Set):
                 assert inside == f"{term}{command.key}={command.value}"
@@ -150,7 +146,7 @@ def check_list(layout: LogLayout, view: ClusterView) -> None:
     for line in layout.listed_lines:
         command = view.servers[line.holders[0]].log[line.index].command
         if isinstance(command, Set):
-            assert f"{line.index}SET{command.key}{command.value[:20]}" in text
+            assert f"{line.index}term{line.entry.term}SET{command.key}{command.value[:20]}" in text
     has_all_commands = layout.has_commands or layout.listed_lines == log_lines(view, held)
     if layout.indexes:
         assert ("Notshown" not in text) == (layout.indexes == extent(view) and has_all_commands)

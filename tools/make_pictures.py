@@ -113,7 +113,7 @@ LABELS = (
     Label("S5's log", "[data-log=S5]", rise_px=-22, across=0.04),
     Label("log entry", "[data-log=S5] [data-index='2']", rise_px=-22),
     Label("commit index", "[data-log=S5] [data-index='3']", rise_px=-22, across=1),
-    Label("S5's store", ".rl-kv [data-key=mykey] [data-has] >> nth=-1", rise_px=-60),
+    Label("in all five stores", ".rl-kv [data-key=mykey] [data-value]", rise_px=-60),
 )
 LABEL_COLOUR = "#a63603"
 LABEL_MARGIN_PX = 36

@@ -18,7 +18,7 @@ cluster.run_for(500)
 lab = Lab(cluster, playing=False).dock()
 LivePlot(cluster, "kv_store")"""
 MARKS = (
-    ".rl-kv .rl-differs [data-has]",
+    ".rl-kv [data-shaded] [data-value]",
     ".js-plotly-plot text:has-text('Rome')",
     ".rl-ring .name",
 )

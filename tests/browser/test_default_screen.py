@@ -43,8 +43,8 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     expect(caption).to_contain_text("Your turn", timeout=4 * LIMIT_MS)
     expect_in_sight(notebook, [*RUN, ".rl-caption"])
     expect_no_scrolling(notebook)
-    expect(notebook.locator(".rl-kv [data-key=mykey] [data-value]")).to_have_text("myvalue")
-    expect(notebook.locator(".rl-kv [data-key=mykey] [data-has]")).to_have_count(5)
+    expect(notebook.locator(".rl-kv [data-key=mykey] [data-value]")).to_have_text(["myvalue"])
+    expect(notebook.locator(".rl-kv [data-store]")).to_have_count(5, timeout=LIMIT_MS)
     expect(notebook.get_by_role("img", name="commit index")).to_have_accessible_description(
         "S1: 3, S2: 3, S3: 3, S4: 3, S5: 3"
     )

@@ -41,9 +41,9 @@ def held(page: Page, key: str) -> Locator:
 def test_keys_are_stored_and_a_crashed_leader_is_replaced(lab: Page):
     first = leader(lab)
     submit(lab, "colour", "green")
-    # Until all servers have applied it, the key has a second line for those that are behind.
-    green = held(lab, "colour").filter(has_text="green")
-    expect(green.locator("[data-has]")).to_have_count(5, timeout=LIMIT_MS)
+    # Until all servers have applied it, the key has a second value for those that are behind.
+    expect(held(lab, "colour").locator("[data-value]")).to_have_text(["green"], timeout=LIMIT_MS)
+    expect(lab.locator(".rl-kv [data-store]")).to_have_count(5, timeout=LIMIT_MS)
     expect(lab.locator(".rl-requests")).to_contain_text("C1 SET colour green → ok")
     expect(lab.locator(".rl-log")).to_contain_text("colour")
 

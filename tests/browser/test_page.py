@@ -180,8 +180,8 @@ def test_a_click_on_the_timeline_shows_the_leader_before_and_after_a_crash(open_
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("crashed"))
     expect(leaders(page)).to_have_attribute("data-server", failover.leader)
     expect(page.locator(".rl-status")).to_contain_text(f"{failover.leader} leads term")
-    blue = page.locator(".rl-kv [data-key=colour]", has_text="blue")
-    expect(blue.locator(f"[data-server={failover.leader}][data-has]")).to_be_visible()
+    expect(page.locator(".rl-kv [data-key=colour] [data-value]").first).to_have_text("blue")
+    expect(page.locator(".rl-key-columns .rl-values > *").first).to_contain_text(failover.leader)
 
     point_at(page, (crash.at_ms - 20) / failover.now_ms)  # and back
     expect(server(page, crash.server)).to_have_attribute("aria-label", re.compile("leader"))
@@ -393,8 +393,9 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     expect(newest.locator("em, span")).to_have_text(["SET", "total", "second"])
     lines = stores.locator("[data-key=total]")
     expect(lines.locator("[data-value]")).to_have_text(["second", "first"])
-    expect(lines.first.locator("[data-has]")).to_have_count(3)
-    expect(lines.last.locator("[data-has]")).to_have_count(2)
+    headings = stores.locator(".rl-key-columns .rl-values > *")
+    expect(headings.first.locator("[data-store]")).to_have_count(3)
+    expect(headings.last.locator("[data-store]")).to_have_count(2)
     expect(stores).to_contain_text("S1 and S2")
     for cell in (newest, stores.get_by_text("second").last):
         expect(cell).to_be_in_viewport(ratio=0.99)

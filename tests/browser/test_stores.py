@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from helpers.store_names import servers_named
 from playwright.sync_api import Browser, Locator, Page, expect
 
 from browser.lab_page import LIMIT_MS, button, wait_until
@@ -13,7 +14,7 @@ from browser.screen import moments
 from browser.screen.screen import LAPTOP, LARGE, Screen, Size
 from raftcore import Cluster
 from widgets import to_html
-from widgets.models.store_rows import heading, key_row
+from widgets.models.store_rows import heading
 from widgets.models.stores import StoreKeys
 
 TOP_KEY = """(box) => {
@@ -35,13 +36,22 @@ LINE_ENDS = """(key) => {
     }));
     return letters.filter((it, place) => letters[place + 1]?.top > it.top).map((it) => it.letter);
 }"""
-MARKS = """(lines) => lines.map((line) => [...line.querySelectorAll("[data-server]")].map((dot) => {
-    const sign = getComputedStyle(dot, "::before").content;
-    if (sign !== "none") return sign[1];
-    return getComputedStyle(dot).backgroundColor === "rgba(0, 0, 0, 0)" ? "○" : "●";
-}).join(""))"""
+LOOKS_WHILE_PLAYING = """async (stores) => {
+    const looks = new Set();
+    const contents = new Set();
+    while (contents.size < 8 && stores.textContent.includes("newest")) {
+        const nodes = [...stores.querySelectorAll("[role=button], .rl-values > *")];
+        const boxes = nodes.map((node) => node.getBoundingClientRect());
+        const heads = [...stores.querySelectorAll("header, .rl-key-columns")];
+        looks.add(JSON.stringify([boxes, heads.map((head) => head.textContent)]));
+        contents.add(stores.textContent);
+        await new Promise(requestAnimationFrame);
+    }
+    return { looks: looks.size, contents: contents.size };
+}"""
 KEYS_IN_SIGHT = """(keys) => keys.filter((key) => {
     const { x, y, height } = key.getClientRects()[0];
+    if (!key.checkVisibility({ opacityProperty: true })) return false;
     return key.contains(document.elementFromPoint(x + 4, y + height / 2));
 }).map((key) => key.textContent)"""
 LINES = """(box) => {
@@ -80,6 +90,7 @@ def scroll_to(stores: Locator, share: float) -> None:
 
 
 def test_any_key_is_found_by_scrolling_or_filtering(stores: Locator):
+    expect_in_sight(stores, "user:1007:plan")
     expect_in_sight(stores, "user:1050:plan")
     scroll_to(stores, 1)
     expect_in_sight(stores, "user:1100:plan")
@@ -172,7 +183,7 @@ def test_a_narrow_table_has_a_whole_placeholder_and_wraps_keys_at_separators(
         expect(page.locator(".rl-kv [data-store=S1]")).to_be_visible(timeout=LIMIT_MS)
         page.keyboard.press("End")
         stores = page.get_by_role("region", name="kvStore")
-        stores.evaluate("(region) => { region.style.width = '195px' }")
+        page.add_style_tag(content="[aria-label=kvStore] { width: 195px }")
         expect(stores.get_by_role("textbox")).to_have_attribute("placeholder", "Filter")
         assert stores.get_by_role("textbox").evaluate(HOLDS_PLACEHOLDER)
         ends = key(stores, name).evaluate(LINE_ENDS)
@@ -181,7 +192,7 @@ def test_a_narrow_table_has_a_whole_placeholder_and_wraps_keys_at_separators(
 
 
 @pytest.mark.parametrize("size", [3, 5, 9])
-def test_the_table_has_the_heading_and_the_marks_of_the_pictures(
+def test_the_table_has_the_heading_and_the_columns_of_the_pictures(
     browser: Browser, tmp_path: Path, size: int
 ):
     cluster = moments.six_keys(size)
@@ -196,10 +207,10 @@ def test_the_table_has_the_heading_and_the_marks_of_the_pictures(
             expect(page.locator(".rl-kv [data-store=S1]")).to_be_visible(timeout=LIMIT_MS)
             page.keyboard.press("End")
             expect(page.locator("[data-do=differing]")).to_have_text(heading(keys))
-            marks = [line for name in keys.all for line in key_row(name, keys)["marks"] if line]
-            assert page.locator(".rl-kv [data-key]").evaluate_all(MARKS) == marks
-            lefts = [it.bounding_box()["x"] for it in page.locator(".rl-kv [data-value]").all()]
-            assert max(lefts) - min(lefts) < 3
+            headings = page.locator(".rl-key-columns .rl-values > *").all_inner_texts()
+            assert list(map(servers_named, headings)) == keys.groups
+            values = page.locator("[data-key] .rl-values > :first-child").all()
+            assert len({value.bounding_box()["x"] for value in values}) == 1
 
         compare()
         cluster.isolate(first)
@@ -214,35 +225,44 @@ def test_the_keys_out_of_sight_are_counted(stores: Locator):
 
     def is_counted() -> bool:
         seen = stores.locator("[role=listitem] [role=button]").evaluate_all(KEYS_IN_SIGHT)
-        numbers = re.findall(r"\d+", stores.locator(".rl-more-keys").text_content())
-        return numbers[:2] == [str(100 - len(seen)), str(len(differing - set(seen)))]
+        numbers = re.findall(r"\d+", stores.locator("footer").text_content())
+        counts = [str(count) for count in (100 - len(seen), len(differing - set(seen))) if count]
+        return numbers[: len(counts)] == counts
 
-    expect_in_sight(stores, "user:1050:plan")
+    for name in differing:
+        expect_in_sight(stores, name)
     wait_until(stores.page, is_counted)
-    scroll_to(stores, 0)
-    expect_in_sight(stores, "user:1001:plan")
+    scroll_to(stores, 1)
+    expect_in_sight(stores, "user:1100:plan")
     wait_until(stores.page, is_counted)
 
 
-def test_the_legend_is_never_half_cut_off(browser: Browser, tmp_path: Path):
-    cluster = Cluster(size=3)
-    cluster.client().run("SET x 1")
+def test_the_note_is_right_below_the_last_key(notebook: Page):
+    Screen(notebook, LARGE).open("5 servers")
+    put(notebook, "stage.lab.cluster.crash('S1'); stage.flush()")
+    note = notebook.locator(".rl-kv footer")
+    expect(note).to_contain_text("S1", timeout=LIMIT_MS)
+    row = notebook.locator(".rl-kv [data-key]").last.bounding_box()
+    assert note.bounding_box()["y"] == pytest.approx(row["y"] + row["height"], abs=2)
+
+
+def test_only_values_change_while_a_busy_run_plays(browser: Browser, tmp_path: Path):
+    cluster = Cluster(seed=2, pre_vote=True)
+    cluster.start_workload(rate=50, keys=3)
+    cluster.run_for(800)
+    follower = cluster.followers[0]
+    cluster.isolate(follower)
+    cluster.run_for(5_000)
     to_html(cluster, tmp_path / "run.html")
     with browser.new_page() as page:
         page.goto((tmp_path / "run.html").as_uri())
-        expect(page.locator(".rl-kv [data-store=S1]")).to_be_visible(timeout=LIMIT_MS)
-        page.keyboard.press("End")
-        legend = page.locator(".rl-kv footer").get_by_text("●")
-        expect(legend).to_be_visible(timeout=LIMIT_MS)
-
+        button(page, "play").click()
         stores = page.get_by_role("region", name="kvStore")
-        box = legend.bounding_box()
-        height = box["y"] + box["height"] / 2 - stores.bounding_box()["y"]
-        page.add_style_tag(content=f"[aria-label=kvStore] {{ max-height: {height}px }}")
-        expect(legend).to_be_hidden(timeout=LIMIT_MS)
-
-        page.locator(".rl-kv .rl-keys").evaluate("(box) => { box.scrollTop = box.scrollHeight }")
-        expect(legend).to_be_visible(timeout=LIMIT_MS)
+        words = stores.locator(".rl-key-columns small")
+        expect(words).to_have_text(["key", "newest", follower, "stale"], timeout=LIMIT_MS)
+        assert stores.evaluate(LOOKS_WHILE_PLAYING) == {"looks": 1, "contents": 8}
+        page.keyboard.press("End")
+        expect(stores.locator("[data-store]")).to_have_count(5, timeout=LIMIT_MS)
 
 
 def test_compared_runs_show_their_stores_below_the_logs_while_there_is_room(notebook: Page):

@@ -12,13 +12,15 @@ from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.public import public_function
-from widgets.figures.canvas import Figure
-from widgets.figures.panels import cell_table, static_figure
+from widgets.figures.canvas import Figure, Span
+from widgets.figures.panels import PanelDrawing, Room, cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel
 from widgets.models.choices import chosen_keys
 from widgets.models.shapes import Picture, Space
+from widgets.models.store_columns import WritePace
 from widgets.models.store_layout import StoreLayout
 from widgets.models.stores import StoreKeys
+from widgets.play.frame import Frame
 
 # The number of lines of text that the panel has room for.
 LINES = 20
@@ -29,9 +31,9 @@ COMPACT_LINES = 8
 def kv_store(run: Run, at_ms: float | None = None, *, keys: Iterable[str] | None = None) -> Figure:
     """Plot each server's key-value store at one moment.
 
-    The figure has a row for each key, and a column for each server. A full dot marks the servers
-    that have a line's value, and a dash those that lack the key. Of many keys, the figure shows
-    those that differ or changed last, and says how many it leaves out.
+    The figure has a row for each key. Servers with equal stores share a column, and values that
+    differ from the newest are shaded. Of many keys, the figure shows those that differ or changed
+    last, and says how many it leaves out.
 
     Args:
         run: A cluster or a recording.
@@ -57,7 +59,7 @@ class StoreCell(Struct, frozen=True):
 
 
 class Stores(ShapesPanel):
-    """A row for each key, and a column for each server. `compact` shows fewer keys."""
+    """A row for each key, a column for each group of equal stores. `compact` has fewer rows."""
 
     name = "kv_store"
 
@@ -66,10 +68,18 @@ class Stores(ShapesPanel):
         self._requested_keys = keys
         self._stores = StoreKeys()
         self._visible_keys: list[str] = []
+        self._pace = WritePace()
+        self._speed = 0.0
+
+    def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
+        self._speed = frame.lab.speed if frame.lab.playing else 0.0
+        return super().draw(frame, zoom, room)
 
     def picture(self, view: ClusterView, space: Space) -> Picture:
         self._stores.follow(view)
-        layout = StoreLayout(self._stores, space, self._requested_keys)
+        self._pace.follow(view, self._stores)
+        is_busy = self._speed > self._pace.readable_speed
+        layout = StoreLayout(self._stores, space, self._requested_keys, is_busy=is_busy)
         self._visible_keys = layout.keys
         return layout.picture
 

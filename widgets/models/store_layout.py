@@ -1,58 +1,53 @@
 """Turns the stores of one moment into shapes, for plots and static pictures.
 
-A key is written whole, and each of its lines has a value and a mark for each server. A wide picture
-has several tables side by side. Only the keys that are shown are read.
+A key is written whole. Its values stand in the columns of store_columns.py, or below each other if
+they don't fit there. A wide picture has several tables side by side. Only the keys that are shown
+are read.
 
-A block is the part of a table for one key. Each value has a condition, such as "current" or "stale"
-(store_rows.py), and the current value comes first.
+A block is the part of a table for one key. A `number` is a position in the values of its row.
 """
 
 import re
 from bisect import insort
 from collections.abc import Iterator, Sequence
-from itertools import chain, islice
+from itertools import chain, groupby, islice
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from raftcore._support.natural_order import natural_sort_key
 from raftcore.statemachine.display_text import excerpts, key_text
+from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import counted
 from widgets.models.shapes import (
     MARGIN_PX,
     VALUE_LINES,
     Box,
-    Disc,
+    Colour,
     Picture,
     Shape,
     Space,
     Text,
 )
-from widgets.models.store_rows import (
-    HAS_VALUE,
-    NO_KEY,
-    OTHER_VALUE,
-    KeyRow,
-    StoreValue,
-    heading,
-    key_row,
-    remark,
-)
+from widgets.models.store_columns import store_columns
+from widgets.models.store_rows import KeyRow, StoreValue, heading, key_row, remark
 from widgets.models.stores import StoreKeys
 
-LEGEND = f"{HAS_VALUE} has this value, {OTHER_VALUE} another, {NO_KEY} not set"
+NEWEST = "newest"
+"""Stands for a server in the column of the newest values, which names none."""
+MAX_LISTED_SERVERS = 5
+"""In a larger cluster, three or more servers in a row are written as a range."""
+LONGEST_BOLD = 16
+"""Longer values would be too heavy in bold."""
 
-KEYS_SHARE = 0.8
-"""The keys' column takes at most this share of the width for keys and values."""
-MIN_KEYS_EM = 4.5
-GAP_PX = 8
-NARROW_TEXT_EM = 18
-"""With less width for keys and values, the servers are headed by their numbers alone."""
-TABLE_TEXT_EM = 24
-"""The width for keys and values that each of several tables needs."""
+KEYS_SHARE = 0.55
+"""The keys' column takes at most this share of a table's width."""
+MIN_KEYS_EM = 6
+MIN_COLUMN_EM = 5
+NARROW_TABLE_EM = 24
+TABLE_EM = 34
+"""The width that each of several tables needs."""
 TABLE_GAP_PX = 24
 PADDING_PX = 4
-DOT_EM = 0.3
 NOTE_LINES = 2
 """The number of lines reserved for the notes. If they need more, keys are removed."""
 
@@ -63,18 +58,32 @@ HOVER_LINES = 8
 _HOVER_LINE = re.compile(r".{1,60}(?: |$)|.{60}", re.MULTILINE)
 
 
-class Block(Struct, frozen=True):
-    """A key and its values.
+class Cell(Struct, frozen=True):
+    """A value in a block, placed from the block's top left corner.
 
     Attributes:
-        texts: The texts of each value that has a line, by its position in the row.
-            They are placed from the block's top left corner.
-        lines: The total number of lines.
+        parts: The text on each of its lines.
+        holders: The servers that are named before the value, or "".
     """
 
+    number: int
+    left: float
+    width: float
+    line: int
+    parts: list[str]
+    holders: str = ""
+
+
+class Block(Struct, frozen=True):
+    """A key and its values."""
+
     row: KeyRow
-    texts: dict[int, list[Text]]
-    lines: int
+    key_lines: list[str]
+    cells: list[Cell]
+
+    @property
+    def lines(self) -> int:
+        return self.cells[-1].line + len(self.cells[-1].parts)
 
 
 class StoreLayout:
@@ -85,19 +94,28 @@ class StoreLayout:
     """
 
     def __init__(
-        self, stores: StoreKeys, space: Space, chosen_keys: Sequence[str] | None = None
+        self,
+        stores: StoreKeys,
+        space: Space,
+        chosen_keys: Sequence[str] | None = None,
+        *,
+        is_busy: bool = False,
     ) -> None:
         self._stores = stores
         self._space = space
-        is_any_running = len(stores.servers_in("crashed")) < len(stores.standings)
-        if not is_any_running:  # the values are unknown, not absent
+        self._is_busy = is_busy
+        if not stores.groups:  # no server runs, so the values are unknown, not absent
             chosen_keys = None
         self._chosen_keys = chosen_keys
-        self._set_columns()
+        spaced_px = space.inner_px + TABLE_GAP_PX
+        self._table_count = max(int(spaced_px // (TABLE_EM * space.text_px + TABLE_GAP_PX)), 1)
+        self._table_px = spaced_px / self._table_count - TABLE_GAP_PX
         self._lines_per_table = max(
             space.lines_beside((1 + NOTE_LINES) * space.line_px + PADDING_PX), 1
         )
         self._keys_px = self._key_column_px()
+        self._columns = self._fitting_columns()
+        self._column_px = (self._table_px - self._keys_px) / max(len(self._columns), 1)
         if chosen_keys and space.height_px is None:
             self._lines_per_table = sum(self._block(key).lines for key in chosen_keys)
         blocks = self._fitting_blocks()
@@ -108,27 +126,40 @@ class StoreLayout:
             self.picture = self._draw(blocks)
         self.keys = sorted((block.row["key"] for block in blocks), key=natural_sort_key)
 
-    def _set_columns(self) -> None:
-        """Set the servers' headings, the number of tables, and the widths of their parts."""
-        space = self._space
-        self._headings = list(self._stores.standings)
-        if space.inner_px - self._dots_px() < NARROW_TEXT_EM * space.text_px:
-            self._headings = [name.removeprefix("S") for name in self._headings]
-        needed_px = TABLE_TEXT_EM * space.text_px + self._dots_px() + TABLE_GAP_PX
-        self._table_count = max(int((space.inner_px + TABLE_GAP_PX) // needed_px), 1)
-        self._table_px = (space.inner_px + TABLE_GAP_PX) / self._table_count - TABLE_GAP_PX
-        self._column_px = self._dots_px() / len(self._headings)
-        self._text_px = self._table_px - self._dots_px()
-        self._indented_px = self._text_px - PADDING_PX - space.text_px
-
-    def _dots_px(self) -> float:
-        return len(self._headings) * (max(map(self._space.measure, self._headings)) + PADDING_PX)
+    # ---- columns
 
     def _key_column_px(self) -> float:
         keys = islice(_unique(self._candidates()), self._lines_per_table * self._table_count)
-        widths = (PADDING_PX + self._space.measure(key_text(key, None)) + GAP_PX for key in keys)
-        fitting_widths = (width for width in widths if width <= KEYS_SHARE * self._text_px)
+        widths = (self._padded_px(key_text(key, None)) for key in keys)
+        fitting_widths = (width for width in widths if width <= KEYS_SHARE * self._table_px)
         return max([MIN_KEYS_EM * self._space.text_px, *fitting_widths])
+
+    def _padded_px(self, words: str, strong: str = "") -> float:
+        return self._space.measure(words, strong) + 2 * PADDING_PX
+
+    def _fitting_columns(self) -> list[list[ServerId]]:
+        """The servers of each column. The last groups share one if there are too many."""
+        groups = [group or [NEWEST] for group in store_columns(self._stores, is_busy=self._is_busy)]
+        values_px = self._table_px - self._keys_px
+        count = max(int(values_px // (MIN_COLUMN_EM * self._space.text_px)), 2)
+        if len(groups) <= count:
+            return groups
+        return [*groups[: count - 1], list(chain(*groups[count - 1 :]))]
+
+    def _column_left(self, column: int) -> float:
+        return self._keys_px + column * self._column_px
+
+    def _names(self, group: list[ServerId]) -> str:
+        """Such as "S1 S2 S5"."""
+        servers = self._stores.standings
+        words = [NEWEST] if NEWEST in group else []
+        for is_in_group, neighbours in groupby(servers, key=lambda name: name in group):
+            names = list(neighbours) if is_in_group else []
+            has_middle = bool(names[1:-1])
+            if has_middle and len(servers) > MAX_LISTED_SERVERS:
+                names = [f"{names[0]}\N{EN DASH}{names[-1]}"]
+            words += names
+        return " ".join(words)
 
     # ---- which keys
 
@@ -175,12 +206,54 @@ class StoreLayout:
             free_lines -= block.lines
         return tables
 
+    # ---- blocks
+
     def _block(self, key: str) -> Block:
-        """A key's block. Its values get fewer lines if it would take most of the others' room."""
         row = key_row(key, self._stores)
-        block = self._block_with(row, VALUE_LINES)
+        key_lines = self._space.wrap(row["label"], self._table_px - 2 * PADDING_PX)
+        cells = self._cells_in_columns(row, key_lines) or self._merged_cells(row, key_lines)
+        return Block(row, key_lines, cells) if cells else self._stacked_block(row, key_lines)
+
+    def _holders(self, row: KeyRow, *groups: list[ServerId]) -> dict[int, list[ServerId]]:
+        """The servers of these groups, by the number of their value."""
+        numbers = dict(zip(self._stores.standings, row["cells"], strict=True))
+        holders: dict[int, list[ServerId]] = {}
+        for name in chain(*groups):
+            number = numbers.get(name) or 0  # NEWEST has the first value
+            holders.setdefault(number, []).append(name)
+        return holders
+
+    def _value_px(self, value: StoreValue) -> float:
+        label = value["label"]
+        return self._padded_px("", label) if _is_bold(value) else self._padded_px(label)
+
+    def _cells_in_columns(self, row: KeyRow, key_lines: list[str]) -> list[Cell]:
+        """A cell for each column, or none if they don't fit."""
+        is_beside_key = self._padded_px(key_lines[-1]) <= self._keys_px
+        line = len(key_lines) - 1 if is_beside_key else len(key_lines)
+        cells = []
+        for column, group in enumerate(self._columns):
+            number, *other_numbers = self._holders(row, group)
+            value = row["values"][number]
+            if other_numbers or self._value_px(value) > self._column_px:
+                return []
+            left = self._column_left(column)
+            cells.append(Cell(number, left, self._column_px, line, [value["label"]]))
+        return cells
+
+    def _merged_cells(self, row: KeyRow, key_lines: list[str]) -> list[Cell]:
+        """One cell across all columns, or none unless they agree and it fits beside the key."""
+        value = row["values"][0]
+        left = min(self._keys_px, self._table_px - self._value_px(value))
+        if len(self._holders(row, *self._columns)) > 1 or self._padded_px(key_lines[-1]) > left:
+            return []
+        return [Cell(0, left, self._table_px - left, len(key_lines) - 1, [value["label"]])]
+
+    def _stacked_block(self, row: KeyRow, key_lines: list[str]) -> Block:
+        """The values get fewer lines if the block would take most of the others' room."""
+        block = self._stack(row, key_lines, VALUE_LINES)
         # In a narrow table, fewer lines would show too little of a value.
-        is_narrow = self._text_px < NARROW_TEXT_EM * self._space.text_px
+        is_narrow = self._table_px < NARROW_TABLE_EM * self._space.text_px
         if self._chosen_keys or is_narrow or len(self._stores.all) == 1:
             return block
         beginnings = {value["label"][:SHORTEST_LINE] for value in row["values"]}
@@ -188,144 +261,98 @@ class StoreLayout:
         min_lines = 1 if len(beginnings) == len(row["values"]) else 2
         for value_lines in reversed(range(min_lines, VALUE_LINES)):
             if 2 * block.lines > self._lines_per_table * self._table_count:
-                block = self._block_with(row, value_lines)
+                block = self._stack(row, key_lines, value_lines)
         return block
 
-    def _block_with(self, row: KeyRow, value_lines: int) -> Block:
-        texts = {}
-        lines = 0
-        for number, label in self._labels(row, value_lines).items():
-            if number:
-                line_texts = self._other_value(row["values"][number], label, value_lines)
-            else:
-                line_texts = self._key_and_value(row, label, value_lines)
-            # If stores have diverged, the first value is no more right than the others.
-            look = row["values"][number]["condition"] if number else row["look"]
-            if look == "different":
-                line_texts = [replace(text, colour="bad") for text in line_texts]
-            middle = (lines + 0.5) * self._space.line_px
-            texts[number] = [replace(text, y=middle + text.y) for text in line_texts]
-            lines += len({text.y for text in line_texts})
-        return Block(row, texts, lines)
+    def _stack(self, row: KeyRow, key_lines: list[str], value_lines: int) -> Block:
+        """Each value once, below the key. If there are several, their servers stand before them."""
+        holders = self._holders(row, *self._columns)
+        prefixes = [""]
+        if len(holders) > 1:
+            prefixes = [f"{self._names(group)}:" for group in holders.values()]
+        left = max(map(self._padded_px, prefixes))
+        width = self._table_px - left
+        values = [row["values"][number] for number in holders]
+        texts = self._cut_values(values, width - 2 * PADDING_PX, value_lines)
+        cells = []
+        line = len(key_lines)
+        for number, prefix, parts in zip(holders, prefixes, texts, strict=True):
+            cells.append(Cell(number, left, width, line, parts, prefix))
+            line += len(parts)
+        return Block(row, key_lines, cells)
 
-    def _key_and_value(self, row: KeyRow, label: str, value_lines: int) -> list[Text]:
-        """A key with its current value beside or below it. The first line is at y = 0."""
-        space = self._space
-        size = space.text_px
-        is_bold = row["look"] != "plain"
-        key_lines = space.wrap(row["label"], self._text_px - 2 * PADDING_PX)
-        texts = [
-            Text(PADDING_PX, line * space.line_px, size, words)
-            for line, words in enumerate(key_lines)
-        ]
-        left = self._value_left(
-            row["label"], space.measure("", label) if is_bold else space.measure(label)
-        )
-        parts = space.cut(label, self._indented_px, value_lines, is_bold=is_bold)
-        for line, part in enumerate(parts, start=0 if left else len(key_lines)):
-            words, strong = ("", part) if is_bold else (part, "")
-            texts.append(Text(left or size, line * space.line_px, size, words, strong))
-        return texts
+    def _cut_values(self, values: list[StoreValue], width: float, lines: int) -> list[list[str]]:
+        """The lines of each value. Long ones are cut to show where they differ."""
 
-    def _other_value(self, value: StoreValue, label: str, value_lines: int) -> list[Text]:
-        """A word such as "stale", and then the value. The first line is at y = 0."""
-        space = self._space
-        size = space.text_px
-        reason = value["condition"]
-        left = self._value_left(reason, space.measure(label))
-        if left:
-            return [
-                Text(left - GAP_PX, 0, size, reason, colour="soft", anchor="end"),
-                Text(left, 0, size, label, colour="soft"),
-            ]
-        parts = space.cut(f"{reason}: {label}", self._indented_px, value_lines)
-        return [
-            Text(size, line * space.line_px, size, part, colour="soft")
-            for line, part in enumerate(parts)
-        ]
+        def cut(value: StoreValue, label: str) -> list[str]:
+            return self._space.cut(label, width, lines, is_bold=_is_bold(value))
 
-    def _value_left(self, name: str, value_px: float) -> float | None:
-        """The place nearest to the values' column at which a value fits after `name`, if any."""
-        min_left = PADDING_PX + self._space.measure(name) + GAP_PX
-        max_left = self._text_px - PADDING_PX - value_px
-        return max(min_left, min(self._keys_px, max_left)) if min_left <= max_left else None
-
-    def _labels(self, row: KeyRow, value_lines: int) -> dict[int, str]:
-        """The labels of the values that get a line. Long ones are cut to show where they differ."""
-        labels = {
-            number: value["label"]
-            for number, value in enumerate(row["values"])
-            if row["marks"][number]
-        }
-        if len(labels) == 1:
-            return labels
-        # For each label that must be cut, the number of its characters that fit.
-        lengths = []
-        for number, label in labels.items():
-            prefix = f"{row['values'][number]['condition']}: " if number else ""
-            text = prefix + label
-            visible_text = "".join(
-                self._space.cut(text, self._indented_px, value_lines, is_bold=not number)
-            )
-            if visible_text != text:
-                lengths.append(max(len(visible_text) - len(prefix) - len("…"), 0))
-        if not lengths:
-            return labels
-        return dict(zip(labels, excerpts(tuple(labels.values()), min(lengths)), strict=True))
+        labels = tuple(value["label"] for value in values)
+        visible_texts = ["".join(parts) for parts in map(cut, values, labels)]
+        cut_lengths = [len(text) - len("…") for text in visible_texts if text not in labels]
+        if cut_lengths:
+            labels = excerpts(labels, min(cut_lengths))
+        return list(map(cut, values, labels))
 
     # ---- shapes
 
     def _draw(self, blocks: list[Block]) -> Picture:
         space = self._space
         shapes: list[Shape] = []
-        if blocks:
-            (words,) = space.cut(heading(self._stores), self._indented_px, 1)
-            shapes.append(
-                Text(MARGIN_PX + PADDING_PX, space.line_px / 2, space.text_px, words, colour="soft")
-            )
-        bottom = 0
+        bottom = 0.0
         for table_number, table in enumerate(self._split_into_tables(sorted(blocks, key=_order))):
             left = MARGIN_PX + table_number * (self._table_px + TABLE_GAP_PX)
-            shapes += self._server_headings(left)
-            top = space.line_px
+            headings = list(self._headings(left))
+            shapes += headings
+            top = max(text.y for text in headings) + space.line_px / 2
             for block in table:
                 shapes += self._block_shapes(block, left, top)
                 top += block.lines * space.line_px
             bottom = max(bottom, top + PADDING_PX)
-        sentences = [self._omission_note(blocks), remark(self._stores)]
-        notes = space.notes([" ".join(sentences).strip(), LEGEND if blocks else ""], bottom)
+        count = f"{heading(self._stores, is_busy=self._is_busy)}." if blocks else ""
+        counts = f"{count} {self._omission_note(blocks)}".strip()
+        notes = space.notes([counts, remark(self._stores)], bottom)
         height = bottom + len(notes) * space.line_px
         return Picture("kvStore", space.width_px, height, [*shapes, *notes])
 
-    def _column_middle(self, left: float, column: int) -> float:
-        return left + self._text_px + (column + 0.5) * self._column_px
-
-    def _server_headings(self, left: float) -> Iterator[Text]:
+    def _texts(
+        self, lines: list[str], left: float, top: float, colour: Colour, *, is_bold: bool = False
+    ) -> Iterator[Text]:
         space = self._space
-        for column, standing in enumerate(self._stores.standings.values()):
-            x = self._column_middle(left, column)
-            colour = "bad" if standing.condition == "diverged" else "soft"
-            words = self._headings[column]
-            yield Text(x, space.line_px / 2, space.text_px, words, colour=colour, anchor="middle")
+        for line, text in enumerate(lines):
+            y = top + (line + 0.5) * space.line_px
+            words, strong = ("", text) if is_bold else (text, "")
+            yield Text(left + PADDING_PX, y, space.text_px, words, strong, colour)
+
+    def _headings(self, left: float) -> Iterator[Text]:
+        yield from self._texts(["key"], left, 0, "soft")
+        stale_servers = set(self._stores.servers_in("stale"))
+        diverged_servers = set(self._stores.servers_in("diverged"))
+        for column, group in enumerate(self._columns):
+            words = self._names(group)
+            if stale_servers.issuperset(group):
+                words += " stale"
+            lines = self._space.wrap(words, self._column_px - PADDING_PX)
+            colour = "bad" if diverged_servers.issuperset(group) else "ink"
+            yield from self._texts(lines, left + self._column_left(column), 0, colour)
 
     def _block_shapes(self, block: Block, left: float, top: float) -> Iterator[Shape]:
-        size = self._space.text_px
         line_px = self._space.line_px
+        is_diverged = block.row["is_diverged"]
+        colour = "bad" if is_diverged else "ink"
         yield Box(left, top, self._table_px, 1, "line")
-        if block.row["look"] != "plain":
-            yield Box(left, top, self._table_px, block.lines * line_px, "shade")
-        for number, texts in block.texts.items():
-            yield from (replace(text, x=left + text.x, y=top + text.y) for text in texts)
-            y = top + texts[0].y
-            height = texts[-1].y - texts[0].y + line_px
-            hover = _hover(block.row["values"][number])
-            yield Box(left, y - line_px / 2, self._text_px, height, "none", hover=hover)
-            for column, mark in enumerate(block.row["marks"][number]):
-                x = self._column_middle(left, column)
-                if mark in (HAS_VALUE, OTHER_VALUE):
-                    yield Disc(x, y, DOT_EM * size, "soft", is_filled=mark == HAS_VALUE)
-                else:
-                    yield Text(x, y, size, mark, colour="soft", anchor="middle")
+        yield from self._texts(block.key_lines, left, top, colour)
+        for cell in block.cells:
+            value = block.row["values"][cell.number]
+            x = left + cell.left
+            y = top + cell.line * line_px
+            # If stores have diverged, the first value is no more right than the others.
+            fill = "shade" if cell.number or is_diverged else "none"
+            height = len(cell.parts) * line_px
+            yield Box(x, y + 1, cell.width - 1, height - 1, fill, hover=_hover(value))
+            if cell.holders:
+                yield from self._texts([cell.holders], left, y, "soft")
+            yield from self._texts(cell.parts, x, y, colour, is_bold=_is_bold(value))
 
     def _omission_note(self, blocks: list[Block]) -> str:
         """How many keys are not shown, and how many of those differ between servers."""
@@ -336,8 +363,16 @@ class StoreLayout:
         omitted_count = len(stores.all) - sum(map(stores.has, shown_keys))
         differing_count = len(stores.differing) - sum(map(stores.differs, shown_keys))
         verb = "differs" if differing_count == 1 else "differ"
-        verdict = f", of which {differing_count:,} {verb}" if differing_count else ""
-        return f"{counted(omitted_count, 'more key')}{verdict}." if omitted_count else ""
+        verdict = (
+            f", of which {differing_count:,} {verb}"
+            if differing_count and not self._is_busy
+            else ""
+        )
+        return f"Not shown: {counted(omitted_count, 'key')}{verdict}." if omitted_count else ""
+
+
+def _is_bold(value: StoreValue) -> bool:
+    return value["detail"] is not None and len(value["label"]) <= LONGEST_BOLD
 
 
 def _hover(value: StoreValue) -> str:

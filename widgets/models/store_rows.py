@@ -1,16 +1,15 @@
-"""The table of the stores, with a row for each key and a column for each server.
+"""The rows of the stores' table, one for each key. store_columns.py has its columns.
 
 The lab, the plots and the static pictures all draw these rows, and the remark below them. Stores
 are compared with a reference store, usually that of the server that has applied the most entries.
 """
 
 from functools import lru_cache
-from typing import Literal, TypeAlias, TypedDict
+from typing import TypedDict
 
 from raftcore.statemachine.display_text import excerpts, first_differences, key_text, value_text
-from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.wording import counted, join_with_and
-from widgets.models.stores import Condition, StoreKeys
+from widgets.models.stores import StoreKeys
 from widgets.text.format import LONGEST_DETAIL, clip
 
 ABSENT = "not set"
@@ -20,14 +19,6 @@ LONGEST_LABEL = 400
 VISIBLE_LABEL = 60
 """The number of characters that fit in three lines of a narrow table."""
 
-ValueCondition: TypeAlias = Literal["current", "behind", "stale", "different"]
-Look: TypeAlias = Literal["plain", "differs", "different"]
-
-HAS_VALUE = "●"
-OTHER_VALUE = "○"
-NO_KEY = "\N{EN DASH}"
-NO_STORE = "\N{MULTIPLICATION SIGN}"
-
 
 class StoreValue(TypedDict):
     """A value that a key has in at least one store.
@@ -36,14 +27,10 @@ class StoreValue(TypedDict):
         label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
             A long beginning that it shares with another value of the key is left out.
         detail: What a click shows, or None if the key is absent.
-        condition: "current" for the reference's value. Otherwise it describes the stores that have
-            this value, and is written before it, as in "stale 3". "different" means that stores
-            have diverged, and does not say which value is right.
     """
 
     label: str
     detail: str | None
-    condition: ValueCondition
 
 
 class KeyRow(TypedDict):
@@ -53,17 +40,14 @@ class KeyRow(TypedDict):
         label: The key as it is written.
         values: Each distinct value once, that of the reference first.
         cells: For each server, a position in `values`, or None if it is down and has no store.
-        marks: For each value, a character for each server, or "" if the value gets no line.
-        look: "plain" unless a stale store differs, or stores have diverged ("different").
-            The usual lag changes only marks, since shades and lines would flicker under load.
+        is_diverged: Whether stores that have diverged differ in this key. Either may be right.
     """
 
     key: str
     label: str
     values: list[StoreValue]
     cells: list[int | None]
-    marks: list[str]
-    look: Look
+    is_diverged: bool
 
 
 def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
@@ -72,50 +56,17 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
     reference_value = keys.reference.encoded_store.get(key)
     distinct_values = tuple(dict.fromkeys([reference_value, *value_by_server.values()]))
     texts = _labels_and_details(distinct_values, is_opened=is_opened)
-    values: list[StoreValue] = []
-    marks = []
-    look: Look = "plain"
-    for value, (label, detail) in zip(distinct_values, texts, strict=True):
-        conditions = {
-            keys.standings[name].condition
-            for name in value_by_server
-            if value_by_server[name] == value
-        }
-        is_current = value == reference_value
-        condition: ValueCondition = "current" if is_current else _common_condition(conditions)
-        values.append({"label": label, "detail": detail, "condition": condition})
-        stands_out = not is_current and conditions != {"behind"}
-        if stands_out and look != "different":
-            look = "different" if condition == "different" else "differs"
-        has_line = is_current or (stands_out and value is not None)
-        line_marks = (_mark(name, value, value_by_server) for name in keys.standings)
-        marks.append("".join(line_marks) if has_line else "")
+    dissenters = [name for name, value in value_by_server.items() if value != reference_value]
     return {
         "key": key,
         "label": key_text(key, None),
-        "values": values,
+        "values": [{"label": label, "detail": detail} for label, detail in texts],
         "cells": [
             distinct_values.index(value_by_server[name]) if name in value_by_server else None
             for name in keys.standings
         ],
-        "marks": marks,
-        "look": look,
+        "is_diverged": any(keys.standings[name].condition == "diverged" for name in dissenters),
     }
-
-
-def _mark(name: ServerId, value: str | None, value_by_server: dict[ServerId, str | None]) -> str:
-    if name not in value_by_server:
-        return NO_STORE
-    if value_by_server[name] is None:
-        return NO_KEY
-    return HAS_VALUE if value_by_server[name] == value else OTHER_VALUE
-
-
-def _common_condition(conditions: set[Condition]) -> ValueCondition:
-    """The most exact word that is true of all these stores. A stale store is also behind."""
-    if conditions == {"stale"}:
-        return "stale"
-    return "behind" if conditions <= {"behind", "stale"} else "different"
 
 
 @lru_cache(maxsize=512)  # every frame shows the same values, which may be long
@@ -150,9 +101,11 @@ def _details(values: list[str], *, is_opened: bool) -> dict[str | None, str]:
     return details
 
 
-def heading(keys: StoreKeys) -> str:
+def heading(keys: StoreKeys, *, is_busy: bool = False) -> str:
     """How many keys there are, and how many differ. text/views.js has the same words."""
     total = counted(len(keys.all), "key")
+    if is_busy:  # the rest would change with every write
+        return total
     count = len(keys.differing)
     if count and len(keys.all) == 1:
         return f"{total} differs"

@@ -21,6 +21,8 @@ from widgets.models.logs import first_conflict, holds
 
 RECENT_ENTRIES = 100
 """How far back a log is searched for writes, so that the cost of a frame is bounded."""
+MAX_TOP_KEYS = 30
+"""The most keys that a table moves to its top. More would only look like a list out of order."""
 
 Condition: TypeAlias = Literal["current", "behind", "stale", "diverged", "crashed"]
 """The state of a store compared with the others.
@@ -82,6 +84,14 @@ class _Differences:
         ]
         return iter(merge(*key_lists, key=natural_sort_key))
 
+    def equal_stores(self) -> list[list[ServerId]]:
+        """The servers, divided into those that agree on every key."""
+        servers_by_pattern: dict[tuple[int, ...], list[ServerId]] = {}
+        for name, column in self._columns.items():
+            pattern = tuple(group[column] for group in self._groups)
+            servers_by_pattern.setdefault(pattern, []).append(name)
+        return list(servers_by_pattern.values())
+
 
 class StoreKeys:
     """The servers' stores and their keys, which `follow` keeps up to date.
@@ -98,6 +108,8 @@ class StoreKeys:
         urgent: The keys to show first when room is short: a key for each diverged store, the
             latest key, and a key for each stale store.
         standings: The condition and the lag of each server's store. The filter has no effect here.
+        groups: The running servers, divided into those with equal stores. The reference's group is
+            first, and then the most advanced. The filter has no effect here either.
         outsiders: The servers that are behind, and are not members of the cluster.
         reference: The server with whose store the others are compared. This is the server that has
             applied the most entries, unless a majority of the stores have diverged from its store.
@@ -110,6 +122,7 @@ class StoreKeys:
         self.changed: list[str] = []
         self.latest: str | None = None
         self.standings: dict[ServerId, Standing] = {}
+        self.groups: list[list[ServerId]] = []
         self.outsiders: list[ServerId] = []
         self.reference = ServerView(id="")
         self.recent: list[str] = []
@@ -127,6 +140,7 @@ class StoreKeys:
         self.latest = next(iter(self.recent), None)
         key_by_diverged_server = self._choose_reference(view)
         self.standings = _standings(view, self._all_diverged_servers(view, key_by_diverged_server))
+        self.groups = self._sorted_groups(view)
         members = view.configuration.members
         self.outsiders = [name for name in self.servers_in("behind") if name not in members]
         urgent_keys = chain(
@@ -158,6 +172,13 @@ class StoreKeys:
             if self.text.casefold() in key.casefold():
                 _update_sorted(self.all, key, belongs=set(values) != {None})
                 _update_sorted(self.differing, key, belongs=len(set(values)) > 1)
+
+    def _sorted_groups(self, view: ClusterView) -> list[list[ServerId]]:
+        def rank(group: list[ServerId]) -> tuple[bool, Index]:
+            applied_index = max(view.servers[name].last_applied for name in group)
+            return self.reference.id in group, applied_index
+
+        return sorted(self._differences.equal_stores(), key=rank, reverse=True)
 
     def _choose_reference(self, view: ClusterView) -> dict[ServerId, str]:
         """Set `reference`, and return a key for each store that has diverged from it."""
@@ -211,6 +232,17 @@ class StoreKeys:
         return [
             name for name, standing in self.standings.items() if standing.condition in conditions
         ]
+
+    def troubled_servers(self) -> list[ServerId]:
+        """The running servers whose difference from the others is not the usual lag."""
+        return [*self.servers_in("stale", "diverged"), *self.outsiders]
+
+    def top_keys(self) -> list[str]:
+        """The keys in which a troubled store differs, sorted; none if there are too many."""
+        keys: set[str] = set()
+        for name in self.troubled_servers():
+            keys.update(islice(self.differing_from_reference(name), MAX_TOP_KEYS + 1))
+        return sorted(keys, key=natural_sort_key) if len(keys) <= MAX_TOP_KEYS else []
 
     def has(self, key: str) -> bool:
         """Whether the key is one of `all`."""

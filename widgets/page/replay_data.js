@@ -5,7 +5,7 @@
 
 /**
  * @typedef {{ log: PackedLogs, ring: ClusterState, kv:
- *   StoresSummary, status: StatusState }} ViewStates
+ *   RecordedStores, status: StatusState }} ViewStates
  */
 /** @import { LogTables, PackedLogs } from "./log_history.js" */
 /** @import { Drawing } from "../views/timeline/shapes.js" */

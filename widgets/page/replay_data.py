@@ -192,7 +192,7 @@ def packed_stores(stores: StoreHistory) -> ReplayData:
         if row is None:
             return rows[None]
         numbers = tuple(values[tuple(value.items())] for value in row["values"])
-        return rows[numbers, tuple(row["cells"]), tuple(row["marks"]), row["look"]]
+        return rows[numbers, tuple(row["cells"]), row["is_diverged"]]
 
     keys = [
         {
@@ -239,26 +239,24 @@ def changed_view_states(
 class ViewStateBuilder:
     """Makes the states of all views.
 
-    The states of logs and stores are rebuilt only after events that can change them.
+    The state of the logs is rebuilt only after events that can change it.
     """
 
     def __init__(self, logs: LogHistory, stores: StoreHistory) -> None:
         self._logs = logs
         self._stores = stores
-        self._logs_and_stores: ViewState = {}
+        self._log_state: object = None
 
     def __call__(self, view: ClusterView, new_events: Sequence[Event]) -> ViewState:
         has_only_timers = all(isinstance(event, TIMER_EVENTS) for event in new_events)
-        if not self._logs_and_stores or not has_only_timers:
-            self._logs_and_stores = {
-                "log": self._logs.follow(view),
-                "kv": self._stores.follow(view),
-            }
+        if self._log_state is None or not has_only_timers:
+            self._log_state = self._logs.follow(view)
         return {
             "ring": ring_state(view),
             # A page has no kernel to answer "Why?", so the status line must not offer it.
             "status": {**status_state(Frame(view=view)), "unclear": False},
-            **self._logs_and_stores,
+            "log": self._log_state,
+            "kv": self._stores.follow(view),
         }
 
 

@@ -1,7 +1,7 @@
 // The stores of a recorded run at any moment (store_history.py). It answers the table's requests,
 // as views/stores/kv_table.py does in the lab.
 //
-// The table has a row for each key, and a column for each server. A key's row changes over time.
+// The table has a row for each key, with a cell for each server. A key's row changes over time.
 // The versions of all rows are in one list, and so are the values; both are referred to by index.
 
 import { countUpTo, sums } from "./replay_data.js";
@@ -11,15 +11,18 @@ import { countUpTo, sums } from "./replay_data.js";
  * @property {{ key: string, label: string, at: number[], rows: number[] }[]} keys Sorted by key.
  *   `at` has the times at which the key's row changed, each as the difference from the time before:
  *   [10, 5] means at 10 and at 15. The key's `rows` has an index into the shared `rows` per change.
- * @property {([number[], KeyRow["cells"], string[], KeyRow["look"]] | null)[]} rows The versions
- *   of rows. Each has the key's distinct values, as indexes into `values`, and its cells, marks and
- *   look. It is null for a key that no running server has.
+ * @property {([number[], KeyRow["cells"], boolean] | null)[]} rows The versions
+ *   of rows. Each has the key's distinct values, as indexes into `values`, its `cells` and
+ *   `is_diverged`. It is null for a key that no running server has.
  * @property {StoreValue[]} values
  * @property {number} left_out How many keys were not recorded, because there were too many.
  * @property {KeysRequest} request The table's initial request.
  */
 
 export class StoreHistory {
+  /** The keys that are listed first. @type {Set<string>} */
+  topKeys = new Set();
+
   /** @param {PackedStores} packed */
   constructor(packed) {
     this.packed = packed;
@@ -31,14 +34,20 @@ export class StoreHistory {
   }
 
   /**
-   * @param {number} now @param {StoresSummary} summary @param {KeysRequest} request
+   * @param {number} now @param {RecordedStores} recorded @param {KeysRequest} request
+   * @param {number} speed It is 0 while the page is paused.
    * @returns {StoresState}
    */
-  stateAt(now, summary, request) {
+  stateAt(now, recorded, request, speed) {
+    const { busy_columns, readable_speed, top_keys, ...summary } = recorded;
+    if (speed > (readable_speed ?? Infinity)) summary.columns = busy_columns;
+    if (request.around === null) this.updateTopKeys(request.overflows ? top_keys : [], speed > 0);
     const allRows = this.rowsAt(now, request.text.toLowerCase());
     // The servers differ on a key if its row has more than one distinct value.
     const differing = allRows.filter(({ values }) => values.length > 1);
-    const listedRows = request.only_differing ? differing : allRows;
+    const sortedRows = request.only_differing ? differing : allRows;
+    const topRows = sortedRows.filter(({ key }) => this.topKeys.has(key));
+    const listedRows = [...topRows, ...sortedRows.filter(({ key }) => !this.topKeys.has(key))];
     // The table asks for `reach` rows on each side of the row `around`, which by default is that of
     // the key that changed last.
     const around = request.around ?? listedRows.findIndex(({ key }) => key === summary.latest);
@@ -49,8 +58,17 @@ export class StoreHistory {
       ...row,
       values: row.values.map((valueIndex) => this.packed.values[valueIndex]),
     }));
-    const counts = { total: allRows.length, differing: differing.length };
+    const counts = {
+      total: allRows.length,
+      differing: differing.length,
+      top_count: topRows.length,
+    };
     return { ...summary, ...counts, request, keys, first, left_out: this.packed.left_out };
+  }
+
+  /** No row jumps to the top while the run plays. @param {string[]} keys @param {boolean} isPlaying */
+  updateTopKeys(keys, isPlaying) {
+    if (!isPlaying || !keys.length) this.topKeys = new Set(keys);
   }
 
   /**
@@ -64,8 +82,8 @@ export class StoreHistory {
       if (changeCount === 0) continue; // The key has not been written yet.
       const latestRow = this.packed.rows[rows[changeCount - 1]];
       if (!latestRow || !lowerKey.includes(text)) continue;
-      const [valueIndexes, cells, marks, look] = latestRow;
-      matchingRows.push({ key, label, values: valueIndexes, cells, marks, look });
+      const [valueIndexes, cells, is_diverged] = latestRow;
+      matchingRows.push({ key, label, values: valueIndexes, cells, is_diverged });
     }
     return matchingRows;
   }

@@ -68,9 +68,9 @@ function framesOf(element, known) {
   const confines = overflowY !== "visible" || element.matches("button, td, .rl-lab, .rl-log");
   if (confines && display !== "contents") {
     const mayScroll = element.closest(".rl-panel, .rl-keys, .rl-log ol") !== null;
-    // read_back.py checks where a long value ends
+    // read_stores.py checks where a long value ends
     const scrolls =
-      element.matches("[data-value]") || (mayScroll && ["auto", "scroll"].includes(overflowY));
+      element.matches(".rl-values > *") || (mayScroll && ["auto", "scroll"].includes(overflowY));
     frames.unshift({ box: element.getBoundingClientRect(), scrolls });
   }
   known.set(element, frames);
@@ -329,12 +329,6 @@ function countLines(node) {
   return Math.round(node.clientHeight / Number.parseFloat(getComputedStyle(node).lineHeight));
 }
 
-/** Whether the dots, the key and the value, with gaps between them, are wider than their line. */
-function needsWrap(line) {
-  const boxes = [...line.children].flatMap((part) => [...part.getClientRects()]);
-  return boxes.reduce((sum, { width }) => sum + width, fontPx(line)) > line.clientWidth;
-}
-
 /** How many of a node's lines of text are wholly within the frame. */
 function countLinesWithin(node, frame) {
   const { top, height } = node.getBoundingClientRect();
@@ -347,26 +341,42 @@ function countLinesWithin(node, frame) {
   return lines.filter((line) => !exceedsHeight(line, frame)).length;
 }
 
-function readStoreLine(line) {
-  const value = line.querySelector("[data-value]");
-  const readDot = ({ dataset }) => ({
-    has: "has" in dataset,
-    lacks: "lacks" in dataset,
-    isDown: "down" in dataset,
-  });
+function readStoreHeadings(stores) {
+  return visible(stores, ".rl-key-columns .rl-values > *").map((heading) => ({
+    text: [...heading.children].map((word) => word.textContent).join(" "),
+    box: heading.getBoundingClientRect(),
+  }));
+}
+
+/** The only cell of a row belongs to all headings, and any other to those above it. */
+function readStoreCell(cell, headings) {
+  const [holders, value] = cell.children;
+  const { left, right } = cell.getBoundingClientRect();
+  const isAbove = ({ box }) => hasArea(intersect(box, { ...box.toJSON(), left, right }));
+  const ownHeadings = cell.matches(":only-child") ? headings : headings.filter(isAbove);
   return {
     value: value.textContent,
-    height: countLines(value),
-    isCut: value.scrollHeight > value.clientHeight + 4 * TOLERANCE_PX,
-    dots: readEach(line, "server", readDot),
+    holders: holders.textContent,
+    headings: ownHeadings.map(({ text }) => text).join(" "),
+    height: countLines(cell),
+    isCut:
+      cell.scrollHeight > cell.clientHeight + 4 * TOLERANCE_PX ||
+      cell.scrollWidth > cell.clientWidth + TOLERANCE_PX,
+    isShaded: alphaOf(getComputedStyle(cell).backgroundColor) > 0,
   };
 }
 
+/** The row at the lower edge is transparent until the user scrolls, and is read too. */
+function storeRows(stores) {
+  return [...stores.querySelectorAll("[data-key]")].filter((row) => row.checkVisibility());
+}
+
 function readKeys(stores) {
-  return visible(stores, "[role=listitem]").map((row) => ({
-    key: row.querySelector("[data-key]").dataset.key,
+  const headings = readStoreHeadings(stores);
+  return storeRows(stores).map((row) => ({
+    key: row.dataset.key,
     label: row.querySelector("[role=button]").textContent,
-    lines: visible(row, "[data-key]").map(readStoreLine),
+    cells: [...row.lastElementChild.children].map((cell) => readStoreCell(cell, headings)),
   }));
 }
 
@@ -407,11 +417,13 @@ async function scrollThroughKeys(stores) {
 async function readStores(stores) {
   const frame = stores.querySelector(".rl-keys").getBoundingClientRect();
   const isInSight = (row) => !exceedsHeight(row.getBoundingClientRect(), frame);
-  const lines = visible(stores, "[data-key]").filter((line) => countLinesWithin(line, frame));
+  const rowLines = storeRows(stores).map((row) => countLinesWithin(row, frame));
+  const wrappedLines = visible(stores, ".rl-key-columns, footer").map((it) => countLines(it) - 1);
   return {
+    headings: readStoreHeadings(stores).map(({ text }) => text),
     keysInSight: visible(stores, "[role=listitem]").filter(isInSight).length,
-    linesInSight: lines.reduce((sum, line) => sum + countLinesWithin(line, frame), 0),
-    hasLongLine: lines.some(needsWrap),
+    linesInSight: [...rowLines, ...wrappedLines].reduce((sum, count) => sum + count),
+    hasLongText: rowLines.some((count) => count > 1) || wrappedLines.some(Boolean),
     rows: await scrollThroughKeys(stores),
   };
 }

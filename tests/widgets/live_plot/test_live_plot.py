@@ -153,7 +153,7 @@ def test_the_user_can_choose_keys_and_indexes():
         assert set(plot.data["key"].dropna()) == set(keys)
         assert set(plot.data["index"].dropna()) == set(range(3, 13))
         for shown in (texts(plot), plot.static_svg(cluster.view)):
-            assert all(fact in shown for fact in ("user:0", "8 more keys", "13–22"))
+            assert all(fact in shown for fact in ("user:0", "shown: 8 keys", "13–22"))
             assert "user:19" not in shown
     assert "user:19" not in figures.kv_store(cluster, keys=keys).to_json()
     assert "user:19" not in figures.log_grid(cluster, indexes=range(3, 13)).to_json()
@@ -211,7 +211,7 @@ def test_a_snapshot_the_end_of_a_short_log_and_the_hidden_keys_are_shown(cluster
     cluster.take_snapshot(cluster.view.leader)
     cluster.run_for(100)
     plot = resized(LivePlot(cluster), 650)
-    facts = ("snapshot to 15", "SET k11 ", "12 of 13 keys", "5 more keys, of which 4")
+    facts = ("snapshot to 15", "SET k11 ", "12 of 13 keys", "5 keys, of which 4")
     assert all(fact in texts(plot) for fact in facts)
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from functools import cache
 from html import unescape
-from itertools import combinations
+from itertools import combinations, takewhile
 from random import Random
 from re import sub
 from xml.etree import ElementTree as ET
@@ -11,6 +11,7 @@ from xml.etree import ElementTree as ET
 import pytest
 from helpers.opaque_raft import OpaqueRaft
 from helpers.seeds import seeds
+from helpers.store_names import servers_named
 
 from raftcore import Cluster, Config, Rules
 from raftcore.trace.view import ClusterView
@@ -22,7 +23,7 @@ from widgets.models.log_lines import log_lines
 from widgets.models.logs import extent, holds
 from widgets.models.shapes import Box, Picture, Space, Text
 from widgets.models.store_layout import StoreLayout
-from widgets.models.store_rows import NO_KEY, NO_STORE, key_row, remark
+from widgets.models.store_rows import ABSENT, remark
 from widgets.models.stores import StoreKeys
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
@@ -152,38 +153,36 @@ def check_list(layout: LogLayout, view: ClusterView) -> None:
         assert ("Notshown" not in text) == (layout.indexes == extent(view) and has_all_commands)
 
 
+def holders_of(cell: Box, rule: Box, picture: Picture) -> list[str]:
+    """The servers that are named before a value, or else above it."""
+    before = Box(rule.left, cell.top, cell.left - rule.left, cell.height, "none")
+    above = Box(cell.left, 0, cell.width, picture.boxes[0].top, "none")
+    names_before, names_above = (
+        servers_named(written([text for text in picture.texts if overlap(bounds(text), box)]))
+        for box in (before, above)
+    )
+    return names_before or names_above
+
+
 def check_stores(layout: StoreLayout, view: ClusterView) -> None:
     picture = layout.picture
     servers = list(view.servers.values())
-    lagging = followed(view).servers_in("behind")
     rules = [box for box in picture.boxes if box.fill == "line"]
-    for key, rule, following in zip(layout.keys, rules, [*rules[1:], None], strict=False):
-        is_last = following is None or following.left != rule.left
-        end = picture.height if is_last else following.top
-        marks = [*picture.discs, *picture.texts]
-        inside = [
-            it for it in marks if rule.top < it.y < end and 0 <= it.x - rule.left <= rule.width
-        ]
-        dots = [it for it in inside if not isinstance(it, Text) or it.words in (NO_KEY, NO_STORE)]
-        texts = [it for it in inside if it not in dots]
-        assert written(texts).startswith(key)
-        for place, server in enumerate(servers):
-            x = sorted({dot.x for dot in dots})[place]
-            full = [dot.y for dot in dots if dot.x == x and getattr(dot, "is_filled", False)]
-            signs = {dot.words for dot in dots if dot.x == x and isinstance(dot, Text)}
-            if server.alive and key in server.encoded_store:
-                assert not signs
-                assert len(full) == 1 or (not full and server.id in lagging)
-            else:
-                assert signs == {NO_KEY if server.alive else NO_STORE}
-            for y in full:
-                below = min((dot.y for dot in dots if dot.y > y), default=end)
-                value = server.encoded_store[key]
-                assert value[:16] in written([text for text in texts if y <= text.y < below])
-    assert len(rules) == len(layout.keys)
+    for key, rule in zip(layout.keys, rules, strict=True):
+        below = Box(rule.left, rule.top, rule.width, picture.height, "none")
+        assert written([it for it in picture.texts if overlap(bounds(it), below)]).startswith(key)
+        later_boxes = picture.boxes[picture.boxes.index(rule) + 1 :]
+        names = []
+        for cell in takewhile(lambda box: box.fill != "line", later_boxes):
+            label = written([text for text in picture.texts if overlap(bounds(text), cell)])
+            for name in holders_of(cell, rule, picture):
+                value = view.servers[name].encoded_store.get(key, ABSENT).replace(" ", "")
+                assert label[:16] == value[:16]
+                names.append(name)
+        assert sorted(names) == [server.id for server in servers if server.alive]
     held = {key for server in servers if server.alive for key in server.encoded_store}
     more = len(held - set(layout.keys))
-    assert (f"{more}morekey" in written(picture.texts)) == bool(more)
+    assert (f"Notshown:{more}key" in written(picture.texts)) == bool(more)
 
 
 @pytest.mark.parametrize("seed", seeds(3, weekly=30))
@@ -335,23 +334,15 @@ def test_both_painters_paint_every_shape(seed):
             assert len(discs.x or ()) == len(picture.discs)
 
 
-def test_the_word_before_a_value_is_true_of_every_server_that_has_it():
-    cluster = Cluster(size=5, seed=3)
-    cluster.start_workload(rate=150, keys=40)
-    cluster.run_for(600)
-    cluster.isolate(cluster.followers[0])
-    true_of = {"behind": {"behind", "stale"}, "stale": {"stale"}}
-    mixed = 0
-    for _ in range(30):
-        cluster.run_for(10)
-        stores = followed(cluster.view)
-        for row in (key_row(key, stores) for key in stores.differing):
-            for number, value in enumerate(row["values"][1:], start=1):
-                cells = zip(stores.standings.values(), row["cells"], strict=True)
-                conditions = {it.condition for it, held in cells if held == number}
-                assert conditions <= true_of[value["condition"]]
-                mixed += len(conditions) > 1
-    assert mixed
+def test_a_heading_says_stale_only_if_all_its_servers_are():
+    count = 0
+    for view in moments(0):
+        stores = followed(view)
+        for text in StoreLayout(stores, Space(700, 11, 8)).picture.texts:
+            if text.words.endswith(" stale"):
+                assert set(servers_named(text.words)) <= set(stores.servers_in("stale"))
+                count += 1
+    assert count
 
 
 def test_a_long_value_leaves_room_for_other_keys_and_commands():

@@ -20,7 +20,7 @@ def test_a_small_picture_has_the_keys_that_differ_and_then_those_written_last():
     keys = StoreKeys()
     keys.follow(two_leaders().view)
     assert keys.differing == ["balance", "color", "mykey"]
-    assert set(StoreLayout(keys, Space(400, 11, 7)).keys) == {*keys.differing, "city", "name"}
+    assert set(StoreLayout(keys, Space(400, 11, 5)).keys) == {*keys.differing, "city", "name"}
 
 
 def test_numbers_in_keys_sort_by_their_value():
@@ -99,7 +99,8 @@ def test_a_cut_off_store_stands_out_from_the_usual_lag():
     assert keys.standings[healthy.id].condition == "behind"
     assert keys.standings[view.leader] == Standing("current")
     first = keys.urgent[1]  # after the key that was changed last
-    assert [it["condition"] for it in key_row(first, keys)["values"]] == ["current", "stale"]
+    assert len(key_row(first, keys)["values"]) == 2
+    assert keys.groups[-1] == [isolated.id]
     assert isolated.encoded_store.get(first) != healthy.encoded_store.get(first)
     # as with a paused server, or one whose messages are lost
     assert followed(replace(view, cut_ms=Map())).standings == keys.standings
@@ -214,23 +215,7 @@ def test_the_key_that_changed_last_is_known(seed):
     assert "queue" in store
 
 
-def test_the_usual_lag_moves_nothing_and_makes_nothing_bold():
-    cluster = Cluster(seed=3)
-    cluster.start_workload(rate=100, keys=6)
-    cluster.run_for(1_000)
-    lagging_moments = 0
-    for _ in range(40):
-        cluster.run_for(7)
-        keys = followed(cluster.view)
-        picture = StoreLayout(keys, Space(500, 11, 20)).picture
-        assert len({disc.y for disc in picture.discs}) == len(keys.all)
-        assert not any(text.strong for text in picture.texts)
-        assert all(box.fill != "shade" for box in picture.boxes)
-        lagging_moments += bool(keys.differing)
-    assert lagging_moments > 10
-
-
-def test_values_line_up_and_only_those_that_a_stale_store_lacks_are_bold():
+def test_values_line_up_and_only_those_that_differ_are_shaded():
     cluster = Cluster(size=3)
     cluster.client().set("x", "same")
     cluster.client().set("a/longer/key", "old")
@@ -242,7 +227,7 @@ def test_values_line_up_and_only_those_that_a_stale_store_lacks_are_bold():
 
     picture = StoreLayout(followed(cluster.view), Space(500, 11, 20)).picture
     texts = {text.words + text.strong: text for text in picture.texts}
-    assert len({texts[value].x for value in ("same", "old", "new", "Berlin")}) == 1
-    assert {text.strong for text in picture.texts} == {"", "new", "Berlin"}
-    assert texts["\N{EN DASH}"].y == texts["city"].y
+    assert texts["new"].x == texts["Berlin"].x < texts["old"].x == texts["not set"].x
+    assert [box.hover for box in picture.boxes if box.fill == "shade"] == ["old", "not set"]
+    assert texts["not set"].y == texts["city"].y
     assert any("2 of 3" in words for words in texts)

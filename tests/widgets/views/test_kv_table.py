@@ -1,4 +1,4 @@
-"""The table of the stores: its marks, and how each key and value is reached."""
+"""The table of the stores: its rows, and how each key and value is reached."""
 
 import json
 

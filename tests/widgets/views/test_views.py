@@ -36,7 +36,7 @@ from raftcore.vocabulary.messages import (
     RequestVoteReply,
 )
 from raftcore.vocabulary.reasons import Reason
-from widgets.models.store_rows import NO_KEY
+from widgets.models.store_rows import ABSENT
 from widgets.play.frame import Frame, LabState
 from widgets.text.events import EVENT_TEXTS, event_text
 from widgets.views.base import View
@@ -471,10 +471,8 @@ def test_a_crashed_server_shows_its_log_as_it_was_and_no_store():
     assert LogGrid().view_state(Frame(view=view))["servers"][1]["synced"] == 2
     # an entry on its disk need not be committed
     assert log_svg(view).count("stroke-dasharray") == 2
-    dots = ET.fromstring(stores_svg(view)).findall(".//{*}circle")
-    assert dots
-    assert all(dot.get("fill") != "none" for dot in dots), "no dot is hollow"
-    assert f">{NO_KEY}<" not in stores_svg(view)
+    assert ">S1<" in stores_svg(view)
+    assert ABSENT not in stores_svg(view)
 
 
 def test_the_static_ring_shows_learners_and_both_majorities_of_a_joint_configuration():

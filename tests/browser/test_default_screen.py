@@ -53,7 +53,9 @@ def test_the_first_cell_of_the_tour_shows_everything_and_plays_the_introduction(
     expect(caption).to_be_hidden(timeout=LIMIT_MS)
     expect_in_sight(notebook, [*RUN, *CONTROLS])
     button(notebook, "crash").click()
-    expect(notebook.locator(".rl-commit .rl-fault")).to_contain_text("S2", timeout=LIMIT_MS)
+    expect(notebook.locator(".rl-lane:has([data-period=down])")).to_contain_text(
+        "S2", timeout=LIMIT_MS
+    )
 
     expect(notebook.locator(".rl-panel:visible")).to_have_count(0)
     expect(notebook.locator(":is(.rl-sentence, .rl-state):visible")).to_have_count(1)

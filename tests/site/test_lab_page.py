@@ -41,7 +41,7 @@ def test_a_click_on_the_recording_crashes_the_leader_and_the_lab_goes_on(visit):
 
     python.continue_()
     page.locator("body[data-phase=live]").wait_for(timeout=START_MS)
-    shows(page, ".rl-commit .rl-fault", first)
+    shows(page, ".rl-lane:has([data-period=down])", first)
     leader(page, other_than=first)
     button(page, "pause").click()
     button(page, "play").wait_for()

@@ -44,7 +44,9 @@ def test_every_plot_labels_each_running_server_with_its_commit_index(size: int, 
         assert all(upper > lower for upper, lower in pairwise([top, *labels.y, bottom]))
         for widget in (live, plot):
             picture = ET.fromstring(widget.static_svg(cluster.view))
-            assert commits.items() <= read_labels(picture.itertext()).items()
+            texts = picture.iterfind(".//{*}text")
+            end_texts = [text.text or "" for text in texts if float(text.attrib["x"]) > 400]
+            assert commits.items() <= read_labels(end_texts).items()
 
 
 def test_a_live_plot_follows_the_last_seconds_until_the_whole_run_is_requested():
@@ -53,14 +55,14 @@ def test_a_live_plot_follows_the_last_seconds_until_the_whole_run_is_requested()
         cluster.client().set("k", number)
     for number in range(6):
         cluster.client().set("k", number)
-        cluster.run_for(900)
+        cluster.run_for(2_100)
     cluster.isolate(cluster.followers[0])
     for number in range(3):
         cluster.client().set("k", number)
     cluster.run_for(200)
     with closing(LivePlot(cluster, "commit_index")) as plot:
         layout = plot.figure.layout
-        assert layout.xaxis.autorangeoptions.minallowed == pytest.approx(cluster.now_ms - 5_000)
+        assert layout.xaxis.autorangeoptions.minallowed == pytest.approx(cluster.now_ms - 12_000)
         bottom, top = layout.yaxis.range
         assert top - bottom < 15
         heights = re.findall(r'([\d.]+)H[\d.]+"', plot.static_svg(cluster.view))

@@ -11,8 +11,8 @@ from helpers.seeds import seeds
 from raftcore import Cluster
 from raftcore.vocabulary.errors import ControlError
 from widgets import Timeline
-from widgets.models.commit_bars import commit_bars
 from widgets.models.commit_history import BandReader
+from widgets.models.commit_lanes import end_of, server_periods
 from widgets.models.series import series_of
 from widgets.models.timeline import draw
 from widgets.models.window import series_from
@@ -20,7 +20,7 @@ from widgets.play.branch import Branch
 from widgets.text.cluster_status import can_commit
 from widgets.views.playback.overview import Overview
 
-STOPS = {"crash": "crashed", "halt": "halted", "pause": "paused"}
+STOPS = {"crash": "down", "halt": "halted", "pause": "paused"}
 
 HAPPENINGS = [
     lambda it, one, _: it.crash(it.leader or one),
@@ -90,8 +90,13 @@ def test_all_show_the_same_leaderships(cluster: Cluster):
     table = rows_of(cluster.recording.leaderships)
     expected = [(row.leader, row.term, row.from_ms, row.to_ms) for row in table]
     for series in (series_of(cluster), BandReader().up_to(cluster.trace, cluster.now_ms)):
-        bars, _ = commit_bars(series, 0, cluster.now_ms)
-        assert [(bar.leader, bar.term, bar.begin_ms, bar.end_ms) for bar in bars] == expected
+        leaderships = [
+            (name, period["term"], period["begin_ms"], end_of(period))
+            for name, periods in server_periods(series, 0, cluster.now_ms).items()
+            for period in periods
+            if period["kind"] == "leads"
+        ]
+        assert sorted(leaderships) == sorted(expected)
 
     bars = draw(series_of(cluster)).bars
     for server in cluster.server_ids:
@@ -126,12 +131,13 @@ def test_the_plots_show_each_stop_of_a_server_as_the_table_does(cluster: Cluster
         for row in rows_of(cluster.recording.faults)
         if row.kind in STOPS
     }
-    _, bars = commit_bars(BandReader().up_to(cluster.trace, cluster.now_ms), 0, cluster.now_ms)
-    shown = set()
-    for bar in bars:
-        *servers, word = bar.title.split()
-        if word in STOPS.values():
-            shown |= {(server, word, bar.begin_ms, bar.end_ms) for server in servers}
+    series = BandReader().up_to(cluster.trace, cluster.now_ms)
+    shown = {
+        (name, period["labels"][0], period["begin_ms"], end_of(period))
+        for name, periods in server_periods(series, 0, cluster.now_ms).items()
+        for period in periods
+        if period["kind"] in ("down", "paused")
+    }
     assert shown == expected
 
 

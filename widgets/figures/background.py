@@ -3,10 +3,10 @@
 import plotly.graph_objects as go
 from msgspec import Struct
 
+from raftcore.trace.leaderships import Leadership
 from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from widgets.figures.canvas import BAR_LABEL, CLEAR, RED, Span, plain
-from widgets.models.commit_bars import CommitBar, in_lanes, leader_bars
 from widgets.models.series import FaultBand, series_of
 from widgets.models.timeline import period as span_text
 
@@ -16,7 +16,7 @@ class Background(Struct, frozen=True):
 
     end_ms: float
     faults: tuple[FaultBand, ...]
-    lanes: tuple[tuple[CommitBar, ...], ...]
+    lanes: tuple[tuple[Leadership, ...], ...]
     trace: Trace
 
     def time_of(self, position: float) -> float:
@@ -26,9 +26,20 @@ class Background(Struct, frozen=True):
 
 def background_of(run: Run) -> Background:
     series = series_of(run)
-    return Background(
-        run.now_ms, tuple(series.faults.bands), in_lanes(leader_bars(series)), run.trace
-    )
+    leaderships = [period for server in series.servers.values() for period in server.leaderships]
+    return Background(run.now_ms, tuple(series.faults.bands), _in_lanes(leaderships), run.trace)
+
+
+def _in_lanes(leaderships: list[Leadership]) -> tuple[tuple[Leadership, ...], ...]:
+    """Put each leadership in the first lane that has room for it."""
+    lanes: list[list[Leadership]] = []
+    for leadership in sorted(leaderships, key=lambda period: period.from_ms):
+        free_lane = next((lane for lane in lanes if lane[-1].to_ms <= leadership.from_ms), None)
+        if free_lane is None:
+            lanes.append([leadership])
+        else:
+            free_lane.append(leadership)
+    return tuple(map(tuple, lanes))
 
 
 def fault_bars(

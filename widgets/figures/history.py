@@ -215,7 +215,7 @@ class _HistoryPlot:
         ]
         hovers = []
         for _, leadership in leaderships:
-            period_text = period(leadership.begin_ms, leadership.end_ms)
+            period_text = period(leadership.from_ms, leadership.to_ms)
             hovers.append(f"{leadership.leader} led term {leadership.term}<br>{period_text}")
         texts = {
             "text": [
@@ -225,10 +225,10 @@ class _HistoryPlot:
             "insidetextfont": {"color": GREY, "size": 11},
         }
         geometry = self._bar_geometry(
-            (leadership.begin_ms, leadership.end_ms) for _, leadership in leaderships
+            (leadership.from_ms, leadership.to_ms) for _, leadership in leaderships
         )
         marker = {
-            "color": [term_tint(leadership.term or 0) for _, leadership in leaderships],
+            "color": [term_tint(leadership.term) for _, leadership in leaderships],
             "line": {"width": 0},
         }
         y = [lane + 0.5 for lane, _ in leaderships]

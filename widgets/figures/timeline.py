@@ -219,9 +219,10 @@ def commit_traces(
         name: step_line(server.with_extremes(server.commits.steps, end_ms), end_ms)
         for name, server in series.servers.items()
     }
-    labels = server_labels(lines, 0, max(highest_commit(series), 1) / PANEL_PX)
+    high = max(highest_commit(series), 1)
+    labels = server_labels(lines, (0, high), high / PANEL_PX)
     rings = restart_rings(lines)
-    for trace in (*server_traces(lines, leader), rings, labels):
+    for trace in (*server_traces(lines, lines[leader] if leader else []), rings, labels):
         yield go.Scatter(
             trace.style | trace.data, name=trace.name, yaxis="y2", showlegend=trace is rings
         )

@@ -72,7 +72,7 @@ class LivePlot(View):
     "commit_index" and functions are drawn as plain lines, without zoom, `figure` and `data`. A
     saved notebook keeps a simpler picture of the same data, for readers without a kernel.
 
-    Commit indexes are shown for the last five seconds of activity, until you click **Whole run**.
+    Commit indexes are shown for the last 12 seconds of activity, until you click **Whole run**.
 
     Args:
         run: A cluster or a recording.

@@ -1,61 +1,162 @@
-"""The labels at the ends of a commit plot's lines, placed as in plot_geometry.js.
+"""Fits the texts of a commit plot in pictures and figures, as plot_labels.js does in the lab.
 
-A label is a commit index and the servers that have it. One name is beside the number, and several
-are below it, which leaves the width to the lines.
+Lengths are in pixels, for text of 11 pixels, and y grows downwards.
 """
 
-from collections.abc import Callable, Iterator, Mapping
-from math import ceil, inf
+from collections.abc import Callable, Collection, Iterator, Mapping
+from itertools import pairwise
 
 from msgspec import Struct
 
 from raftcore.vocabulary.basic_types import Index, ServerId
+from widgets.models.commit_lanes import LanePeriod, end_of
+from widgets.models.shapes import Space
 
-ROW_PX = 14
+ROW_PX = 12
 DIGIT_PX = 8
+NAMES_PX = 64
+PADDING_PX = 2
+MIN_BAR_PX = 3
+CLEARANCE_PX = 12
+"""A label beside a bar stays this far from other bars."""
+
+text_px = Space(width_px=0, text_px=11, lines=1).measure
 
 
-class CommitLabel(Struct, frozen=True):
-    """A commit index and rows of names. The first row also has the index, and its middle at `y`."""
+class LabelRow(Struct):
+    """A row of a label at the end of the lines. Without a number, it continues the row above."""
 
-    index: Index
-    rows: list[list[ServerId]]
-    y: float
+    number: str
+    names: str
+    y: float = 0.0
+
+
+class PlacedBar(Struct):
+    """A lane's bar with the label that fits, or "". The label begins at `label_x`."""
+
+    period: LanePeriod
+    left: float
+    right: float
+    label: str = ""
+    label_x: float = 0.0
+
+    @property
+    def contains_label(self) -> bool:
+        return self.left <= self.label_x < self.right
 
 
 def commit_labels(
-    commits: Mapping[ServerId, Index], server_count: int, y: Callable[[Index], float], bottom: float
-) -> Iterator[CommitLabel]:
-    """The labels from the top down, each as near its line as the others allow.
+    commits: Mapping[ServerId, Index],
+    server_count: int,
+    y: Callable[[Index], float],
+    limits: tuple[float, float],
+) -> Iterator[LabelRow]:
+    """The labels at the ends of the lines, between the top and the bottom in `limits`.
 
-    `y` gives a line's position in pixels, which grow downwards. No row is below `bottom`.
+    Lines that are less than a row apart form a bundle. Its label reaches at most halfway to the
+    next bundle, so that it never stands beside another line.
     """
-    rows_by_index = {
-        index: _rows([name for name in commits if commits[name] == index], server_count)
-        for index in sorted(set(commits.values()), reverse=True)
-    }
-    remaining_rows = sum(map(len, rows_by_index.values()))
-    free_y = -inf
-    for index, rows in rows_by_index.items():
-        # Stay below the previous label, but leave room above `bottom` for all remaining rows.
-        lowest_y = bottom - (remaining_rows - 1) * ROW_PX
-        label_y = min(max(y(index), free_y), lowest_y)
-        yield CommitLabel(index, rows, label_y)
-        free_y = label_y + len(rows) * ROW_PX
-        remaining_rows -= len(rows)
+    bundles: list[list[Index]] = []
+    for index in sorted(set(commits.values()), reverse=True):
+        if bundles and y(index) - y(bundles[-1][-1]) < ROW_PX:
+            bundles[-1].append(index)
+        else:
+            bundles.append([index])
+    borders = [(y(upper[-1]) + y(lower[0])) / 2 for upper, lower in pairwise(bundles)]
+    rooms = pairwise([limits[0], *borders, limits[1]])
+    for bundle, (top, bottom) in zip(bundles, rooms, strict=False):
+        labels = [_label_rows(index, commits, server_count) for index in bundle]
+        rows = [row for label in labels for row in label]
+        if len(rows) * ROW_PX > bottom - top:
+            rows = [LabelRow(row.number, "") if others else row for row, *others in labels]
+        if len(rows) * ROW_PX > bottom - top:
+            rows = [LabelRow(range_text(bundle), "")]
+        first_y = min(y(bundle[0]), bottom - (len(rows) - 0.5) * ROW_PX)
+        for place, row in enumerate(rows):
+            yield LabelRow(row.number, row.names, first_y + place * ROW_PX)
+
+
+def _label_rows(index: Index, commits: Mapping[ServerId, Index], count: int) -> list[LabelRow]:
+    names = [name for name in commits if commits[name] == index]
+    if len(names) == count > 1:
+        return [LabelRow(str(index), "all")]
+    per_row = 2 if any(len(name) > len("S9") for name in names) else 3
+    return [
+        LabelRow("" if start else str(index), " ".join(names[start : start + per_row]))
+        for start in range(0, len(names), per_row)
+    ]
 
 
 def labels_px(highest_index: float) -> int:
-    """The width of the labels, with the gap before them."""
-    return max(65, DIGIT_PX * len(f"{highest_index:.0f}") + 32)
+    """The width of the labels at the ends of the lines, with the gap before them."""
+    return DIGIT_PX * len(f"{highest_index:.0f}") + NAMES_PX
 
 
-def _rows(names: list[ServerId], server_count: int) -> list[list[str]]:
-    """Split the names into rows of about equal length: four names make two rows of two."""
-    if len(names) == 1:
-        return [names]
-    if len(names) == server_count:
-        return [[], ["all servers"]]
-    names_per_row = 2 if any(len(name) > len("S9") for name in names) else 3
-    length = ceil(len(names) / ceil(len(names) / names_per_row))
-    return [[], *(names[start : start + length] for start in range(0, len(names), length))]
+def range_text(indexes: Collection[Index]) -> str:
+    """The commit indexes of some running servers; "down" if there are none.
+
+    >>> range_text([4, 4]), range_text([7, 4, 5])
+    ('4', '4–7')
+    """
+    if not indexes:
+        return "down"
+    return str(min(indexes)) if len(set(indexes)) == 1 else f"{min(indexes)}–{max(indexes)}"
+
+
+def place_bars(
+    bars: list[LanePeriod], x: Callable[[float], float], width: float, now_ms: float
+) -> list[PlacedBar]:
+    """A lane's bars with their labels. `x` gives a moment's place, from 0 to `width`."""
+    placed_bars = []
+    for bar in bars:
+        left = min(x(bar["begin_ms"]), width - MIN_BAR_PX)
+        right = max(x(end_of(bar)), left + MIN_BAR_PX)
+        labels = _timed_labels(bar, now_ms) if bar["is_timed"] and left > 0 else bar["labels"]
+        room = right - left - 2 * PADDING_PX
+        label = next((label for label in labels if text_px(label) <= room), "")
+        placed_bars.append(PlacedBar(bar, left, right, label, left + PADDING_PX))
+    _label_short_bars(placed_bars, width)
+    return placed_bars
+
+
+def _timed_labels(bar: LanePeriod, now_ms: float) -> list[str]:
+    duration = duration_text(min(end_of(bar), now_ms) - bar["begin_ms"])
+    endings = f" for {duration}", f" {duration}", ""
+    return [label + ending for label in bar["labels"] for ending in endings]
+
+
+def _label_short_bars(bars: list[PlacedBar], width: float) -> None:
+    """Give a bar without a label one before or after it, if the lane is empty there."""
+    limits = [*(bar.left - CLEARANCE_PX for bar in bars[1:]), width]
+    free_x = 0.0
+    for bar, limit in zip(bars, limits, strict=False):
+        label = bar.period["labels"][-1]
+        label_px = text_px(label) + PADDING_PX
+        # A sliver's label would seem to belong to the bar that it follows.
+        is_sliver = bar.right < free_x
+        if not bar.label and bar.left - label_px >= free_x:
+            bar.label = label
+            bar.label_x = bar.left - label_px
+        elif not bar.label and not is_sliver and bar.right + label_px <= limit:
+            bar.label = label
+            bar.label_x = bar.right + PADDING_PX
+        free_x = max(bar.right, bar.label_x + text_px(bar.label)) + CLEARANCE_PX
+
+
+def duration_text(duration_ms: float) -> str:
+    """A duration with about two digits.
+
+    >>> duration_text(42), duration_text(2_140), duration_text(58_200)
+    ('42 ms', '2.1 s', '58 s')
+    """
+    if duration_ms < 100:
+        return f"{duration_ms:.0f} ms"
+    decimals = 1 if duration_ms < 10_000 else 0
+    return f"{duration_ms / 1000:.{decimals}f} s"
+
+
+def restart_legend(indexes: Collection[Index]) -> str:
+    """What the rings mean, if servers have restarted with these commit indexes."""
+    if not indexes:
+        return ""
+    return "○ restart" if any(indexes) else "○ restart at 0"

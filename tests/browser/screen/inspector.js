@@ -437,8 +437,45 @@ async function readRun(run, scrollsLogs) {
     servers: ring ? visible(ring, "[data-server]").map((it) => it.dataset.server) : null,
     isCompared: visible(run, ".rl-run-title").length > 0,
     logs: logs ? await readLogs(logs, scrollsLogs) : null,
-    commits: plot ? (plot.getAttribute("aria-description") ?? "") : null,
+    commits: plot ? readPlot(plot) : null,
     stores: stores ? await readStores(stores) : null,
+  };
+}
+
+/** A lane of the commit plot. The ends of its bars are shares of the time axis. */
+function readLane(lane) {
+  const track = lane.querySelector(".rl-lane-track").getBBox();
+  const readBar = (bar) => {
+    const { x, width } = bar.firstChild.getBBox();
+    return {
+      kind: bar.dataset.period,
+      hasTerm: bar.hasAttribute("class"),
+      text: bar.textContent,
+      from: x / track.width,
+      to: (x + width) / track.width,
+    };
+  };
+  return {
+    servers: lane.querySelector(".rl-lane-name").textContent.match(/\w+/g),
+    index: lane.querySelector(".rl-lane-index").textContent,
+    bars: visible(lane, "[data-period]").map(readBar),
+  };
+}
+
+function readPlot(plot) {
+  const middleOf = (node) => node.getBBox().y + node.getBBox().height / 2;
+  const readLabel = (row) => ({
+    number: row.firstChild.textContent,
+    names: row.lastChild.textContent,
+    y: middleOf(row),
+  });
+  return {
+    description: plot.getAttribute("aria-description") ?? "",
+    heading: plot.previousSibling.textContent,
+    ends: visible(plot, ".rl-line-end").map(middleOf),
+    labels: visible(plot, ".rl-labels text").map(readLabel),
+    lanes: visible(plot, ".rl-lane").map(readLane),
+    hidden: plot.querySelector(".rl-hidden-lanes").textContent,
   };
 }
 

@@ -129,8 +129,10 @@ class Stage:
 
     def compare(self, runs: list[dict[str, Any]]) -> list[str]:
         """How what was read from the page differs from the views of the runs on display."""
-        pairs = zip(runs, self._player.playhead.moments, strict=True)
-        return [text for run, moment in pairs for text in differences(run, moment.view)]
+        texts: list[str] = []
+        for run, moment in zip(runs, self._player.playhead.moments, strict=True):
+            texts += differences(run, moment.view, moment.branch.run.trace)
+        return texts
 
     def answer(self, request: str) -> str:
         """Call a method. Its name and arguments, and the result, are JSON."""

@@ -1,13 +1,16 @@
 """The figure of commit indexes says who led and what was wrong, and names its lines."""
 
 import re
+from contextlib import closing
 
 import numpy as np
 import pytest
 
 from raftcore import Cluster
+from widgets import LivePlot
 from widgets.figures import commit_index, kv_store, log_grid
-from widgets.figures.commit_index import MAX_BANDS
+from widgets.figures.commit_lanes import MAX_PERIODS
+from widgets.models.commit_time import SPAN_MS
 
 
 def trace(figure, name: str):
@@ -19,7 +22,7 @@ def words(texts) -> list[str]:
     return [" ".join(re.sub(r"<[^>]*>", " ", text).split()) for text in texts]
 
 
-def test_leaders_and_faults_have_bands_and_a_crash_leaves_a_gap():
+def test_leaders_and_faults_have_bars_and_a_crash_leaves_a_gap():
     cluster = Cluster(size=3, seed=1)
     cluster.run_for(1_000)
     first = cluster.leader
@@ -29,11 +32,12 @@ def test_leaders_and_faults_have_bands_and_a_crash_leaves_a_gap():
     cluster.isolate(first)
     cluster.run_for(500)
     figure = commit_index(cluster)
-    led, leads, crash, cut = words(trace(figure, "leaders and faults").hovertext)
+    hovers = words(trace(figure, "leaders and faults").hovertext)
+    led, crash, cut, leads = sorted(hovers, key=lambda text: not text.startswith(first))
     assert re.match(f"{first} .* term 1 .* 1,000 ms", led)
     assert re.match(f"{cluster.leader} .* term {cluster.totals.term} ", leads)
-    assert re.search(f"{first} crashed .*1,000 .*2,000", crash)
-    assert re.search(f"{first} isolated .*2,000", cut)
+    assert re.search(f"{first} down .*1,000 .*2,000", crash)
+    assert re.search(f"{first} cut off .*2,000", cut)
     line = trace(figure, first)
     assert list(line.x[np.isnan(line.y)]) == [1_000]
     assert (trace(figure, "restarts").x, trace(figure, "restarts").y) == ((2_000,), (0,))
@@ -45,14 +49,32 @@ def test_leaders_and_faults_have_bands_and_a_crash_leaves_a_gap():
 
 def test_it_says_when_earlier_faults_are_left_out():
     cluster = Cluster(size=3, seed=1)
-    for _ in range(2 * MAX_BANDS):
+    for _ in range(2 * MAX_PERIODS):
         cluster.crash("S1")
         cluster.run_for(10)
         cluster.restart("S1")
         cluster.run_for(10)
-    bands = trace(commit_index(cluster), "leaders and faults").hovertext
-    assert sum("crashed" in text for text in bands) <= MAX_BANDS + 1
-    assert any("not shown" in text for text in bands)
+    figure = commit_index(cluster)
+    hovers = trace(figure, "leaders and faults").hovertext
+    assert 0 < sum("down" in text for text in hovers) <= MAX_PERIODS + 1
+    assert any("not shown" in text for text in trace(figure, "notes of lanes").text)
+
+
+def test_a_restart_does_not_stretch_the_axis_of_a_long_run():
+    cluster = Cluster(size=3, seed=4)
+    cluster.start_workload(rate=20, keys=8)
+    cluster.run_for(45_000)
+    name = cluster.followers[0]
+    cluster.crash(name)
+    cluster.run_for(300)
+    cluster.restart(name)
+    cluster.run_for(1_700)
+    first_index = cluster.trace.view_at(cluster.now_ms - SPAN_MS).servers[name].commit_index
+    with closing(LivePlot(cluster, "commit_index")) as plot:
+        low, _ = plot.figure.layout.yaxis.range
+        rings = trace(plot.figure, "restarts")
+        assert first_index / 2 < low < rings.y[0] < first_index
+        assert "index 0" in rings.hovertext[0]
 
 
 @pytest.mark.parametrize("draw", [commit_index, kv_store, log_grid])

@@ -69,7 +69,7 @@ def test_leaders_and_faults_share_the_time_axis() -> None:
     background = background_of(cluster)
     assert [reign.term for lane in background.lanes for reign in lane] == [1, 2]
     first, second = background.lanes
-    assert first[0].begin_ms < second[0].begin_ms < first[0].end_ms, "two led at once"
+    assert first[0].from_ms < second[0].from_ms < first[0].to_ms, "two led at once"
     drawn = traces(history_figure(cluster))
     assert list(drawn["leaders"].text) == [
         f"{first[0].leader} · term 1",
@@ -88,7 +88,7 @@ def test_a_healed_fault_and_a_finished_leadership_have_an_end() -> None:
     cluster.crash(cluster.leader or "")
     background = background_of(cluster)
     assert background.faults[0].end_ms == healed_ms
-    assert [reign.end_ms < inf for lane in background.lanes for reign in lane] == [True, True]
+    assert [reign.to_ms < inf for lane in background.lanes for reign in lane] == [True, True]
 
 
 def test_the_contradicting_operation_is_red_and_those_without_a_place_are_pale() -> None:

@@ -2,13 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   indexRange,
-  placeBars,
-  placeLabels,
-  ROW_PX,
-  shareHeight,
+  placeLanes,
   stepPath,
   stepsBetween,
 } from "../../../widgets/views/commit_plot/plot_geometry.js";
+import {
+  endLabels,
+  placeBars,
+  placeLabels,
+  ROW_PX,
+} from "../../../widgets/views/commit_plot/plot_labels.js";
 import { TimeAxis } from "../../../widgets/views/commit_plot/time_axis.js";
 
 /** @type {[number, number | null][]} */
@@ -22,69 +25,90 @@ const STEPS = [
 const same = (/** @type {number} */ value) => value;
 
 test("a line has a gap while its server is down", () => {
-  assert.equal(stepPath(STEPS, 50, same, same), "M0.0 0.0H10.0V2.0H20.0M30.0 0.0H40.0V7.0H50.0");
+  assert.equal(stepPath(STEPS, 50, same, same), "M0 0H10V2H20M30 0H40V7H50");
 });
 
 test("a window begins with the step before it, and its axis covers only its own steps", () => {
   assert.deepEqual(stepsBetween(STEPS, 15, 35), STEPS.slice(1, 4));
-  assert.deepEqual(indexRange(stepsBetween(STEPS, 45, 50)), [7, 10]);
+  assert.deepEqual(indexRange([STEPS], 2000, 3000), [7, 10]);
 });
 
-test("servers with the same commit index share a label", () => {
-  const labels = placeLabels({ S1: 3, S2: 7, S3: 3 }, 3, (index) => 100 - 10 * index, 0, 100);
-  assert.deepEqual(
-    labels.map(({ servers, y }) => [servers, y]),
+test("a restarted or new server never stretches the axis, not even as it leaves the plot", () => {
+  /** @type {(typeof STEPS)[]} */
+  const lines = [
+    [[0, 90]],
     [
-      [["S2"], 30],
-      [[], 70],
-      [["S1", "S3"], 70 + ROW_PX],
+      [0, 90],
+      [3000, null],
+      [3100, 0],
+      [3200, 40],
+      [3300, 90],
     ],
-  );
+    [
+      [4000, 0],
+      [4100, 90],
+    ],
+  ];
+  for (let begin = 2000; begin < 6000; begin += 10)
+    assert.deepEqual(indexRange(lines, begin, 9000), [90, 93]);
 });
 
-test("a label that wraps begins at the height of its line", () => {
-  const labels = placeLabels({ S1: 30, S2: 30, S3: 30, S4: 30 }, 4, same, 0, 100);
-  assert.deepEqual(
-    labels.map(({ row, y }) => [row, y]),
-    [
-      [0, 30],
-      [1, 30 + ROW_PX],
-    ],
-  );
+/** @param {number[]} indexes Those of S1, S2 and so on. Index 100 is at the top. */
+function labelsOf(...indexes) {
+  const commits = Object.fromEntries(indexes.map((index, place) => [`S${place + 1}`, index]));
+  const rows = placeLabels(endLabels(commits, indexes.length), (index) => 100 - index, 100);
+  return Object.fromEntries(rows.map(({ number, names, y }) => [[number, ...names].join(" "), y]));
+}
+
+test("servers with the same commit index share a label, which begins at their line", () => {
+  assert.deepEqual(labelsOf(30, 70, 30, 30), { "70 S2": 30, "30 S1 S3": 70, " S4": 70 + ROW_PX });
+});
+
+test("a label wraps upwards or loses its names rather than reach another line", () => {
+  assert.deepEqual(labelsOf(70, 70, 70, 59), { "70 S1 S2": 19, " S3": 30, "59 S4": 41 });
+  assert.deepEqual(labelsOf(90, 90, 90, 79), { "90 others": 10, "79 S4": 21 });
+  assert.deepEqual(labelsOf(90, 89, 88, 77), { "88–90": 10, "77 S4": 23 });
 });
 
 test("labels of close lines neither overlap nor leave the plot", () => {
-  const commits = Object.fromEntries(
-    [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => [`S${number}`, number]),
-  );
-  const places = placeLabels(commits, 9, (index) => 130 - index, 0, 130).map(({ y }) => y);
+  const places = Object.values(labelsOf(1, 2, 3, 4, 5, 6, 7, 8, 9));
   assert.deepEqual(
     places,
-    places.map((_, place) => 130 - (8 - place) * ROW_PX),
+    Array.from({ length: 9 }, (_, place) => 100 - (8.5 - place) * ROW_PX),
   );
 });
 
-test("a label stays inside its bar, and wraps only where it may", () => {
-  const labels = { "S1 down": 50, "S1\ndown": 30, S1: 15 };
-  const bar = { begin_ms: 0, title: "", labels, term: null, leader: null };
-  const lanes = [60, 40, 10].map((end_ms) => [{ ...bar, end_ms }]);
-  const texts = (/** @type {boolean} */ canWrap) =>
-    placeBars(lanes, same, canWrap).map(({ text }) => text);
-  assert.deepEqual(texts(true), ["S1 down", "S1\ndown", ""]);
-  assert.deepEqual(texts(false), ["S1 down", "S1", ""]);
+/** @param {number} begin_ms @param {number} end_ms @returns {LanePeriod} */
+function down(begin_ms, end_ms) {
+  return { kind: "down", begin_ms, end_ms, labels: ["down"], term: null, is_timed: true };
+}
+
+test("a bar has the longest label that fits, or one beside it where the lane is empty", () => {
+  const time = new TimeAxis([], 3000, 12_000);
+  time.width = 300;
+  const periods = [down(100, 1100), down(1200, 1300), down(1400, 1700), down(2500, 2600)];
+  const bars = placeBars(periods, time, (text) => 6 * text.length);
+  assert.deepEqual(
+    bars.map(({ label }) => label),
+    ["down for 1.0 s", "", "down", "down"],
+  );
+  assert.ok(bars[3].labelX + 24 < bars[3].left);
 });
 
-test("leaders and faults take at most a third of the height", () => {
-  for (let leaders = 0; leaders <= 9; leaders += 1)
-    for (let faults = 0; faults <= 10; faults += 1) {
-      const { top, faultRows } = shareHeight(leaders, faults, 180);
-      assert.ok(top + faultRows * ROW_PX <= 60);
-    }
+test("lanes leave room for the lines, and those that are left out are named", () => {
+  const lanes = [1, 2, 3, 4, 5, 6, 7].map((number) => ({
+    servers: [`S${number}`],
+    periods: [],
+    bars: [down(0, number)],
+  }));
+  const { top, hiddenServers } = placeLanes(lanes, 160, 10, "S1");
+  assert.ok(top >= 80);
+  assert.deepEqual(hiddenServers, ["S2", "S3", "S4"]);
 });
 
 test("the axis cuts the same time as the example in commit_time.py", () => {
-  const axis = new TimeAxis([[2000, null]], 60_000, 5000);
-  assert.deepEqual([axis.begin, axis.cuts, axis.x(1500)], [0, [[2700, 59_700]], 0.5]);
+  const axis = new TimeAxis([[2000, null]], 60_000, 12_000);
+  assert.deepEqual([axis.begin, axis.cuts, axis.x(2250)], [0, [[3250, 58_750]], 0.5]);
 });
 
 test("in motion the axis never jumps, ends at the moment, and has two true labels", () => {
@@ -97,7 +121,7 @@ test("in motion the axis never jumps, ends at the moment, and has two true label
   ];
   let previousX = 0;
   for (let end = 4050; end < 30_000; end += 10) {
-    const axis = new TimeAxis(quiet, end, 5000);
+    const axis = new TimeAxis(quiet, end, 12_000);
     axis.width = 170;
     assert.equal(axis.x(end), 170);
     assert.ok(end === 4050 || Math.abs(axis.x(4050) - previousX) < 2);
@@ -105,7 +129,7 @@ test("in motion the axis never jumps, ends at the moment, and has two true label
     const labels = axis.labels(20);
     assert.ok(labels.length >= 2);
     for (const { x, text } of labels.slice(0, -1))
-      assert.equal(axis.x(1000 * Number.parseFloat(text.replace("…", ""))), x);
-    assert.equal(axis.x(axis.ms(100)), 100);
+      assert.equal(axis.x(1000 * Number.parseFloat(text)), x);
+    assert.equal(axis.x(axis.ms(100)).toFixed(1), "100.0");
   }
 });

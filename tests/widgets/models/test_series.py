@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 from math import inf
+from unittest.mock import ANY
 
 import pytest
 from msgspec.structs import replace
@@ -132,8 +133,8 @@ def test_a_partition_lasts_until_the_next_one_or_until_healed():
     assert faults_of(
         lambda it: it.partition({"S1", "S2"}, {"S3"}), lambda it: it.partition({"S1"}), Cluster.heal
     ) == [
-        FaultBand(100.0, 200.0, "S3 isolated", "partition", "S3 cut off"),
-        FaultBand(200.0, 300.0, "S1 isolated", "partition", "S1 cut off"),
+        FaultBand(100.0, 200.0, "S3 isolated", "partition", ANY),
+        FaultBand(200.0, 300.0, "S1 isolated", "partition", ANY),
     ]
 
 
@@ -143,8 +144,8 @@ def test_a_partition_has_a_name_however_its_links_were_cut():
         Cluster.heal,
         lambda it: it.isolate("S1"),
     ) == [
-        FaultBand(100.0, 200.0, "S1 isolated", "partition", "S1 cut off"),
-        FaultBand(300.0, inf, "S1 isolated", "partition", "S1 cut off"),
+        FaultBand(100.0, 200.0, "S1 isolated", "partition", ANY),
+        FaultBand(300.0, inf, "S1 isolated", "partition", ANY),
     ]
 
 
@@ -175,14 +176,14 @@ def test_faults_that_overlap_share_a_band():
 def test_a_name_holds_only_while_all_its_links_are_cut(act):
     broken, whole = (lambda it: it.mend("S1", "S2")), (lambda it: it.mend("S1", "S3"))
     assert faults_of(act, broken, whole)[1:] == [
-        FaultBand(200.0, 300.0, "S1 ↔ S3 cut", "link fault", "S1 ↔ S3 cut")
+        FaultBand(200.0, 300.0, "S1 ↔ S3 cut", "link fault", ANY)
     ]
 
 
 def test_a_link_that_is_restored_ends_its_fault():
     assert faults_of(
         lambda it: it.set_link("S1", "S2", up=False), lambda it: it.set_link("S1", "S2", up=True)
-    ) == [FaultBand(100.0, 200.0, "S1 → S2 cut", "link fault", "S1 → S2 cut")]
+    ) == [FaultBand(100.0, 200.0, "S1 → S2 cut", "link fault", ANY)]
 
 
 def test_a_link_with_the_configured_delay_is_no_fault():

@@ -7,7 +7,6 @@ from contextlib import closing
 from random import Random
 
 import pytest
-from helpers.mentions import Mentions
 from helpers.screen_runs import SCREEN_RUNS
 from helpers.seeds import seeds
 
@@ -17,7 +16,6 @@ from widgets.figures import commit_index, timeline
 from widgets.models.commit_time import SPAN_MS, TimeAxis
 from widgets.models.series import STEP_MS, Step
 from widgets.play.frame import Frame
-from widgets.views.commit_plot.state import CommitBarState
 
 
 def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
@@ -27,8 +25,16 @@ def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
     return plot
 
 
-def label(bar: CommitBarState) -> str:
-    return bar["title"]
+def lanes_of(cluster: Cluster) -> dict[str, list[str]]:
+    """The longest label of each bar, by the names of its lane."""
+    return {
+        " ".join(lane["servers"]): [bar["labels"][0] for bar in lane["bars"]]
+        for lane in plotted(cluster).drawing["lanes"]
+    }
+
+
+def picture_text(cluster: Cluster) -> str:
+    return "|".join(re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view)))
 
 
 def index_at(steps: list[Step], at_ms: float) -> int | None:
@@ -72,24 +78,25 @@ def test_a_crashed_server_has_no_label_and_overlapping_faults_have_a_lane_each()
     cluster.crash("S5")
     plot = plotted(cluster)
     assert list(plot.state["commits"]) == ["S1", "S2", "S3", "S4"]
-    _, (cut,), (crash,) = plot.drawing["lanes"]
-    assert (label(cut), label(crash)) == (Mentions("S1 isolated"), Mentions("S5 crashed"))
-    assert cut["end_ms"] is crash["end_ms"] is None
+    assert lanes_of(cluster) == {"S1": ["cut off"], "S2": ["leads term 1"], "S5": ["down"]}
 
 
 def test_two_leaders_and_the_partition_have_the_same_bars_in_lab_picture_and_figure():
     cluster = SCREEN_RUNS[2]()
     plot = plotted(cluster)
-    old, new, split = bars = [bar for (bar,) in plot.drawing["lanes"]]
-    assert {old["term"], new["term"]} == {one.current_term for one in cluster.view.leaders}
-    assert "partition" in label(split)
+    bars = [bar for lane in plot.drawing["lanes"] for bar in lane["bars"]]
+    assert {bar["term"] for bar in bars} == {
+        None,
+        *(one.current_term for one in cluster.view.leaders),
+    }
+    assert [bar["kind"] for bar in bars].count("cut") == 2
     (drawn,) = commit_index(cluster).select_traces({"name": "leaders and faults"})
     for bar, hover in zip(bars, drawn.hovertext, strict=True):
-        assert label(bar) in re.sub("</?b>", "", hover)
-        assert any(f">{it}<" in plot.static_svg(cluster.view) for it in bar["labels"])
+        assert bar["labels"][0] in hover
+        assert bar["labels"][-1] in picture_text(cluster)
 
 
-@pytest.mark.parametrize("wait_ms", [6_000, 70_000])
+@pytest.mark.parametrize("wait_ms", [13_000, 70_000])
 @pytest.mark.parametrize("writes_after", [0, 1])
 def test_no_plot_forgets_while_nothing_happens(wait_ms: float, writes_after: int):
     cluster = partitioned()  # The isolated server campaigns in vain all the time.
@@ -98,7 +105,7 @@ def test_no_plot_forgets_while_nothing_happens(wait_ms: float, writes_after: int
         cluster.client("C1").set("x", 3)
     picture = plotted(cluster).static_svg(cluster.view)
     assert ">0 ms<" in picture
-    assert "…" in picture
+    assert "skipped" in picture
     with closing(LivePlot(cluster, "commit_index")) as live:
         assert picture in live.static_svg(cluster.view)
         span = live.figure.layout.xaxis.autorangeoptions
@@ -169,8 +176,9 @@ def test_in_the_static_picture_close_faults_name_their_servers():
     cluster.run_for(300)
     cluster.isolate("S4")
     cluster.run_for(300)
-    texts = re.findall(r">([^<>]+)</text>", plotted(cluster).static_svg(cluster.view))
-    assert {"S1 S4", "S2 down", "S3 paused", "S4 cut off"} <= set(texts)
+    assert re.search(
+        r"S1\|cut off.*S2\|leads.*down.*S3\|paused.*S4\|cut off", picture_text(cluster)
+    )
 
 
 def test_in_the_past_the_labels_are_those_of_that_moment():
@@ -197,10 +205,10 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
         "4",
         "0 ms",
         "200 ms",
-        "S1 cut off",
+        f"cut off for {cluster.recording.faults.duration_ms.item() / 1000:.1f} s",
         "S1",
-        "S2 S3",
-        "S4 S5",
+        "S2 S3 S4",
+        "S5",
     } <= set(texts)
 
 
@@ -228,17 +236,49 @@ def test_servers_that_are_isolated_together_are_all_named(count: int):
     for name in names:
         cluster.isolate(name)
     cluster.run_for(10)
-    ((bar,),) = plotted(cluster).drawing["lanes"]
-    for text in bar["labels"]:
-        assert tuple(re.findall(r"S?\d", text)) == names
+    lanes = lanes_of(cluster)
+    assert " ".join(lanes) == " ".join(names)
+    assert list(lanes.values()) == [["cut off"]] * (count if count < 3 else 1)
 
 
-def test_a_label_does_not_name_some_faulty_servers_as_if_they_were_all():
+def test_five_servers_with_the_same_fault_have_a_lane_each():
     cluster = Cluster(seed=1)
     for name in cluster.server_ids:
         cluster.set_clock_rate(name, 2)
     cluster.run_for(10)
-    ((bar,),) = plotted(cluster).drawing["lanes"]
-    for text in bar["labels"]:
-        unnamed_count = sum(int(word) for word in text.split() if word.isdigit())
-        assert len(re.findall(r"S\d", text)) + unnamed_count == 5
+    assert lanes_of(cluster) == {name: ["fast clock (2×)"] for name in cluster.server_ids}
+
+
+def test_overlapping_faults_are_each_named_beside_their_server():
+    cluster = Cluster(size=5, seed=11, pre_vote=True, leader_guard=True)
+    leader = cluster.run_until_elected()
+    cluster.start_workload(rate=10, read_share=0)
+    cluster.run_for(1_400)
+    fast, slow, isolated, lossy = cluster.followers
+    cluster.set_link(leader, slow, delay_ms=(50, 70))
+    cluster.set_link(fast, leader, delay_ms=(1, 2))
+    cluster.run_for(500)
+    cluster.isolate(isolated)
+    cluster.run_for(400)
+    cluster.set_link(leader, lossy, loss=0.1)
+    cluster.run_for(1_600)
+    text = picture_text(cluster)
+    assert f"{isolated}|cut off for 2.0 s" in text
+    assert f"{slow}|slow link from {leader}" in text
+    assert f"{fast}|fast link to {leader}" in text
+    assert f"{lossy}|lossy link from {leader}" in text
+
+
+def test_an_even_split_names_its_sides_and_cuts_nobody_off():
+    cluster = Cluster(size=4, seed=1)
+    cluster.partition({"S1", "S2"})
+    cluster.run_for(10)
+    assert list(lanes_of(cluster).values()) == 2 * [["split (S1 S2)"]] + 2 * [["split (S3 S4)"]]
+
+
+def test_a_part_of_an_outage_has_no_duration():
+    cluster = partitioned()
+    for action in (cluster.crash, cluster.restart):
+        action("S1")
+        cluster.run_for(500)
+    assert "S1|cut off|down for 0.5 s|cut off|" in picture_text(cluster)

@@ -1,6 +1,4 @@
-"""For each kind of fault: a band names only the servers that have it, and only faults are red."""
-
-import re
+"""For each kind of fault: only the servers that have it get a lane, and only faults are red."""
 
 import pytest
 
@@ -21,7 +19,7 @@ def first_message(cluster: Cluster) -> int:
     return next(iter(cluster.view.messages))
 
 
-# Each fault, and the servers that a label must name.
+# Each fault, and the servers that must have a lane.
 FAULTS = {
     "crash": (lambda it: it.crash("S2"), "S2"),
     "crashes": (lambda it: it.crash("S2", "S4"), "S2 S4"),
@@ -62,16 +60,14 @@ def red_marks(cluster: Cluster) -> int:
 
 
 @pytest.mark.parametrize("kind", FAULTS)
-def test_a_fault_is_marked_and_each_label_names_its_servers(kind: str):
+def test_a_fault_is_marked_in_the_lanes_of_its_servers(kind: str):
     cause, servers = FAULTS[kind]
     cluster = Cluster(seed=8)
     cause(cluster)
     cluster.run_for(10)
     plot = CommitPlot()
     plot.show(Frame(view=cluster.view, trace=cluster.trace, end_ms=cluster.now_ms))
-    ((bar,),) = plot.drawing["lanes"]
-    named = [" ".join(sorted(re.findall(r"S\d", label))) for label in bar["labels"]]
-    assert set(named) == {servers}
+    assert [name for lane in plot.drawing["lanes"] for name in lane["servers"]] == servers.split()
     assert red_marks(cluster)
 
 

@@ -39,7 +39,9 @@ class CommitPlot(View):
             "span_ms": SPAN_MS,
             "quiet": [],
             "lines": [],
+            "leader_line": [],
             "lanes": [],
+            "outages": [],
             "has_commit_indexes": True,
         }
         super().__init__(run, layout=layout)
@@ -67,6 +69,7 @@ class CommitPlot(View):
             "at_ms": frame.view.at_ms,
             "commits": commits,
             "drawing": self._drawing_count,
+            "speed": frame.lab.speed if frame.lab.playing else 0.0,
         }
 
     def release_trace(self) -> None:

@@ -1,21 +1,29 @@
 """The static picture of the commit plot.
 
-It has a line for each server's commit index, and rows ("lanes") of bars for leaders and faults. A
-line is a list of steps: pairs of a time and the index from then on, which is None while the server
-is down.
+It has a line for each server's commit index, and below the time axis the servers' lanes.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from math import inf
 
 from raftcore.trace.view import ClusterView
-from widgets.models.commit_bars import fault_opacity, fitting_label, label_px, restart_legend
-from widgets.models.commit_labels import DIGIT_PX, ROW_PX, commit_labels, labels_px
-from widgets.models.commit_time import TimeAxis, round_numbers
+from widgets.models.commit_labels import (
+    DIGIT_PX,
+    PlacedBar,
+    commit_labels,
+    duration_text,
+    labels_px,
+    place_bars,
+    range_text,
+    restart_legend,
+    text_px,
+)
+from widgets.models.commit_lanes import CommitLane, end_of, periods_between, row_count
+from widgets.models.commit_time import TimeAxis, index_range, round_numbers, steps_between
 from widgets.models.series import Step
-from widgets.palette import SERVER_LINE, term_tint
+from widgets.palette import SERVER_LINE, term_colour, term_tint
 from widgets.text.labels import commit_title
-from widgets.views.commit_plot.state import CommitBarState, CommitLinesState
+from widgets.views.commit_plot.state import CommitLinesState
 from widgets.views.svg import (
     BAD,
     INK,
@@ -32,18 +40,45 @@ from widgets.views.svg import (
 
 WIDTH = 520
 LEFT = 48
-TOP = 28
-LINES_PX = 160
+TOP = 22
+LINES_PX = 170
 AXIS_PX = 24
-LANE_PX = 16
+LANE_PX = 18
+BAR_PX = 15
+FLOOR = TOP + LINES_PX
+"""The y of the time axis."""
+
+DASHED: dict[str, object] = {"fill": PANEL, "stroke": BAD, "stroke_dasharray": "2 2"}
+BAR_PAINTS: dict[str, dict[str, object]] = {
+    "created": {"fill": SOFT},
+    "link": DASHED,
+    "leads": {},
+    "fault": DASHED,
+    "cut": {"fill": PANEL, "stroke": BAD},
+    "paused": {"fill": LINE},
+    "down": {"fill": SOFT},
+}
 
 
 def commit_svg(lines: CommitLinesState, view: ClusterView) -> str:
     return StaticPlot(lines, view).svg()
 
 
-def _end_ms(bar: CommitBarState) -> float:
-    return inf if bar["end_ms"] is None else bar["end_ms"]
+def _label(x: float, y: float, words: str, fill: str = SOFT, *, bold: bool = False) -> str:
+    """A text that begins at x, and has its middle at y."""
+    return text(x, y + 4, words, size=11, fill=fill, bold=bold, anchor="start")
+
+
+def _bar(bar: PlacedBar, top: float) -> Iterator[str]:
+    kind = bar.period["kind"]
+    paint = BAR_PAINTS[kind]
+    if bar.period["term"] is not None:
+        paint = paint | {"fill": term_tint(bar.period["term"], 38)}
+    yield box(LEFT + bar.left, top, round(bar.right - bar.left, 1), BAR_PX, rx=2, **paint)
+    ink = BAD if kind == "cut" else INK
+    if kind == "down" and bar.contains_label:
+        ink = PANEL
+    yield _label(LEFT + bar.label_x, top + BAR_PX / 2, bar.label, ink)
 
 
 class StaticPlot:
@@ -53,131 +88,122 @@ class StaticPlot:
         self._lines = lines
         self._view = view
         self._time = TimeAxis(lines["quiet"], max(view.at_ms, 1.0), max(lines["span_ms"], 1.0))
-        steps = [step for line in lines["lines"] for step in self._steps_in_view(line["commits"])]
-        indexes = [index for _, index in steps if index is not None]
-        self._low = min(indexes, default=0)
-        self._high = max([self._low + 3, *indexes])  # The axis spans at least three indexes.
+        self._span = self._time.begin_ms, view.at_ms
+        steps = [line["commits"] for line in lines["lines"]]
+        self._low, self._high = index_range(steps, *self._span)
         self._right = WIDTH - labels_px(self._high)
-        lanes = [list(filter(self._is_bar_in_view, lane)) for lane in lines["lanes"]]
-        self._leader_lanes = [lane for lane in lanes if lane and lane[0]["leader"]]
-        self._fault_lanes = [lane for lane in lanes if lane and not lane[0]["leader"]]
-        self._top = TOP + LANE_PX * len(self._leader_lanes)
-        self._lines_px = max(LINES_PX, 2 * LANE_PX * sum(map(bool, lanes)))
-        self._bottom = self._top + self._lines_px + ROW_PX * len(self._fault_lanes)
+        self._commits = {
+            server.id: server.commit_index for server in view.servers.values() if server.alive
+        }
+        self._restarts = [
+            (at_ms, index)
+            for line in lines["lines"]
+            for at_ms, index in line["restarts"]
+            if self._time.begin_ms <= at_ms <= view.at_ms
+        ]
 
     def svg(self) -> str:
-        title = text(
-            8,
-            18,
-            commit_title(self._view.reports_logs),
-            size=13,
-            bold=True,
-            anchor="start",
-        )
-        restarts = list(self._restarts())
-        legend_text = restart_legend({server for server, _ in restarts})
-        legend = text(self._right, 18, legend_text, size=11, fill=SOFT, anchor="end")
-        return picture(
-            WIDTH,
-            self._bottom + AXIS_PX,
-            title,
-            legend,
-            *self._bars(),
+        shapes = [
+            *self._heading(),
+            *self._outages(),
             *self._axes(),
             *self._time_labels(),
             *self._paths(),
-            *(ring for _, ring in restarts),
             *self._labels(),
-        )
+        ]
+        bottom = FLOOR + AXIS_PX
+        for lane in self._lines["lanes"]:
+            if periods_between(lane["bars"], *self._span):
+                bottom += LANE_PX * row_count(lane)
+                shapes += self._lane(lane, bottom - LANE_PX)
+        return picture(WIDTH, bottom + 4, *shapes)
 
     def _x(self, at_ms: float) -> float:
         return LEFT + self._time.share(at_ms) * (self._right - LEFT)
 
     def _y(self, index: float) -> float:
         share = (index - self._low) / (self._high - self._low)
-        return self._top + 8 + (1 - share) * (self._lines_px - 16)
+        return min(FLOOR - 8 - share * (LINES_PX - 24), FLOOR)
 
-    def _steps_in_view(self, steps: Sequence[Step]) -> list[Step]:
-        """The steps on the time axis, and the last one before it."""
-        earlier_steps = [step for step in steps if step[0] < self._time.begin_ms]
-        later_steps = [step for step in steps if self._time.begin_ms <= step[0] <= self._view.at_ms]
-        return earlier_steps[-1:] + later_steps
+    def _heading(self) -> Iterator[str]:
+        yield text(8, 18, commit_title(self._view.reports_logs), size=13, bold=True, anchor="start")
+        skipped_ms = sum(to_ms - from_ms for from_ms, to_ms in self._time.cuts)
+        notes = [f"// {duration_text(skipped_ms)} skipped"] if skipped_ms else []
+        if self._restarts:
+            notes.append(restart_legend([index for _, index in self._restarts]))
+        yield text(self._right, 18, " · ".join(notes), size=11, fill=SOFT, anchor="end")
 
-    def _is_bar_in_view(self, bar: CommitBarState) -> bool:
-        return bar["begin_ms"] <= self._view.at_ms and _end_ms(bar) > self._time.begin_ms
+    def _outages(self) -> Iterator[str]:
+        for from_ms, to_ms in self._lines["outages"]:
+            left = self._x(from_ms)
+            width = round(self._x(inf if to_ms is None else to_ms) - left, 1)
+            if width:
+                yield box(left, TOP + 8, width, LINES_PX - 8, fill=SOFT, fill_opacity=0.1)
 
-    def _bars(self) -> Iterator[str]:
-        opacity = fault_opacity(len(self._fault_lanes))
-        # The longer bands are drawn first, and pass behind the labels of the others.
-        fault_rows = reversed(list(enumerate(self._fault_lanes)))
-        for row, lane in (*enumerate(self._leader_lanes), *fault_rows):
-            for bar in lane:
-                left = self._x(bar["begin_ms"])
-                width = max(self._x(_end_ms(bar)) - left - 1, 2)
-                label = fitting_label(list(bar["labels"]), width)
-                if bar["term"] is None:  # Only the bar of a fault has no term.
-                    bottom = self._top + self._lines_px + (row + 1) * ROW_PX
-                    height = bottom - self._top
-                    if label:
-                        yield box(left, bottom - ROW_PX, width, ROW_PX, fill=PANEL)
-                    yield box(left, self._top, width, height, fill=SOFT, fill_opacity=opacity)
-                    yield text(left + width / 2, bottom - 3, label, size=11, fill=BAD)
-                else:
-                    y = TOP + row * LANE_PX
-                    yield box(left, y, width, LANE_PX - 2, fill=term_tint(bar["term"]), rx=2)
-                    yield text(left + 2, y + 11, label, size=11, anchor="start")
-
-    def _restarts(self) -> Iterator[tuple[str, str]]:
-        """The server and the ring of each restart."""
-        for line in self._lines["lines"]:
-            for at_ms, index in line["restarts"]:
-                if self._time.begin_ms <= at_ms <= self._view.at_ms:
-                    x = self._x(at_ms)
-                    y = self._y(index)
-                    yield line["server"], circle(x, y, 3, fill=PANEL, stroke=SOFT, stroke_width=1.5)
+    def _lane(self, lane: CommitLane, top: float) -> Iterator[str]:
+        """A lane whose bars begin at the height `top`."""
+        servers = lane["servers"]
+        middle = top + BAR_PX / 2
+        width = self._right - LEFT
+        is_leader = self._view.leader in servers
+        ink = INK if is_leader else SOFT
+        names_y = middle - (row_count(lane) - 1) * LANE_PX
+        yield _label(
+            LEFT - 6 - text_px(servers[0]), names_y, " ".join(servers), ink, bold=is_leader
+        )
+        yield box(LEFT, top, width, BAR_PX, fill=SOFT, fill_opacity=0.07, rx=2)
+        bars = periods_between(lane["bars"], *self._span)
+        for bar in place_bars(bars, lambda at_ms: self._x(at_ms) - LEFT, width, self._view.at_ms):
+            yield from _bar(bar, top)
+        for period in periods_between(lane["periods"], *self._span):
+            if period["term"] is not None:
+                start = self._x(period["begin_ms"]), top + BAR_PX
+                end = self._x(end_of(period)), top + BAR_PX
+                yield stroke(start, end, stroke=term_colour(period["term"]), stroke_width=2)
+        indexes = [self._commits[name] for name in servers if name in self._commits]
+        yield _label(self._right + 7, middle, range_text(indexes), ink, bold=is_leader)
 
     def _axes(self) -> Iterator[str]:
         for index in round_numbers(self._low, self._high, (self._high - self._low) / 5):
             yield stroke((LEFT, self._y(index)), (self._right, self._y(index)), stroke=LINE)
             yield text(LEFT - 6, self._y(index) + 4, f"{index:,}", size=11, fill=SOFT, anchor="end")
+        yield stroke((LEFT, FLOOR), (self._right, FLOOR), stroke=LINE)
         for at_ms, _ in self._time.cuts:
-            x = self._x(at_ms)
-            bottom = self._top + self._lines_px
-            yield stroke((x, self._top), (x, bottom), stroke=SOFT, stroke_dasharray="1 3")
+            yield text(self._x(at_ms), FLOOR + 3, "//", size=11)
 
     def _time_labels(self) -> Iterator[str]:
-        """The end, and the round moments that have room. The first after a cut begins with "…"."""
+        """The end, and the round moments that have room."""
         time = self._time
         edges = [time.begin_ms, *(at_ms for cut in time.cuts for at_ms in cut), time.end_ms]
-        room_px = label_px(f"… {time.end_ms:,.0f} ms") + 8
-        y = self._bottom + 16
+        end_text = f"{time.end_ms:,.0f} ms"
+        room_px = text_px(end_text) + 8
         free_x = 0.0
-        prefix = ""
         for from_ms, to_ms in zip(edges[::2], edges[1::2], strict=True):
-            if from_ms > time.begin_ms:
-                prefix = "… "
             for at_ms in round_numbers(from_ms, to_ms, time.length_ms / 6):
                 x = self._x(at_ms)
                 if free_x <= x <= self._right - room_px:
-                    yield text(x, y, f"{prefix}{at_ms:,} ms", size=11, fill=SOFT)
+                    yield text(x, FLOOR + 16, f"{at_ms:,} ms", size=11, fill=SOFT)
                     free_x = x + room_px
-                    prefix = ""
-        yield text(self._right, y, f"{prefix}{time.end_ms:,.0f} ms", size=11, fill=SOFT)
+        yield text(self._right, FLOOR + 16, end_text, size=11, fill=SOFT)
 
     def _paths(self) -> Iterator[str]:
-        """The leader's line is dark, and covers the others."""
-        leader = self._view.leader
-        for line in sorted(self._lines["lines"], key=lambda line: line["server"] == leader):
-            colour, width = (INK, 2) if line["server"] == leader else (SERVER_LINE, 1.5)
+        """The servers' lines, the leaders' dark line over them, and a ring at each restart."""
+        lines = [(line["commits"], SERVER_LINE, 1.25) for line in self._lines["lines"]]
+        for steps, colour, width in (*lines, (self._lines["leader_line"], INK, 2)):
             paint = attributes({"fill": "none", "stroke": colour, "stroke_width": width})
-            yield f'<path d="{self._path(line["commits"])}"{paint}/>'
+            if path := self._path(steps):
+                yield f'<path d="{path}"{paint}/>'
+        for at_ms, index in self._restarts:
+            yield circle(
+                self._x(at_ms), self._y(index), 3, fill=PANEL, stroke=SOFT, stroke_width=1.5
+            )
 
-    def _path(self, steps: Sequence[Step]) -> str:
+    def _path(self, steps: list[Step]) -> str:
         """The SVG path of a step line, with a gap wherever the index is None."""
         path = ""
         is_drawing = False
         # The extra step at the end extends the line to the right edge.
-        for at_ms, index in [*self._steps_in_view(steps), (self._time.end_ms, None)]:
+        for at_ms, index in [*steps_between(steps, *self._span), (self._time.end_ms, None)]:
             if is_drawing:
                 path += f"H{self._x(at_ms):.1f}"
             if index is not None:
@@ -187,15 +213,10 @@ class StaticPlot:
         return path
 
     def _labels(self) -> Iterator[str]:
-        servers = self._view.servers.values()
-        commits = {server.id: server.commit_index for server in servers if server.alive}
+        for index in sorted(set(self._commits.values())):
+            yield box(self._right - 2.5, self._y(index) - 2.5, 5, 5, fill=SOFT, rx=2.5)
         x = self._right + 7
-        for label in commit_labels(commits, len(servers), self._y, self._bottom - 4):
-            ink = INK if label.index == commits.get(self._view.leader or "") else SOFT
-            number = str(label.index)
-            yield box(self._right - 2.5, self._y(label.index) - 2.5, 5, 5, fill=ink, rx=2.5)
-            yield text(x, label.y + 4, number, size=11, fill=ink, bold=True, anchor="start")
-            for row, names in enumerate(label.rows):
-                left = x if row else x + DIGIT_PX * len(number) + 3
-                y = label.y + 4 + row * ROW_PX
-                yield text(left, y, " ".join(names), size=11, fill=SOFT, anchor="start")
+        names_x = x + DIGIT_PX * len(str(self._high)) + 3
+        for row in commit_labels(self._commits, len(self._view.servers), self._y, (0, FLOOR + 6)):
+            yield _label(x, row.y, row.number, INK, bold=True)
+            yield _label(names_x, row.y, row.names)

@@ -45,6 +45,8 @@ function* layouts(width, height) {
     }
 }
 
+const LAYOUTS_BY_ROOM = ROOMS.map(([width, height]) => [...layouts(width, height)]);
+
 /** @returns {any} */
 const message = (source, target, more = {}) => ({
   source,
@@ -101,8 +103,8 @@ test("a single server stands in the middle", () => {
   assert.deepEqual(whole(1, 500, 300).positions.get("S1"), { x: 250, y: 150 });
 });
 
-for (const [width, height] of ROOMS) {
-  const all = [...layouts(width, height)];
+for (const all of LAYOUTS_BY_ROOM) {
+  const { width, height } = all[0].ring;
   for (const holds of [nothingTouches, clientsStandWithWhatTheyReach, messagesStayOnTheirSide])
     test(`${holds.name} in ${width} x ${height} px`, () => {
       assert.deepEqual(
@@ -190,8 +192,8 @@ test("notes cover neither servers nor each other", () => {
 });
 
 test("the notes of two servers are too far apart to read as one", () => {
-  for (const [width, height] of ROOMS)
-    for (const { ring, name } of layouts(width, height)) {
+  for (const all of LAYOUTS_BY_ROOM)
+    for (const { ring, name } of all) {
       const notes = [...ring.positions.keys()].map((id, place) => ({
         id,
         wordings: noteWordings({ ...candidate(id), tally: place % 2 ? "" : "1 of 5" }, true),

@@ -7,13 +7,19 @@ import { visibleEdges } from "../../js/popover.js";
 /** @typedef {{ left: number, top: number, width: number, height: number }} Box */
 /** @typedef {{ width: number, height: number }} Size */
 /**
- * @typedef {{ from: Point, unit: Point, start: number, end: number }} Path A straight line from
- *   `from` in the direction `unit`. It begins and ends at the distances `start` and `end`.
+ * @typedef {{ from: Point, unit: Point, length: number, bend: number, start: number, end: number }}
+ *   Path A line of this length from `from` in the direction `unit`. Its middle is moved to the right
+ *   by `bend`. Messages use the part between the distances `start` and `end`.
  */
 
 export const CLIENT = { width: 60, height: 20 };
 /** How far a message flies to the side of its link. */
 export const ASIDE = 5;
+
+/** @param {string} source @param {string} target */
+export function linkName(source, target) {
+  return `${source}-${target}`;
+}
 
 /**
  * The path from the edge of one server or client to the edge of another.
@@ -29,7 +35,8 @@ export function pathBetween(ring, source, target) {
     Math.min(CLIENT.width / Math.abs(unit.x), CLIENT.height / Math.abs(unit.y)) / 2;
   const start = ring.positions.has(source) ? ring.edge : clientEdge;
   const end = length - (ring.positions.has(target) ? ring.edge : clientEdge);
-  return { from, unit, start, end };
+  const bend = ring.bends.get(linkName(source, target)) ?? 0;
+  return { from, unit, length, bend, start, end };
 }
 
 /**
@@ -52,11 +59,41 @@ export function positionOf(ring, id) {
  * @param {Path} path @param {number} share @returns {Point}
  */
 export function pointOn(path, share, aside = 0) {
-  const along = path.start + (path.end - path.start) * share;
+  return pointAlong(path, path.start + (path.end - path.start) * share, aside);
+}
+
+/**
+ * The point of a path at this distance from `from`.
+ * @param {Path} path @param {number} along @returns {Point}
+ */
+export function pointAlong(path, along, aside = 0) {
+  const offset = aside + bendAt(path, along);
   return {
-    x: path.from.x + path.unit.x * along - path.unit.y * aside,
-    y: path.from.y + path.unit.y * along + path.unit.x * aside,
+    x: path.from.x + path.unit.x * along - path.unit.y * offset,
+    y: path.from.y + path.unit.y * along + path.unit.x * offset,
   };
+}
+
+/** A bent path is a parabola. @param {Path} path @param {number} along */
+function bendAt({ bend, length }, along) {
+  const share = along / length;
+  return 4 * bend * share * (1 - share);
+}
+
+/** How far a point is to the side of a path. @param {Point} point @param {Path} path */
+export function distanceToPath(point, path) {
+  const { from, unit, length } = path;
+  const along = (point.x - from.x) * unit.x + (point.y - from.y) * unit.y;
+  return distanceBetween(point, pointAlong(path, Math.max(0, Math.min(along, length))));
+}
+
+/** SVG's description of a path, from `from` up to this distance. @param {Path} path */
+export function curveOn(path, along = path.length) {
+  // The control point of a quadratic curve is twice as far from the chord as its middle is.
+  const control = pointAlong(path, along / 2, path.bend * (along / path.length) ** 2);
+  const points = [path.from, control, pointAlong(path, along)];
+  const [first, second, third] = points.map(({ x, y }) => `${round(x)} ${round(y)}`);
+  return `M${first}Q${second} ${third}`;
 }
 
 /** The direction of a path in degrees. @param {Path} path */

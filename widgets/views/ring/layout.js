@@ -5,6 +5,7 @@
 // A side is a group of servers that can reach each other, so without a partition there is just one.
 // A note is a short text beside a server, such as "2 of 5 votes".
 
+import { bendLinks } from "./bends.js";
 import {
   boxAround,
   CLIENT,
@@ -23,7 +24,8 @@ import { divideRoom } from "./sides.js";
 /** @typedef {Size & { sides: Side[], clients: Map<string, Point> }} Room */
 /**
  * `disc` is the radius of a server, and `edge` its radius including the timer's arc.
- * @typedef {Room & { positions: Map<string, Point>, disc: number, edge: number }} Layout
+ * @typedef {Room & { positions: Map<string, Point>, bends: Map<string, number>, disc: number,
+ *   edge: number }} Layout
  */
 
 /**
@@ -56,8 +58,16 @@ const LEGEND = { width: 50, height: 20 };
 export function ringLayout(groups, clients, size) {
   const sides = divideRoom(groups, clients, size);
   const room = { ...size, sides, clients: placeClients(clients, sides, size) };
+  const ring = withLargestDiscs(room);
+  // On one ellipse, no three servers stand in a row.
+  if (sides.length === 1) return ring;
+  return { ...ring, bends: bendLinks(ring, reservedBoxes(ring)) };
+}
+
+/** @param {Room} room */
+function withLargestDiscs(room) {
   for (const choice of DISCS.slice(0, -1)) {
-    if (size.height < (choice.height ?? 0)) continue;
+    if (room.height < (choice.height ?? 0)) continue;
     const ring = arrange(room, choice);
     if (hasRoom(ring, choice.link)) return ring;
   }
@@ -136,7 +146,7 @@ function arrange(room, { disc, link }) {
     separate(points, innerBox, obstacles, { edge, link });
     for (const [place, id] of servers.entries()) positions.set(id, points[place]);
   }
-  return { ...room, positions, disc, edge };
+  return { ...room, positions, bends: new Map(), disc, edge };
 }
 
 /**

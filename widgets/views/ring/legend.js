@@ -23,7 +23,7 @@ const group = (/** @type {string} */ name, /** @type {Element[]} */ ...parts) =>
 const circle = (/** @type {string} */ name, r = 8) => svg("circle", { class: name, r });
 const path = (/** @type {string} */ name, /** @type {string} */ d) =>
   svg("path", { class: name, d });
-const line = (x1 = -15, x2 = 15) => svg("line", { x1, x2 });
+const line = (x1 = -15, x2 = 15) => svg("line", { class: "line", x1, x2 });
 const disc = (/** @type {string} */ name) => group(`${name} ${termClass(1)}`, circle("disc"));
 const arc = (/** @type {number} */ width) =>
   svg("path", {

@@ -4,7 +4,8 @@
 import { setAttributes, svg } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
 import { linkText } from "../../text/ring.js";
-import { degrees, lineEnds, pathBetween, pointOn, translateTo } from "./geometry.js";
+import { curveOn, degrees, linkName, pathBetween, pointOn, translateTo } from "./geometry.js";
+import { isAvailable } from "./server_controls.js";
 
 /** @import { Layout } from "./layout.js" */
 /**
@@ -14,11 +15,6 @@ import { degrees, lineEnds, pathBetween, pointOn, translateTo } from "./geometry
 
 const HEALTHY = { up: true, duplication: 0, reordering: 0, faults: [] };
 const GAP_PX = 7;
-
-/** @param {string} source @param {string} target */
-export function linkName(source, target) {
-  return `${source}-${target}`;
-}
 
 /**
  * All pairs of servers. The kernel sends only faulty directions, so the healthy ones are filled in
@@ -47,10 +43,16 @@ export function pairsOf(state) {
   );
 }
 
-export function makeLine() {
-  const half = () =>
-    svg("g", {}, svg("line"), svg("path", { class: "arrow", d: "M-5 -4 2 0 -5 4" }));
-  return svg("g", { class: "link" }, half(), half());
+/**
+ * The visible line, and a wide margin in which a click selects it too.
+ * @param {LinkPair} pair @param {(name: string) => void} select
+ */
+export function makeLine(pair, select) {
+  const arrow = () => svg("path", { class: "arrow", d: "M-5 -4 2 0 -5 4" });
+  const half = () => svg("g", {}, svg("path", { class: "line" }), arrow());
+  const margin = svg("path", { class: "link-margin" });
+  margin.addEventListener("click", () => select(pair.name));
+  return svg("g", { class: "link" }, half(), half(), margin);
 }
 
 /**
@@ -66,6 +68,10 @@ export function updateLine(node, { there, back }, ring, { selected, state }) {
   );
   const className = isWithinSide ? "link" : "link across";
   setAttributes(node, { class: selected ? "link chosen" : className });
+  setAttributes(node.children[2], {
+    d: curveOn(pathBetween(ring, there.source, there.target)),
+    display: isAvailable(state, "SetLink") ? null : "none",
+  });
   [there, back].forEach((link, place) =>
     updateHalf(
       node.children[place],
@@ -97,21 +103,21 @@ function halfClass(link, { healthy_loss, healthy_delay_ms }) {
 function updateHalf(node, link, { oneWay, hasGap, className }, ring) {
   const [line, arrow] = node.children;
   const path = pathBetween(ring, link.source, link.target);
-  // A cut direction stops short of the middle, by this share of the path.
-  const gap = hasGap ? Math.min(0.2, GAP_PX / (path.end - path.start)) : 0;
+  // A cut direction stops short of the middle.
+  const gap = hasGap ? Math.min(GAP_PX, 0.2 * (path.end - path.start)) : 0;
   setAttributes(node, { class: className });
-  setAttributes(line, lineEnds(path.from, pointOn(path, 0.5 - gap)));
+  setAttributes(line, { d: curveOn(path, path.length / 2 - gap) });
   // On a link that is open in one direction only, the open half ends in an arrow.
   const transform = `${translateTo(pointOn(path, 0.5))} rotate(${degrees(path)})`;
   setAttributes(arrow, { display: oneWay && link.up ? null : "none", transform });
 }
 
 /**
- * A line that can be clicked; it is much wider than the visible one.
+ * The button of a link. It lies above all margins, so a click on a line selects that very line.
  * @param {LinkPair} pair @param {(name: string) => void} select
  */
 export function makeLinkTarget(pair, select) {
-  const node = svg("line", {
+  const node = svg("path", {
     class: "link-target",
     tabindex: "-1",
     role: "button",
@@ -126,7 +132,7 @@ export function makeLinkTarget(pair, select) {
 export function updateLinkTarget(node, pair, ring) {
   const path = pathBetween(ring, pair.there.source, pair.there.target);
   setAttributes(node, {
-    ...lineEnds(pointOn(path, 0), pointOn(path, 1)),
+    d: curveOn(path),
     "aria-label": linkText(pair),
   });
 }

@@ -76,7 +76,7 @@ class Ring {
     const layer = (/** @type {string} */ name) => svg("g", { class: name });
     this.sides = layer("sides");
     this.lines = layer("lines");
-    this.targets = layer("targets"); // Wide, invisible lines that make the links easy to click.
+    this.targets = layer("targets"); // The links' invisible buttons.
     this.transfers = layer("transfers");
     this.clients = layer("clients");
     this.servers = layer("servers");
@@ -268,11 +268,12 @@ class Ring {
     const { state, ring } = this;
     this.routes = new Routes(ring, state.links);
     const pairs = pairsOf(state);
+    const select = (/** @type {string} */ name) => this.selection.toggleLink(name);
     reconcile(
       this.lines,
       pairs,
       (pair) => pair.name,
-      makeLine,
+      (pair) => makeLine(pair, select),
       (node, pair) =>
         updateLine(node, pair, ring, { selected: this.selection.link === pair.name, state }),
     );
@@ -280,7 +281,7 @@ class Ring {
       this.targets,
       isAvailable(state, "SetLink") ? pairs : [],
       (pair) => pair.name,
-      (pair) => makeLinkTarget(pair, (name) => this.selection.toggleLink(name)),
+      (pair) => makeLinkTarget(pair, select),
       (node, pair) => updateLinkTarget(node, pair, ring),
     );
   }

@@ -9,12 +9,14 @@ import {
   boxAround,
   degrees,
   distanceBetween,
+  distanceTo,
+  linkName,
   overlap,
   pathBetween,
+  pointAlong,
   pointOn,
 } from "./geometry.js";
 import { reservedBoxes, sideOf } from "./layout.js";
-import { linkName } from "./links.js";
 
 /** @import { Box, Path, Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */
@@ -145,8 +147,8 @@ export class Routes {
 }
 
 /** How far a path that begins in a box stays in it. @param {Path} path @param {Box} box */
-function distanceToBorder({ from, unit }, { left, top, width, height }) {
-  const across = unit.x > 0 ? left + width - from.x : from.x - left;
-  const down = unit.y > 0 ? top + height - from.y : from.y - top;
-  return Math.min(across / Math.abs(unit.x), down / Math.abs(unit.y));
+function distanceToBorder(path, box) {
+  let along = 0;
+  while (distanceTo(pointAlong(path, along + 1), box) === 0) along += 1;
+  return along;
 }

@@ -41,7 +41,7 @@ export class SelectionMenu {
   onPointerDown({ target }) {
     if (!(target instanceof Element) || this.menu.node.contains(target)) return;
     const isSelectable =
-      this.root.contains(target) && target.closest(".server, .link-target, .flight");
+      this.root.contains(target) && target.closest(".server, .link-target, .link-margin, .flight");
     if (!isSelectable) this.selection.clear();
   }
 

@@ -117,6 +117,16 @@ def test_a_slow_plot_catches_up_when_the_lab_is_paused(notebook: Page):
     wait_until(page, lambda: abs(moment_ms(playback) - moment_ms(moment)) <= 1)
 
 
+def test_a_slow_plot_follows_the_scrubber_of_a_paused_lab(notebook: Page):
+    page = opened(notebook, f"{PAUSED}.dock()", "LivePlot(cluster, 'commit_index')")
+    expect(page.locator(".rl-live-plot")).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
+    moment = page.locator(".rl-live-plot-moment")
+    for at_ms in (900, 700, 500):
+        page.evaluate(SLOW_DOWN_ONE_DRAWING)
+        page.locator(".rl-lab [data-do=go]").fill(str(at_ms))
+        expect(moment).to_have_text(f"{at_ms} ms of 2,000 ms", timeout=LIMIT_MS)
+
+
 def test_a_plot_takes_the_size_of_its_view_also_in_a_tab_that_was_hidden(notebook: Page):
     tabs = """from ipywidgets import Label, Tab
 Tab([Label("first"), LivePlot(cluster, "logs")], titles=["first", "the plot"])"""

@@ -4,17 +4,19 @@ The numbers come from a measure: the user's function, which takes a view of the 
 named numbers. A sample is its result at one moment. A line may be named after a server.
 """
 
-from collections.abc import Container, Mapping
+from collections.abc import Container
 from itertools import chain, islice
 from math import inf, isnan, nan
 from typing import ClassVar, TypeAlias
 
 import numpy as np
 import pandas as pd
+from msgspec import Struct
 
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import GREY, TIME_AXIS, Props, Span, plain
 from widgets.figures.panels import LEFT_PX, Panel, PanelDrawing, PlotlyTrace, Room
+from widgets.figures.value_axis import ValueAxis
 from widgets.models.samples import Measure, Sample, Sampler, failure_text, measure_title
 from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
@@ -31,7 +33,7 @@ MIN_TIME_LABELS = 3
 MAX_TIME_LABELS = 5
 
 HEIGHT_PX = 150
-LABEL_PX = 13
+LABEL_PX = 14
 CHARACTER_PX = 7
 NAME_CHARACTERS = 20
 CLOCK_PX = 190  # a live plot shows its time beside the title
@@ -39,6 +41,15 @@ SERVERS_IN_ROW = 3
 """A label that several servers share has this many names in each row."""
 SERVERS_PX = 66
 """The width of a label that several servers share."""
+
+
+class EndLabel(Struct):
+    """Rows of names at the end of a line. `position` is their middle on the value axis."""
+
+    at_ms: float
+    position: float
+    rows: list[str]
+    ends_early: bool
 
 
 class Lines(Panel):
@@ -53,7 +64,6 @@ class Lines(Panel):
         "spikecolor": GREY,
     }
     yaxis: ClassVar[Props] = {
-        "autorangeoptions": {"include": 0},
         "nticks": 6,
         "title": {"standoff": 4},
     }
@@ -66,10 +76,13 @@ class Lines(Panel):
     def draw(self, frame: Frame, zoom: Span | None, room: Room) -> PanelDrawing:
         lines = self._sample(frame, zoom)
         servers = frame.view.servers
-        values = [0.0, *(value for line in lines.values() for _, value in line if not isnan(value))]
+        axis = room.value_axis
+        low, high = axis.span(value for line in lines.values() for _, value in line)
         height_px = room.scaled(max(HEIGHT_PX, LABEL_PX * len(lines)))
-        value_range = max(values) - min(values) or 2  # plotly's axis is -1 to 1 if all values are 0
-        label_distance = value_range * room.scaled(LABEL_PX) / height_px
+        row_height = (high - low) * room.scaled(LABEL_PX) / height_px
+        end_ms = zoom[1] if zoom else room.end_ms
+        labels = _end_labels(lines, servers, axis, inf if end_ms is None else end_ms)
+        _spread(labels, low, high, row_height)
         names = ", ".join(lines)
         is_by_server = lines.keys() <= servers.keys()
         if is_by_server:
@@ -88,15 +101,16 @@ class Lines(Panel):
                 f"Your function returns more than {MAX_LINES} names; the others are not drawn."
             )
         title = clip(title, room.characters_in(room.width_px - CLOCK_PX))
-        colours = {name: _colour(position) for position, name in enumerate(lines)}
-        labels = end_labels(lines, colours, servers, label_distance, room.text_px)
         return PanelDrawing(
             title=f"<b>{plain(title)}</b>",
             height_px=height_px,
             right_px=room.scaled(right_px),
-            traces=[*line_traces(lines), labels],
+            traces=[*line_traces(lines), _names_trace(labels, room)],
             xaxis=time_axis(whole_run(frame), room, right_px),
-            yaxis={"title.text": plain(clip(subject, 26))},
+            yaxis={
+                "title.text": plain(clip(subject, 26)),
+                "autorangeoptions.include": [axis.value(low), axis.value(high)],
+            },
             problem=problem,
         )
 
@@ -158,45 +172,52 @@ def step_trace(name: str, line: Line, stroke: Props, **style: object) -> PlotlyT
     return PlotlyTrace(plain(name), {**base_style, "cliponaxis": False, **style}, {"x": x, "y": y})
 
 
-def end_labels(
-    lines: dict[str, Line],
-    colours: Mapping[str, str],
-    servers: Container[str],
-    distance: float,
-    text_px: float,
-) -> PlotlyTrace:
-    """The names at the ends of the lines, at least `distance` above each other.
-
-    Servers whose lines end at the same point share a label.
-    """
+def _end_labels(
+    lines: dict[str, Line], servers: Container[str], axis: ValueAxis, end_ms: float
+) -> list[EndLabel]:
+    """A label at each line's last point up to `end_ms`. Servers with the same point share one."""
     groups: dict[tuple[float, float, str], list[str]] = {}
-    for name, line in lines.items():
-        end = next((point for point in reversed(line) if not isnan(point[1])), None)
+    for number, (name, line) in enumerate(lines.items()):
+        points = ((at_ms, axis.position(value)) for at_ms, value in reversed(line))
+        end = next((point for point in points if point[0] <= end_ms and not isnan(point[1])), None)
         if end:
             # All servers have the same group, so only their end points tell them apart.
             group = "" if name in servers else name
-            groups.setdefault((*end, group), []).append(name)
-    now_ms = max((line[-1][0] for line in lines.values()), default=0.0)
-    coloured_names = {
-        name: f'<span style="color:{colour}">{plain(clip(name, NAME_CHARACTERS))}</span>'
-        for name, colour in colours.items()
-    }
-    props: Props = {"x": [], "y": [], "text": [], "textfont.size": text_px}
-    floor = inf  # the lower edge of the previous label, as labels are placed from the top down
-    for group_key in sorted(groups, key=lambda key: -key[1]):
-        at_ms, value, _ = group_key
-        names = groups[group_key]
-        words = [f"\N{NO-BREAK SPACE}{coloured_names[name]}" for name in names]
+            text = plain(clip(name, NAME_CHARACTERS))
+            word = f'\N{NO-BREAK SPACE}<span style="color:{_colour(number)}">{text}</span>'
+            groups.setdefault((*end, group), []).append(word)
+    last_ms = max((at_ms for at_ms, _, _ in groups), default=0.0)
+    labels = []
+    for (at_ms, position, _), words in groups.items():
         starts = range(0, len(words), SERVERS_IN_ROW)
         rows = ["".join(words[start : start + SERVERS_IN_ROW]) for start in starts]
-        if at_ms == now_ms:
-            y = min(value, floor - distance * len(rows) / 2)
-            floor = y - distance * len(rows) / 2
-        else:
-            y = value - 0.6 * distance  # below the line, since others may continue at its height
-        props["x"].append(at_ms)
-        props["y"].append(y)
-        props["text"].append("<br>".join(rows))
+        labels.append(EndLabel(at_ms, position, rows, ends_early=at_ms < last_ms))
+    return labels
+
+
+def _spread(labels: list[EndLabel], low: float, high: float, row_height: float) -> None:
+    """Move the labels apart, and keep the middle of each row between `low` and `high`."""
+    for label in labels:
+        if label.ends_early:  # Other lines may continue at its height.
+            label.position -= 0.6 * row_height
+    remaining_rows = sum(len(label.rows) for label in labels)
+    highest_free = high
+    for label in sorted(labels, key=lambda label: -label.position):
+        half_height = (len(label.rows) - 1) * row_height / 2
+        lowest_free = low + (remaining_rows - 1) * row_height
+        first_row = max(min(label.position + half_height, highest_free), lowest_free)
+        label.position = first_row - half_height
+        highest_free = first_row - len(label.rows) * row_height
+        remaining_rows -= len(label.rows)
+
+
+def _names_trace(labels: list[EndLabel], room: Room) -> PlotlyTrace:
+    props: Props = {
+        "x": [label.at_ms for label in labels],
+        "y": [room.value_axis.value(label.position) for label in labels],
+        "text": ["<br>".join(label.rows) for label in labels],
+        "textfont.size": room.text_px,
+    }
     return label_trace(props, weight=600)
 
 

@@ -23,6 +23,7 @@ from msgspec.structs import replace
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.view import ClusterView
 from widgets.figures.canvas import CLEAR, GREY, TEMPLATE, Figure, Props, Span
+from widgets.figures.value_axis import ValueAxis
 from widgets.models.samples import Sample
 from widgets.play.frame import Frame
 
@@ -76,12 +77,16 @@ class Room(Struct, frozen=True):
     Attributes:
         height_px: The maximum height of an elastic panel, or None if the figure has no set height.
         shares_row: Whether the panel stands beside another. Then the width is its own.
+        value_axis: The user's choices for the y axis of the lowest panel.
+        end_ms: Where the user has made its time axis end, or None.
     """
 
     width_px: int
     text_px: float
     height_px: int | None = None
     shares_row: bool = False
+    value_axis: ValueAxis = ValueAxis()
+    end_ms: float | None = None
 
     @property
     def line_px(self) -> int:
@@ -204,6 +209,8 @@ class PanelFigure:
     ) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
         room = self._fit_text(width_px)
+        _, end_ms = self.figure.layout.xaxis.range or (None, None)
+        room = replace(room, value_axis=ValueAxis.of(self.figure, OWN_PREFIX), end_ms=end_ms)
         if height_px is None and not self._is_automatic("height"):
             height_px = int(self.figure.layout.height)
         if height_px is None:

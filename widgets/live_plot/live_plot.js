@@ -50,7 +50,7 @@ function reportZoom(plot, send) {
 /**
  * The drawings that are waiting for their turn. All plots share this queue and the rests between
  * drawings. Each is a function that draws, and returns whether a rest should follow. There is no
- * rest after a plot has appeared or changed its size, or after the lab has paused, because other
+ * rest after a plot has appeared or changed its size, or while the lab is paused, because other
  * plots are then waiting too.
  * @type {Set<() => boolean>}
  */
@@ -136,7 +136,6 @@ export default defineView("live-plot", (root, send) => {
   let reportedWidth = 0;
   let layoutWidth = 0;
   let isPlaying = false;
-  let hasJustPaused = false;
   /**
    * Our copy of plotly.js. Other figures may replace `window.Plotly`, and drawing with a different
    * copy would reset the zoom.
@@ -160,8 +159,7 @@ export default defineView("live-plot", (root, send) => {
     const size = () => `${plot.clientWidth} ${plot.clientHeight}`;
     if (!plotly || !latestFigure || (latestFigure === drawnFigure && size() === drawnSize))
       return false;
-    const needsRest = size() === drawnSize && !hasJustPaused;
-    hasJustPaused = false;
+    const needsRest = size() === drawnSize && isPlaying;
     const { data, layout } = JSON.parse(latestFigure);
     plot.style.height = `${layout.height}px`; // it grows or shrinks if the view has a height
     const width = plot.clientWidth;
@@ -190,10 +188,7 @@ export default defineView("live-plot", (root, send) => {
       latestMoment = state.moment;
       layoutWidth = state.width_px ?? 0;
       // Users pause in order to read the plots, and a rest can last many seconds.
-      if (isPlaying && !state.playing) {
-        hasJustPaused = true;
-        restEndsAt = 0;
-      }
+      if (!state.playing) restEndsAt = 0;
       isPlaying = state.playing;
       // The figure is drawn only when it is in sight. Set its height now, so that the page does not
       // shift then.

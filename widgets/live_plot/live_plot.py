@@ -143,6 +143,10 @@ class LivePlot(View):
         """
         self._is_stale = True
         """Whether the next tick must send the figure again."""
+        self._is_style_check_due = False
+        """Whether the next tick must look for changes that the user has made to the plot."""
+        self._user_has_figure = False
+        self._sent_height_px: int | None = None
         self._pacer_token: object = None
         """Identifies the current pacer. A pacer stops when this is no longer its own token."""
         super().__init__(run, layout=layout)
@@ -156,6 +160,7 @@ class LivePlot(View):
 
             plot.figure.update_layout(height=400).add_hline(y=3)
         """
+        self._user_has_figure = True
         self._catch_up()
         return self._plotter.figure
 
@@ -276,10 +281,10 @@ class LivePlot(View):
         self._is_stale = True
 
     def beat(self, count: int) -> None:
-        """Mark the figure as stale at each heartbeat, since the user may have changed it."""
+        """Look for the user's changes after each heartbeat, since plotly does not report them."""
         super().beat(count)
         if not presence.is_deserted:
-            self._is_stale = True
+            self._is_style_check_due = True
 
     def handle_locally(self, command: UiCommand) -> bool:
         """Remember the time span or the width that the browser reports."""
@@ -302,6 +307,10 @@ class LivePlot(View):
         self._rejoin()
         if token is not self._pacer_token:
             return None
+        if self._is_style_check_due:
+            self._is_style_check_due = False
+            if not self._is_stale and self._is_restyled():
+                self._is_stale = True
         if not self._is_stale:
             return INTERVAL_S
         frame = self._latest_frame
@@ -310,9 +319,22 @@ class LivePlot(View):
             self.state = dict(self.view_state(frame))
         return INTERVAL_S
 
+    def _is_restyled(self) -> bool:
+        """Whether the height or the figure differs from what the browser was last sent."""
+        if self._height_px() != self._sent_height_px:
+            return True
+        if not self._user_has_figure:
+            return False
+        with self._figure_lock:
+            try:
+                return bool(self._plotter.to_json() != self.state.get("figure"))
+            except Exception:  # noqa: BLE001  view_state shows the error
+                return True
+
     def view_state(self, frame: Frame) -> LivePlotState:
         with self._figure_lock:
             width_px = self._width_px
+            self._sent_height_px = self._height_px()
             try:
                 problem = self._draw(frame)
                 figure = self._plotter.to_json()

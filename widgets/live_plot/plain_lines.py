@@ -10,7 +10,15 @@ from typing import NoReturn
 
 from widgets.models.commit_history import BandReader
 from widgets.models.commit_time import QUIET_MS, TimeAxis
-from widgets.models.samples import Measure, Sample, Sampler, Span, commit_indexes, failure_text
+from widgets.models.samples import (
+    Measure,
+    Sample,
+    Sampler,
+    Span,
+    commit_indexes,
+    failure_text,
+    value_range,
+)
 from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
 from widgets.views import svg
@@ -22,7 +30,7 @@ WIDTH = 520
 ROW_PX = 18
 CHARACTER_PX = 7
 # The edges of the plotting area, in pixels.
-LEFT = 45.0
+LEFT = 70.0
 RIGHT = 510.0
 TOP = 10.0
 BOTTOM = 155.0
@@ -123,13 +131,11 @@ def lines_svg(samples: list[Sample], end_ms: float) -> str:
     names = _line_names(samples)[: len(LINE_COLOURS)]
     end_ms = max(end_ms, 1)
     lines = {name: [sample.numbers.get(name, nan) for sample in samples] for name in names}
-    values = [0.0, *(value for line in lines.values() for value in line if not isnan(value))]
-    low = min(values)
-    high = max(values) if any(values) else 1.0
+    low, high = value_range(value for line in lines.values() for value in line if not isnan(value))
     shapes = [svg.text(RIGHT, BOTTOM + 16, f"{end_ms:,.0f} ms", fill=svg.SOFT, anchor="end")]
     for value, y in ((low, BOTTOM), (high, TOP)):
         shapes.append(svg.stroke((LEFT, y), (RIGHT, y), stroke=svg.LINE))
-        shapes.append(svg.text(LEFT - 6, y + 4, f"{value:.4g}", fill=svg.SOFT, anchor="end"))
+        shapes.append(svg.text(LEFT - 6, y + 4, f"{value:.7g}", fill=svg.SOFT, anchor="end"))
     for line_number, line in enumerate(lines.values()):
         path = ""
         is_gap = True

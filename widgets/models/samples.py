@@ -6,8 +6,8 @@ and its result at one moment is a sample.
 """
 
 import traceback
-from collections.abc import Callable, Mapping
-from math import ceil, floor, isfinite, log2, nan
+from collections.abc import Callable, Iterable, Mapping
+from math import ceil, floor, isfinite, log2, nan, ulp
 from typing import SupportsFloat, TypeAlias
 
 from msgspec import Struct
@@ -120,6 +120,17 @@ def spaced(from_ms: float, to_ms: float) -> list[float]:
     return [
         number * step_ms for number in range(ceil(from_ms / step_ms), floor(to_ms / step_ms) + 1)
     ]
+
+
+def value_range(values: Iterable[float]) -> tuple[float, float]:
+    """The ends of an axis that fits these values. A constant is in the middle, as in plotly."""
+    numbers = list(values) or [0.0]
+    low = min(numbers)
+    high = max(numbers)
+    if low < high:
+        return low, high
+    margin = max(1, ulp(low))
+    return low - margin, high + margin
 
 
 def failure_text(samples: list[Sample]) -> str:

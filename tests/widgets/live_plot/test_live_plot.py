@@ -5,6 +5,7 @@ false about a crashed server.
 import json
 from collections.abc import Iterator
 from contextlib import closing
+from unittest.mock import patch
 from xml.etree import ElementTree as ET
 
 import pandas as pd
@@ -323,6 +324,33 @@ def test_styles_and_traces_of_the_user_are_sent_and_stay(cluster: Cluster):
     assert "mine" in traces
 
 
+@pytest.mark.parametrize("what", [None, "logs", "commit_index", "kv_store", lambda _: {"one": 1}])
+def test_a_paused_plot_is_drawn_again_only_after_the_user_has_changed_it(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, what
+):
+    ticks = []
+    monkeypatch.setattr(live_plot, "start_pacer", ticks.append)
+    plot = LivePlot(cluster, what)
+
+    def drawings_in_three_seconds() -> int:
+        with patch.object(plot, "view_state", wraps=plot.view_state) as view_state:
+            for second in range(3):
+                plot.beat(second)
+                ticks[0](False)
+        return view_state.call_count
+
+    drawings_in_three_seconds()
+    assert drawings_in_three_seconds() == 0
+    plot.layout.height = "800px"
+    assert drawings_in_three_seconds() == 1
+    assert sent(plot)["layout"]["height"] == 800
+    figure = plot.figure
+    drawings_in_three_seconds()
+    figure.update_layout(title="Mine")
+    assert drawings_in_three_seconds() == 1
+    assert sent(plot)["layout"]["title"]["text"] == "Mine"
+
+
 def test_running_its_cell_again_leaves_one_plot(cluster: Cluster, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(cell_outputs, "has_kernel", lambda: True)
     plots = []
@@ -398,9 +426,9 @@ def test_without_plotly_a_function_is_drawn_as_plain_lines(
     plot = LivePlot(cluster, lambda state: {"a < b": -2 if state.now_ms > 500 else None})
     wait_until(lambda: plot.state)
     picture = ET.fromstring(plot.state["figure"])
-    assert {"a < b", "-2", "0", "1,300 ms"} <= set(picture.itertext())
+    assert {"a < b", "-3", "-1", "1,300 ms"} <= set(picture.itertext())
     [line] = picture.findall("{*}path")
-    assert line.attrib["d"].startswith("M22")  # after the gap
+    assert line.attrib["d"].startswith("M24")  # after the gap
     with pytest.raises(ModuleNotFoundError, match="needs plotly"):
         _ = plot.data
     commits = LivePlot(cluster, "commit_index")

@@ -13,6 +13,7 @@ from playwright.sync_api import Page, expect
 from browser.jupyter_server import Jupyter
 from browser.lab_page import LIMIT_MS, button, clock_ms, scroll_to_plot, wait_until
 from browser.notebook_page import EXECUTE, put
+from widgets.jupyter.dock_output import DOCKED_TEXT
 from widgets.views.presence import MAX_SILENCE_S
 
 STALL_MS = 1_000 * (MAX_SILENCE_S + 1)
@@ -146,6 +147,21 @@ def test_views_that_start_late_get_their_classes_and_layout(page: Page):
         expect(page.locator(".rl-panel:visible")).to_have_count(0)
     finally:
         page.evaluate("endDelay()")
+
+
+def test_a_docked_lab_works_although_every_model_starts_late(page: Page, browser_errors: list[str]):
+    page.evaluate(DELAY_ALL_MODELS)
+    try:
+        put(page, f"{CELLS[0]}.dock();", CELLS[1])
+        expect_playing(page)
+        button(page, "pause").click()
+        moment = scroll_to_plot(page).locator(".rl-live-plot-moment")
+        wait_until(page, lambda: moment.inner_text() == f"{clock_ms(page):,} ms")
+        expect(page.get_by_text(DOCKED_TEXT)).to_have_count(1, timeout=LIMIT_MS)
+        expect_all_to_get_messages(page)
+    finally:
+        page.evaluate("endDelay()")
+    assert any("Failed to initialize model" in error for error in browser_errors)
 
 
 @needs_posix("SIGSTOP")

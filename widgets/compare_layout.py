@@ -15,6 +15,9 @@ from widgets.views.ring.ring import Ring
 from widgets.views.run_title.run_title import RunTitle
 from widgets.views.stores.kv_table import KvTable
 
+FEW_SERVERS = 6
+"""The logs of this many servers leave most of a high grid to the ring and the plot."""
+
 
 class RunViews:
     """The views of one run. layout.css gives each its place in the grid."""
@@ -58,6 +61,10 @@ class CompareLayout(FrameObserver):
     def show(self, frame: Frame) -> None:
         """Show the selected run, and the compared one to the right of it."""
         is_comparing = frame.lab.compared_run is not None
+        if is_comparing or len(frame.view.servers) > FEW_SERVERS:
+            self.box.remove_class("rl-lab-few-logs")
+        else:
+            self.box.add_class("rl-lab-few-logs")
         shows_comparison = self._compared_box in self.box.children
         if is_comparing == shows_comparison:
             return

@@ -57,12 +57,20 @@ def visible_places(page: Page) -> list[str]:
     return [name for name in PLACES if page.locator(f".rl-lab-{name}").first.is_visible()]
 
 
-@pytest.mark.parametrize("size", [5, 9])
-def test_a_large_pane_shows_12_commands_and_12_keys(notebook: Page, size: int):
+@pytest.mark.parametrize("size, commands", [(5, 9), (9, 12)])
+def test_a_large_pane_shows_many_commands_and_12_keys(notebook: Page, size: int, commands: int):
     notebook.set_viewport_size({"width": 1920, "height": 950})
     dock(notebook, size)
-    expect_at_least(notebook, 12, COMMANDS)
+    expect_at_least(notebook, commands, COMMANDS)
     expect_at_least(notebook, 12, KEYS)
+
+
+def test_the_ring_of_five_servers_gets_most_of_a_large_pane(notebook: Page):
+    notebook.set_viewport_size({"width": 1920, "height": 950})
+    dock(notebook)
+    ring = notebook.locator(".rl-lab-ring")
+    logs = notebook.locator(".rl-lab-logs")
+    wait_until(notebook, lambda: ring.bounding_box()["height"] > logs.bounding_box()["height"])
 
 
 def test_the_actions_can_be_used_in_a_low_or_narrow_lab(notebook: Page):

@@ -34,6 +34,7 @@ from widgets.models.stores import StoreKeys
 
 NEWEST = "newest"
 """Stands for a server in the column of the newest values, which names none."""
+ON_ALL = "on all"
 MAX_LISTED_SERVERS = 5
 """In a larger cluster, three or more servers in a row are written as a range."""
 LONGEST_BOLD = 16
@@ -338,21 +339,31 @@ class StoreLayout:
 
     def _block_shapes(self, block: Block, left: float, top: float) -> Iterator[Shape]:
         line_px = self._space.line_px
-        is_diverged = block.row["is_diverged"]
-        colour = "bad" if is_diverged else "ink"
         yield Box(left, top, self._table_px, 1, "line")
-        yield from self._texts(block.key_lines, left, top, colour)
+        yield from self._texts(block.key_lines, left, top, "ink")
         for cell in block.cells:
             value = block.row["values"][cell.number]
             x = left + cell.left
             y = top + cell.line * line_px
             # If stores have diverged, the first value is no more right than the others.
-            fill = "shade" if cell.number or is_diverged else "none"
+            fill = "shade" if cell.number or value["is_disputed"] else "none"
+            colour = "bad" if value["is_disputed"] else "ink"
             height = len(cell.parts) * line_px
             yield Box(x, y + 1, cell.width - 1, height - 1, fill, hover=_hover(value))
             if cell.holders:
                 yield from self._texts([cell.holders], left, y, "soft")
             yield from self._texts(cell.parts, x, y, colour, is_bold=_is_bold(value))
+        yield from self._agreement_note(block, left, top)
+
+    def _agreement_note(self, block: Block, left: float, top: float) -> Iterator[Text]:
+        """After a value that is written once for several columns, or the last would look empty."""
+        if len(block.cells) > 1 or len(self._columns) == 1 or self._is_busy:
+            return
+        (cell,) = block.cells
+        x = cell.left + self._value_px(block.row["values"][0])
+        y = cell.line * self._space.line_px
+        if x + self._padded_px(ON_ALL) <= self._table_px:
+            yield from self._texts([ON_ALL], left + x, top + y, "soft")
 
     def _omission_note(self, blocks: list[Block]) -> str:
         """How many keys are not shown, and how many of those differ between servers."""

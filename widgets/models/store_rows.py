@@ -27,10 +27,12 @@ class StoreValue(TypedDict):
         label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
             A long beginning that it shares with another value of the key is left out.
         detail: What a click shows, or None if the key is absent.
+        is_disputed: Whether stores have diverged over this value and another. Either may be right.
     """
 
     label: str
     detail: str | None
+    is_disputed: bool
 
 
 class KeyRow(TypedDict):
@@ -40,14 +42,12 @@ class KeyRow(TypedDict):
         label: The key as it is written.
         values: Each distinct value once, that of the reference first.
         cells: For each server, a position in `values`, or None if it is down and has no store.
-        is_diverged: Whether stores that have diverged differ in this key. Either may be right.
     """
 
     key: str
     label: str
     values: list[StoreValue]
     cells: list[int | None]
-    is_diverged: bool
 
 
 def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
@@ -56,16 +56,19 @@ def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
     reference_value = keys.reference.encoded_store.get(key)
     distinct_values = tuple(dict.fromkeys([reference_value, *value_by_server.values()]))
     texts = _labels_and_details(distinct_values, is_opened=is_opened)
-    dissenters = [name for name, value in value_by_server.items() if value != reference_value]
+    diverged_values = {value_by_server[name] for name in keys.servers_in("diverged")}
+    disputed_values = diverged_values if len(diverged_values) > 1 else set()
     return {
         "key": key,
         "label": key_text(key, None),
-        "values": [{"label": label, "detail": detail} for label, detail in texts],
+        "values": [
+            {"label": label, "detail": detail, "is_disputed": value in disputed_values}
+            for value, (label, detail) in zip(distinct_values, texts, strict=True)
+        ],
         "cells": [
             distinct_values.index(value_by_server[name]) if name in value_by_server else None
             for name in keys.standings
         ],
-        "is_diverged": any(keys.standings[name].condition == "diverged" for name in dissenters),
     }
 
 

@@ -192,7 +192,7 @@ def packed_stores(stores: StoreHistory) -> ReplayData:
         if row is None:
             return rows[None]
         numbers = tuple(values[tuple(value.items())] for value in row["values"])
-        return rows[numbers, tuple(row["cells"]), row["is_diverged"]]
+        return rows[numbers, tuple(row["cells"])]
 
     keys = [
         {

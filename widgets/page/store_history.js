@@ -11,9 +11,9 @@ import { countUpTo, sums } from "./replay_data.js";
  * @property {{ key: string, label: string, at: number[], rows: number[] }[]} keys Sorted by key.
  *   `at` has the times at which the key's row changed, each as the difference from the time before:
  *   [10, 5] means at 10 and at 15. The key's `rows` has an index into the shared `rows` per change.
- * @property {([number[], KeyRow["cells"], boolean] | null)[]} rows The versions
- *   of rows. Each has the key's distinct values, as indexes into `values`, its `cells` and
- *   `is_diverged`. It is null for a key that no running server has.
+ * @property {([number[], KeyRow["cells"]] | null)[]} rows The versions
+ *   of rows. Each has the key's distinct values, as indexes into `values`, and its cells.
+ *   It is null for a key that no running server has.
  * @property {StoreValue[]} values
  * @property {number} left_out How many keys were not recorded, because there were too many.
  * @property {KeysRequest} request The table's initial request.
@@ -82,8 +82,8 @@ export class StoreHistory {
       if (changeCount === 0) continue; // The key has not been written yet.
       const latestRow = this.packed.rows[rows[changeCount - 1]];
       if (!latestRow || !lowerKey.includes(text)) continue;
-      const [valueIndexes, cells, is_diverged] = latestRow;
-      matchingRows.push({ key, label, values: valueIndexes, cells, is_diverged });
+      const [valueIndexes, cells] = latestRow;
+      matchingRows.push({ key, label, values: valueIndexes, cells });
     }
     return matchingRows;
   }

@@ -302,7 +302,7 @@ def test_stale_and_diverged_stores_look_different_and_say_so():
     drawn.update(Frame(view=view, trace=cluster.trace, end_ms=view.at_ms), None)
     values = trace(drawn.figure, "texts")
     inks = dict(zip(values.text, values.textfont.color, strict=True))
-    assert inks["<b>green</b>"] == inks["?"] != inks["red"]
+    assert inks["<b>green</b>"] == inks["<b>?</b>"] != inks["<b>red</b>"]
     note = " ".join(texts(drawn.figure).split())
     assert all(fact in note for fact in ("S5 differ", "S1 and S2", "6 entries"))
 

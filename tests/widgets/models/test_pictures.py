@@ -177,7 +177,7 @@ def check_stores(layout: StoreLayout, view: ClusterView) -> None:
             label = written([text for text in picture.texts if overlap(bounds(text), cell)])
             for name in holders_of(cell, rule, picture):
                 value = view.servers[name].encoded_store.get(key, ABSENT).replace(" ", "")
-                assert label[:16] == value[:16]
+                assert label.removesuffix("onall")[:16] == value[:16]
                 names.append(name)
         assert sorted(names) == [server.id for server in servers if server.alive]
     held = {key for server in servers if server.alive for key in server.encoded_store}

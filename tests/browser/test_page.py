@@ -390,7 +390,7 @@ def test_the_newest_command_and_the_key_that_differs_can_be_read(open_page):
     page.keyboard.press("End")
     logs, stores = (page.get_by_role("region", name=name) for name in ("logs", "kvStore"))
     newest = logs.get_by_role("listitem").last
-    expect(newest.locator("em, span")).to_have_text(["SET", "total", "second"])
+    expect(newest.locator("span, b")).to_have_text(["SET total", "second"])
     lines = stores.locator("[data-key=total]")
     expect(lines.locator("[data-value]")).to_have_text(["second", "first"])
     headings = stores.locator(".rl-key-columns .rl-values > *")

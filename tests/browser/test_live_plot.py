@@ -188,7 +188,7 @@ def test_the_times_of_a_narrow_plot_do_not_overlap(notebook: Page):
 
 
 def test_a_long_run_is_shown_in_part_after_a_zoom_and_whole_after_a_click(notebook: Page):
-    busy_run = "cluster.start_workload()\ncluster.run_for(6_000)"
+    busy_run = "cluster.start_workload()\ncluster.run_for(13_000)"
     put(notebook, PAUSED, f"{busy_run}\nLivePlot(cluster, 'commit_index')")
     plot = notebook.locator(".rl-live-plot")
     expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
@@ -204,6 +204,6 @@ def test_a_long_run_is_shown_in_part_after_a_zoom_and_whole_after_a_click(notebo
         area.dblclick(force=True)  # A busy browser may take it for two single clicks.
         return time_shown(plot)
 
-    wait_until(notebook, lambda: zoom_out() == [3_000, 8_000])
+    wait_until(notebook, lambda: zoom_out() == [3_000, 15_000])
     plot.get_by_role("button", name="Whole run").click()
-    wait_until(notebook, lambda: time_shown(plot) == [0, 8_000])
+    wait_until(notebook, lambda: time_shown(plot) == [0, 15_000])

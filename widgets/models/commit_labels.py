@@ -107,10 +107,12 @@ def place_bars(
     bars: list[LanePeriod], x: Callable[[float], float], width: float, now_ms: float
 ) -> list[PlacedBar]:
     """A lane's bars with their labels. `x` gives a moment's place, from 0 to `width`."""
-    placed_bars = []
+    placed_bars: list[PlacedBar] = []
     for bar in bars:
         left = min(x(bar["begin_ms"]), width - MIN_BAR_PX)
         right = max(x(end_of(bar)), left + MIN_BAR_PX)
+        if placed_bars:  # The previous bar may have been widened, and must stay visible.
+            left = min(max(left, placed_bars[-1].right), right - MIN_BAR_PX)
         labels = _timed_labels(bar, now_ms) if bar["is_timed"] and left > 0 else bar["labels"]
         room = right - left - 2 * PADDING_PX
         label = next((label for label in labels if text_px(label) <= room), "")

@@ -4,6 +4,7 @@ A server's periods may overlap, as when a leader is cut off. Its bars don't: at 
 show the period that matters most. So a renderer only has to fit a label to each bar.
 """
 
+from bisect import bisect_right
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby, pairwise
@@ -45,6 +46,10 @@ class LanePeriod(TypedDict):
     labels: list[str]
     term: Term | None
     is_timed: bool
+
+
+Slice: TypeAlias = tuple[list[LanePeriod], float, float]
+"""The visible periods, the beginning and the end of a span in which nothing changes."""
 
 
 class CommitLane(TypedDict):
@@ -174,16 +179,22 @@ def _fault_periods(series: TimelineSeries) -> defaultdict[ServerId, list[LanePer
 
 
 def _bars(periods: list[LanePeriod]) -> list[LanePeriod]:
+    """A period without duration, such as a crash with an immediate restart, splits a bar."""
     bars = [period for period in periods if period["begin_ms"] == period["end_ms"]]
-    for visible_periods, slices in groupby(_slices(periods), key=itemgetter(0)):
+    instants_ms = [bar["begin_ms"] for bar in bars]
+
+    def bar_key(time_slice: Slice) -> tuple[list[LanePeriod], int]:
+        visible_periods, begin_ms, _ = time_slice
+        return visible_periods, bisect_right(instants_ms, begin_ms)
+
+    for (visible_periods, _), slices in groupby(_slices(periods), key=bar_key):
         if visible_periods:
             _, begins_ms, ends_ms = zip(*slices, strict=True)
             bars.append(_bar(visible_periods, begins_ms[0], ends_ms[-1]))
     return sorted(bars, key=itemgetter("begin_ms"))
 
 
-def _slices(periods: list[LanePeriod]) -> Iterator[tuple[list[LanePeriod], float, float]]:
-    """The visible periods, the beginning and the end of each span in which nothing changes."""
+def _slices(periods: list[LanePeriod]) -> Iterator[Slice]:
     edges = {at_ms for period in periods for at_ms in (period["begin_ms"], end_of(period))}
     later_periods = deque(periods)
     active_periods: list[LanePeriod] = []

@@ -89,7 +89,7 @@ def _past(lane: Reading, now_ms: float, trace: Trace) -> Iterator[str]:
             if _bar_kind(bar) != _kind(name, view) or not _is_true(bar["text"], name, view):
                 yield f"lane: {name} at {view.at_ms:.0f} ms reads {bar['kind']}, {bar['text']!r}"
         duration = re.search(r"(\d\.\d) s$", bar["text"])
-        if duration and abs(1000 * float(duration[1]) - share * span_ms) > 70:
+        if duration and abs(1000 * float(duration[1]) - share * span_ms) > 50 + SLIVER * span_ms:
             yield f"lane: {bar['text']!r} lasts {share * span_ms:.0f} ms"
 
 

@@ -433,7 +433,8 @@ def test_without_plotly_a_function_is_drawn_as_plain_lines(
         _ = plot.data
     commits = LivePlot(cluster, "commit_index")
     wait_until(lambda: commits.state)
-    assert len(ET.fromstring(commits.state["figure"]).findall("{*}path")) == 3
+    paths = ET.fromstring(commits.state["figure"]).findall("{*}path")
+    assert len(paths) == 4, "a line for each server, and the leader's"
 
 
 @pytest.mark.parametrize("height", [None, "700px"])

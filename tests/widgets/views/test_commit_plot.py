@@ -282,3 +282,11 @@ def test_a_part_of_an_outage_has_no_duration():
         action("S1")
         cluster.run_for(500)
     assert "S1|cut off|down for 0.5 s|cut off|" in picture_text(cluster)
+
+
+def test_a_crash_with_an_immediate_restart_splits_the_bar_of_another_fault():
+    cluster = partitioned()
+    cluster.crash("S1")
+    cluster.restart("S1")
+    cluster.run_for(500)
+    assert lanes_of(cluster)["S1"] == ["cut off", "down", "cut off"]

@@ -119,16 +119,21 @@ function fittingRows(labels, maxRows) {
  * @param {LanePeriod[]} periods @param {TimeAxis} time @param {Measure} measure @returns {Bar[]}
  */
 export function placeBars(periods, time, measure) {
-  const bars = periods.map((period) => {
+  /** @type {Bar[]} */
+  const bars = [];
+  for (const period of periods) {
     const end = Math.min(period.end_ms ?? Infinity, time.end);
-    const left = Math.min(time.x(period.begin_ms), time.width - MIN_BAR_PX);
-    const right = Math.max(time.x(end), left + MIN_BAR_PX);
+    const start = Math.min(time.x(period.begin_ms), time.width - MIN_BAR_PX);
+    const right = Math.max(time.x(end), start + MIN_BAR_PX);
+    // The previous bar may have been widened, and must stay visible.
+    const left = Math.min(Math.max(start, bars.at(-1)?.right ?? 0), right - MIN_BAR_PX);
     let { labels } = period;
     if (period.is_timed && left > 0)
       labels = labels.flatMap((label) => COMMIT_PLOT.withDuration(label, end - period.begin_ms));
-    const label = labels.find((text) => measure(text) + 2 * PADDING_PX <= right - left) ?? "";
-    return { period, left, right, label, labelX: left + PADDING_PX + 1 };
-  });
+    const room = Math.min(right, time.width - 1) - left - 2 * PADDING_PX;
+    const label = labels.find((text) => measure(text) <= room) ?? "";
+    bars.push({ period, left, right, label, labelX: left + PADDING_PX + 1 });
+  }
   labelShortBars(bars, time.width, measure);
   return bars;
 }

@@ -16,6 +16,7 @@ from widgets.figures import commit_index, timeline
 from widgets.models.commit_time import SPAN_MS, TimeAxis
 from widgets.models.series import STEP_MS, Step
 from widgets.play.frame import Frame
+from widgets.views.commit_plot.commit_lines import BUSY_STEPS
 
 
 def plotted(cluster: Cluster, at_ms: float | None = None) -> CommitPlot:
@@ -290,3 +291,14 @@ def test_a_crash_with_an_immediate_restart_splits_the_bar_of_another_fault():
     cluster.restart("S1")
     cluster.run_for(500)
     assert lanes_of(cluster)["S1"] == ["cut off", "down", "cut off"]
+
+
+def test_a_busy_line_is_thinned_to_true_steps():
+    cluster = Cluster(size=1, seed=1)
+    cluster.start_workload(rate=100, read_share=0)
+    cluster.run_for(SPAN_MS)
+    (line,) = plotted(cluster).drawing["lines"]
+    assert len(line["commits"]) < BUSY_STEPS
+    assert line["commits"][-1][1] == cluster.view.servers["S1"].commit_index
+    for at_ms, index in line["commits"]:
+        assert index == cluster.trace.view_at(at_ms).servers["S1"].commit_index

@@ -14,6 +14,7 @@ test("a client's line does not run behind another server", () => {
       height: 300,
       edge: 20,
       positions,
+      bends: new Map(),
       clients: new Map([["C1", { x: 20, y: 280 }]]),
     };
     const numbers = curveTo(ring, "C1", "S1")

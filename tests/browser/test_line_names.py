@@ -30,6 +30,8 @@ STYLES = [
     "update_yaxes(range=[0, None])",
     "update_yaxes(rangemode='tozero')",
     "update_yaxes(type='log', range=[0, 4])",
+    "update_yaxes(autorangeoptions_include=0)",
+    "update_yaxes(range=[0, 5], autorange=True)",
     "update_xaxes(range=[100, 500])",
     "add_hline(y=500)",
     "add_scatter(x=[0, 900], y=[2_000, 3_000])",

@@ -10,6 +10,8 @@ import pytest
 
 from raftcore import Cluster
 from widgets import CommitPlot, LivePlot, figures
+from widgets.models.commit_labels import commit_labels
+from widgets.models.commit_time import QUIET_MS, TimeAxis
 
 
 def read_labels(texts) -> dict[str, int]:
@@ -73,3 +75,13 @@ def test_a_live_plot_follows_the_last_seconds_until_the_whole_run_is_requested()
         assert layout.xaxis.autorangeoptions.minallowed == 0
         assert layout.yaxis.range[0] <= 0
         assert ">0 ms<" in plot.static_svg(cluster.view)
+
+
+def test_a_majority_whose_names_do_not_fit_still_has_a_word():
+    commits = {f"S{number}": 371 for number in range(3, 10)} | {"S1": 326, "S2": 374}
+    rows = commit_labels(commits, 9, lambda index: 380 - index, (0, 100))
+    assert [row.number for row in rows if row.names] == ["374", "371", "326"]
+
+
+def test_a_rounding_error_is_not_skipped_time():
+    assert not TimeAxis([(0, None)], QUIET_MS + 1e-9).cuts

@@ -99,6 +99,10 @@ class CommitIndexes(Lines):
         units_per_px = (high - low) / (lines_px - PADDING_PX - room.scaled(HEADROOM_PX))
         floor = low - PADDING_PX * units_per_px
         top = floor + lines_px * units_per_px
+        has_user_range = room.value_axis.limits != (None, None)
+        if has_user_range:
+            floor, top = room.value_axis.span([floor, top])
+            units_per_px = max(top - floor, 1) / lines_px
         lanes = LaneTraces(series, now_ms, time_span, (floor, top), units_per_px, room)
         leader_line = steps_between(leader_steps(steps, lanes.lanes), 0, end_ms)
         traces = list(server_traces(lines, step_line(leader_line, end_ms)))
@@ -107,6 +111,10 @@ class CommitIndexes(Lines):
         xaxis = time_axis(time_span, room, right_px) | {"tickvals": None, "ticktext": None}
         if is_end_cut:
             xaxis |= _ticks_before_cut(time_span, now_ms, xaxis["nticks"])
+        yaxis: Props = {"tickvals": None}
+        if not has_user_range:
+            yaxis["range"] = [floor - lanes.height_px * units_per_px, top]
+            yaxis["tickvals"] = list(round_numbers(low, high, (high - low) / 5))
         return PanelDrawing(
             title=_title(frame.view, series, from_ms, to_ms),
             height_px=lines_px + lanes.height_px,
@@ -119,10 +127,7 @@ class CommitIndexes(Lines):
                 server_labels(lines, (floor, top), units_per_px, room.text_px),
             ],
             xaxis=xaxis,
-            yaxis={
-                "range": [floor - lanes.height_px * units_per_px, top],
-                "tickvals": list(round_numbers(low, high, (high - low) / 5)),
-            },
+            yaxis=yaxis,
         )
 
     def table(self, view: ClusterView) -> pd.DataFrame:

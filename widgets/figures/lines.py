@@ -80,8 +80,7 @@ class Lines(Panel):
         low, high = axis.span(value for line in lines.values() for _, value in line)
         height_px = room.scaled(max(HEIGHT_PX, LABEL_PX * len(lines)))
         row_height = (high - low) * room.scaled(LABEL_PX) / height_px
-        end_ms = zoom[1] if zoom else room.end_ms
-        labels = _end_labels(lines, servers, axis, inf if end_ms is None else end_ms)
+        labels = _end_labels(lines, servers, axis, zoom[1] if zoom else inf)
         _spread(labels, low, high, row_height)
         names = ", ".join(lines)
         is_by_server = lines.keys() <= servers.keys()
@@ -105,12 +104,13 @@ class Lines(Panel):
             title=f"<b>{plain(title)}</b>",
             height_px=height_px,
             right_px=room.scaled(right_px),
-            traces=[*line_traces(lines), _names_trace(labels, room)],
+            traces=[
+                *line_traces(lines),
+                _extent_trace(axis, low, high),
+                _names_trace(labels, room),
+            ],
             xaxis=time_axis(whole_run(frame), room, right_px),
-            yaxis={
-                "title.text": plain(clip(subject, 26)),
-                "autorangeoptions.include": [axis.value(low), axis.value(high)],
-            },
+            yaxis={"title.text": plain(clip(subject, 26))},
             problem=problem,
         )
 
@@ -209,6 +209,12 @@ def _spread(labels: list[EndLabel], low: float, high: float, row_height: float) 
         label.position = first_row - half_height
         highest_free = first_row - len(label.rows) * row_height
         remaining_rows -= len(label.rows)
+
+
+def _extent_trace(axis: ValueAxis, low: float, high: float) -> PlotlyTrace:
+    """Invisible points. Without them, plotly would fit a constant's axis to its labels."""
+    style = {"type": "scatter", "mode": "none", "hoverinfo": "skip", "showlegend": False}
+    return PlotlyTrace("extent", style, {"x": [0, 0], "y": [axis.value(low), axis.value(high)]})
 
 
 def _names_trace(labels: list[EndLabel], room: Room) -> PlotlyTrace:

@@ -78,7 +78,6 @@ class Room(Struct, frozen=True):
         height_px: The maximum height of an elastic panel, or None if the figure has no set height.
         shares_row: Whether the panel stands beside another. Then the width is its own.
         value_axis: The user's choices for the y axis of the lowest panel.
-        end_ms: Where the user has made its time axis end, or None.
     """
 
     width_px: int
@@ -86,7 +85,6 @@ class Room(Struct, frozen=True):
     height_px: int | None = None
     shares_row: bool = False
     value_axis: ValueAxis = ValueAxis()
-    end_ms: float | None = None
 
     @property
     def line_px(self) -> int:
@@ -209,8 +207,8 @@ class PanelFigure:
     ) -> str:
         """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
         room = self._fit_text(width_px)
-        _, end_ms = self.figure.layout.xaxis.range or (None, None)
-        room = replace(room, value_axis=ValueAxis.of(self.figure, OWN_PREFIX), end_ms=end_ms)
+        room = replace(room, value_axis=self._value_axis())
+        zoom = self._time_span(zoom, frame.end_ms)
         if height_px is None and not self._is_automatic("height"):
             height_px = int(self.figure.layout.height)
         if height_px is None:
@@ -260,6 +258,20 @@ class PanelFigure:
             layout.font.size = text_px
             self._text_px = text_px
         return Room(width_px, layout.font.size)
+
+    def _value_axis(self) -> ValueAxis:
+        axis = ValueAxis.of(self.figure, OWN_PREFIX)
+        if self._is_automatic("yaxis.range") or self.figure.layout.yaxis.autorange is True:
+            return replace(axis, limits=(None, None))
+        return axis
+
+    def _time_span(self, zoom: Span | None, end_ms: float) -> Span | None:
+        """The range that the user has given the time axis, or else `zoom`."""
+        axis = self.figure.layout.xaxis
+        if axis.range is None or axis.autorange is True:
+            return zoom
+        from_ms, to_ms = sorted([axis.range[0] or 0.0, axis.range[1] or end_ms])
+        return from_ms, to_ms
 
     def _columns(self, room: Room) -> dict[Panel, Span]:
         """The panels that stand side by side, with their edges."""
@@ -350,7 +362,10 @@ class PanelFigure:
 
     def _is_automatic(self, path: str) -> bool:
         """Whether an update may set this property of the layout: the user has not changed it."""
-        return self.figure.layout[path] in (None, self._latest_props.get("layout", {}).get(path))
+        value = self.figure.layout[path]
+        if isinstance(value, tuple):  # plotly takes a list, and returns a tuple
+            value = list(value)
+        return value in (None, self._latest_props.get("layout", {}).get(path))
 
     def _put_traces(self, traces: dict[str, tuple[str, PlotlyTrace]]) -> None:
         """Add, remove and fill the figure's own traces.

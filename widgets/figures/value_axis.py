@@ -9,6 +9,7 @@ from math import isfinite, log10, nan
 from numbers import Real
 from typing import Self
 
+import numpy as np
 from msgspec import Struct
 
 from widgets.figures.canvas import Figure, Span
@@ -32,6 +33,8 @@ class ValueAxis(Struct, frozen=True):
         """Read a figure's first y axis. A trace is the user's unless its `meta` has this prefix."""
         axis = figure.layout.yaxis
         values: list[object] = [0] if axis.rangemode == "tozero" else []
+        if axis.autorangeoptions.include is not None:
+            values.extend(np.ravel(axis.autorangeoptions.include))
         for shape in figure.layout.shapes:
             if shape.yref in (None, "y"):
                 values += [shape.y0, shape.y1]

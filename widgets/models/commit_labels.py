@@ -66,6 +66,9 @@ def commit_labels(
     rooms = pairwise([limits[0], *borders, limits[1]])
     for bundle, (top, bottom) in zip(bundles, rooms, strict=False):
         labels = [_label_rows(index, commits, server_count) for index in bundle]
+        largest_label = max(labels, key=len)
+        if sum(map(len, labels)) * ROW_PX > bottom - top and _is_majority(largest_label, commits):
+            largest_label[:] = [LabelRow(largest_label[0].number, "most")]
         rows = [row for label in labels for row in label]
         if len(rows) * ROW_PX > bottom - top:
             rows = [LabelRow(row.number, "") if others else row for row, *others in labels]
@@ -74,6 +77,10 @@ def commit_labels(
         first_y = min(y(bundle[0]), bottom - (len(rows) - 0.5) * ROW_PX)
         for place, row in enumerate(rows):
             yield LabelRow(row.number, row.names, first_y + place * ROW_PX)
+
+
+def _is_majority(label: list[LabelRow], commits: Mapping[ServerId, Index]) -> bool:
+    return sum(len(row.names.split()) for row in label) > len(commits) / 2
 
 
 def _label_rows(index: Index, commits: Mapping[ServerId, Index], count: int) -> list[LabelRow]:

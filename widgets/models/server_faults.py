@@ -95,10 +95,22 @@ def _link_faults(
     faulty_servers = [server for server in servers if server in hubs or peers[server] - hubs]
     for server in faulty_servers:
         kind: FaultKind = "link" if peers[server].issubset(faulty_servers) else "fault"
-        if len(peers[server]) == 1:
-            (peer,) = peers[server]
-            preposition = "to" if (server, peer) in directions else "from"
-            labels = f"{adjective} link {preposition} {peer}", f"{adjective} link"
-        else:
-            labels = f"{len(peers[server])} {adjective} links", f"{adjective} links"
-        yield ServerFault(server, kind, labels)
+        yield ServerFault(server, kind, _link_labels(adjective, directions, server, peers[server]))
+
+
+def _link_labels(
+    adjective: str, directions: set[Direction], server: ServerId, peers: set[Address]
+) -> tuple[str, ...]:
+    """Name the direction if all the server's faulty links have the same one."""
+    has_outgoing = any((server, peer) in directions for peer in peers)
+    has_incoming = any((peer, server) in directions for peer in peers)
+    if has_outgoing and has_incoming:
+        preposition, links = "with", "links"
+    elif has_outgoing:
+        preposition, links = "to", "links out"
+    else:
+        preposition, links = "from", "links in"
+    if len(peers) == 1:
+        (peer,) = peers
+        return f"{adjective} link {preposition} {peer}", f"{adjective} link"
+    return f"{len(peers)} {adjective} {links}", f"{adjective} links"

@@ -34,7 +34,7 @@ from widgets.models.stores import StoreKeys
 
 NEWEST = "newest"
 """Stands for a server in the column of the newest values, which names none."""
-ON_ALL = "on all"
+SAME = "same"
 MAX_LISTED_SERVERS = 5
 """In a larger cluster, three or more servers in a row are written as a range."""
 LONGEST_BOLD = 16
@@ -154,10 +154,11 @@ class StoreLayout:
         """Such as "S1 S2 S5"."""
         servers = self._stores.standings
         words = [NEWEST] if NEWEST in group else []
+        is_numbered = all(name == f"S{number}" for number, name in enumerate(servers, 1))
         for is_in_group, neighbours in groupby(servers, key=lambda name: name in group):
             names = list(neighbours) if is_in_group else []
             has_middle = bool(names[1:-1])
-            if has_middle and len(servers) > MAX_LISTED_SERVERS:
+            if has_middle and is_numbered and len(servers) > MAX_LISTED_SERVERS:
                 names = [f"{names[0]}\N{EN DASH}{names[-1]}"]
             words += names
         return " ".join(words)
@@ -362,8 +363,8 @@ class StoreLayout:
         (cell,) = block.cells
         x = cell.left + self._value_px(block.row["values"][0])
         y = cell.line * self._space.line_px
-        if x + self._padded_px(ON_ALL) <= self._table_px:
-            yield from self._texts([ON_ALL], left + x, top + y, "soft")
+        if x + self._padded_px(SAME) <= self._table_px:
+            yield from self._texts([SAME], left + x, top + y, "soft")
 
     def _omission_note(self, blocks: list[Block]) -> str:
         """How many keys are not shown, and how many of those differ between servers."""

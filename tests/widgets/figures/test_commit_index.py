@@ -77,6 +77,47 @@ def test_a_restart_does_not_stretch_the_axis_of_a_long_run():
         assert "index 0" in rings.hovertext[0]
 
 
+def test_ranges_that_the_user_sets_keep_lines_true_and_lanes_named():
+    cluster = Cluster(size=3, seed=4)
+    cluster.start_workload(rate=10)
+    cluster.run_for(15_000)
+    name = cluster.followers[0]
+    cluster.crash(name)
+    cluster.isolate(name)
+    cluster.restart(name)
+    with closing(LivePlot(cluster, "commit_index")) as plot:
+        plot.figure.update_xaxes(range=[14_000, 19_000])
+        assert set(trace(plot.figure, "names of lanes").x) == {14_000}
+        plot.figure.update_yaxes(range=[0, 300])
+        cluster.run_for(1_000)
+        assert plot.figure.layout.yaxis.range == (0, 300)
+        assert trace(plot.figure, name).y[-1] == 0
+        plot.figure.update_xaxes(range=[30_000, 40_000])
+        assert max(trace(plot.figure, "leaders and faults").base) <= cluster.now_ms
+
+
+@pytest.mark.parametrize("direction", ["out", "in"])
+def test_a_lane_gives_the_direction_of_one_way_cuts(direction: str):
+    cluster = Cluster(size=5, seed=4)
+    for peer in cluster.server_ids[1:]:
+        source, target = ("S1", peer) if direction == "out" else (peer, "S1")
+        cluster.set_link(source, target, up=False)
+    cluster.run_for(100)
+    (hover,) = trace(commit_index(cluster), "leaders and faults").hovertext
+    assert {"S1", "4", "cut", direction} <= set(hover.split())
+
+
+def test_no_range_of_names_includes_a_server_with_another_store():
+    cluster = Cluster(seed=2)
+    cluster.client().set("city", "Oslo")
+    cluster.add_server("S9")
+    cluster.run_for(900)
+    cluster.create_server("S7")
+    texts = " ".join(words(trace(kv_store(cluster), "texts").text))
+    assert "S9" in texts
+    assert "S1–S9" not in texts
+
+
 @pytest.mark.parametrize("draw", [commit_index, kv_store, log_grid])
 def test_no_label_is_empty(draw):
     """Plotly removes an empty label, and a live plot would never show that label again."""

@@ -155,7 +155,7 @@ PLANTED = [
     ("log", f"{ENTRY} > div", "node.textContent = '7'"),
     ("log", "[data-line='8'] b", "node.textContent = 'ale'"),
     ("log", "[data-line='8'] i", "node.textContent = 'term 7'"),
-    ("log", "[data-line='7'] em", "node.textContent = 'then a no-op'"),
+    ("log", "[data-line='7'] em", "node.textContent = '#8 is a no-op'"),
     ("log", "[data-log=S1] .rl-row-note", "node.textContent = 'from 3'"),
     ("log", "[data-column='8'] span", "node.textContent = '7'"),
     ("log", ENTRY, "node.style.visibility = 'hidden'"),

@@ -17,7 +17,7 @@ from widgets.models.commit_lanes import (
     server_periods,
 )
 from widgets.models.series import TimelineSeries
-from widgets.palette import term_colour, term_tint
+from widgets.palette import term_tint
 
 LANE_PX = 17
 GAP_PX = 6
@@ -31,7 +31,8 @@ MAX_PERIODS = 30
 
 OMISSION = "earlier leaders and faults are not shown"
 FILLS = {"created": GREY, "cut": pale(RED, 0.07), "paused": pale(GREY, 0.2), "down": "#5c6670"}
-OUTLINES = {"cut": RED, "link": pale(RED, 0.4), "fault": pale(RED, 0.4)}
+OUTLINES = {"cut": RED, "paused": GREY, "link": pale(RED, 0.4), "fault": pale(RED, 0.4)}
+RED_LABELS = ("cut", "link", "fault")
 
 
 class LaneTraces:
@@ -71,17 +72,6 @@ class LaneTraces:
         ]
         yield boxes("outages", shades, top - floor, hoverinfo="skip")
         yield from self._bars(self._axis_ms / max(width_px, 1) * self._text_scale)
-        underlines = [
-            self._box(
-                y - BAR_SHARE * self._row_height / 2,
-                (period["begin_ms"], end_of(period)),
-                term_colour(period["term"]),
-            )
-            for y, lane in self._lanes_by_y.items()
-            for period in lane["periods"]
-            if period["term"] is not None
-        ]
-        yield boxes("leaderships", underlines, self._row_height / 8, hoverinfo="skip")
         names = [
             (self._from_ms, y, f"{lane['servers'][0]}\N{NO-BREAK SPACE}")
             for y, lane in self._lanes_by_y.items()
@@ -125,7 +115,7 @@ class LaneTraces:
                 # Plotly would remove an empty label, and not draw it again once the bar has grown.
                 if bar.label:
                     labels.append((self._from_ms + bar.label_x * pixel_ms, y, bar.label))
-                    ink = RED if kind in OUTLINES else GREY
+                    ink = RED if kind in RED_LABELS and term is None else GREY
                     inks.append("white" if kind == "down" and bar.contains_label else ink)
         height = BAR_SHARE * self._row_height
         span = self._since_ms, self._to_ms

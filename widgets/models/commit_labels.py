@@ -18,7 +18,10 @@ NAMES_PX = 64
 PADDING_PX = 2
 MIN_BAR_PX = 3
 CLEARANCE_PX = 12
-"""A label beside a bar stays this far from other bars."""
+"""A label beside a bar stays this far from other bars, and from the lane's commit index."""
+
+MARKS = {"leads": "L", "down": "✕"}
+"""For bars that have no room for a word. The ring has the same marks."""
 
 text_px = Space(width_px=0, text_px=11, lines=1).measure
 
@@ -135,21 +138,30 @@ def _timed_labels(bar: LanePeriod, now_ms: float) -> list[str]:
 
 
 def _label_short_bars(bars: list[PlacedBar], width: float) -> None:
-    """Give a bar without a label one before or after it, if the lane is empty there."""
-    limits = [*(bar.left - CLEARANCE_PX for bar in bars[1:]), width]
+    """Point at a bar without a label from where the lane is empty, or else mark it."""
+    limits = [*(bar.left for bar in bars[1:]), width]
     free_x = 0.0
     for bar, limit in zip(bars, limits, strict=False):
-        label = bar.period["labels"][-1]
-        label_px = text_px(label) + PADDING_PX
-        # A sliver's label would seem to belong to the bar that it follows.
-        is_sliver = bar.right < free_x
-        if not bar.label and bar.left - label_px >= free_x:
-            bar.label = label
-            bar.label_x = bar.left - label_px
-        elif not bar.label and not is_sliver and bar.right + label_px <= limit:
-            bar.label = label
-            bar.label_x = bar.right + PADDING_PX
+        if not bar.label:
+            _label_short_bar(bar, free_x, limit - CLEARANCE_PX)
         free_x = max(bar.right, bar.label_x + text_px(bar.label)) + CLEARANCE_PX
+
+
+def _label_short_bar(bar: PlacedBar, free_x: float, limit: float) -> None:
+    label = bar.period["labels"][-1]
+    label_px = text_px(f"{label} ▸") + PADDING_PX
+    mark = MARKS.get(bar.period["kind"])
+    # A sliver's label would seem to belong to the bar that it follows.
+    is_sliver = bar.right < free_x
+    if bar.left - label_px >= free_x:
+        bar.label = f"{label} ▸"
+        bar.label_x = bar.left - label_px
+    elif not is_sliver and bar.right + label_px <= limit:
+        bar.label = f"◂ {label}"
+        bar.label_x = bar.right + PADDING_PX
+    elif mark and text_px(mark) + PADDING_PX <= bar.right - bar.left:
+        bar.label = mark
+        bar.label_x = (bar.left + bar.right - text_px(mark)) / 2
 
 
 def duration_text(duration_ms: float) -> str:

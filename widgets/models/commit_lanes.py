@@ -1,7 +1,7 @@
 """The lanes of every commit plot: a row for each server that led, had a fault or was created.
 
 A server's periods may overlap, as when a leader is cut off. Its bars don't: at each moment they
-show the period that matters most. So a renderer only has to fit a label to each bar.
+show the periods that matter most. So a renderer only has to fit a label to each bar.
 """
 
 from bisect import bisect_right
@@ -206,10 +206,11 @@ def _slices(periods: list[LanePeriod]) -> Iterator[Slice]:
 
 
 def _visible_periods(periods: list[LanePeriod]) -> list[LanePeriod]:
-    """Minor faults share a bar with whatever they overlap. Any other period hides lesser ones."""
+    """Minor faults share a bar with whatever they overlap. An outage hides lesser faults."""
     periods = sorted(periods, key=lambda period: (PRIORITIES[period["kind"]], period["labels"]))
     is_shared = bool(periods) and periods[-1]["kind"] in ("link", "fault")
-    return periods if is_shared else periods[-1:]
+    leaderships = [period for period in periods[:-1] if period["kind"] == "leads"]
+    return periods if is_shared else [*leaderships, *periods[-1:]]
 
 
 def _bar(periods: list[LanePeriod], begin_ms: float, end_ms: float) -> LanePeriod:

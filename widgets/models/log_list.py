@@ -113,7 +113,7 @@ class LogList:
 
     def _gap_text(self, gap: range) -> str:
         if all(map(self._is_no_op, gap)):
-            return "then a no-op" if len(gap) == 1 else f"then {len(gap)} no-ops"
+            return f"#{gap[0]} is a no-op" if len(gap) == 1 else f"{gap[0]}–{gap[-1]} are no-ops"
         return f"#{gap[0]} not listed" if len(gap) == 1 else f"{gap[0]}–{gap[-1]} not listed"
 
     def _is_no_op(self, index: Index) -> bool:

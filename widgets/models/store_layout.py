@@ -305,7 +305,11 @@ class StoreLayout:
         for table_number, table in enumerate(self._split_into_tables(sorted(blocks, key=_order))):
             left = MARGIN_PX + table_number * (self._table_px + TABLE_GAP_PX)
             headings = list(self._headings(left))
-            shapes += headings
+            shapes += self._texts(["key"], left, 0, "soft")
+            # Values that name their servers would seem to belong to the heading above them.
+            # A busy run shows other keys in each frame, so there the headings would blink.
+            if self._is_busy or not all(block.cells[0].holders for block in table):
+                shapes += headings
             top = max(text.y for text in headings) + space.line_px / 2
             for block in table:
                 shapes += self._block_shapes(block, left, top)
@@ -327,7 +331,6 @@ class StoreLayout:
             yield Text(left + PADDING_PX, y, space.text_px, words, strong, colour)
 
     def _headings(self, left: float) -> Iterator[Text]:
-        yield from self._texts(["key"], left, 0, "soft")
         stale_servers = set(self._stores.servers_in("stale"))
         diverged_servers = set(self._stores.servers_in("diverged"))
         for column, group in enumerate(self._columns):

@@ -342,7 +342,7 @@ function countLinesWithin(node, frame) {
 }
 
 function readStoreHeadings(stores) {
-  return visible(stores, ".rl-key-columns .rl-values > *").map((heading) => ({
+  return [...stores.querySelectorAll(".rl-key-columns .rl-values > *")].map((heading) => ({
     text: [...heading.children].map((word) => word.textContent).join(" "),
     box: heading.getBoundingClientRect(),
   }));
@@ -421,6 +421,10 @@ async function readStores(stores) {
   const wrappedLines = visible(stores, ".rl-key-columns, footer").map((it) => countLines(it) - 1);
   return {
     headings: readStoreHeadings(stores).map(({ text }) => text),
+    hasHeadings: stores
+      .querySelector(".rl-key-columns .rl-values")
+      .checkVisibility({ visibilityProperty: true }),
+    needsHeadings: visible(stores, "[data-layout=columns], [data-layout=tight]").some(isInSight),
     keysInSight: visible(stores, "[role=listitem]").filter(isInSight).length,
     linesInSight: [...rowLines, ...wrappedLines].reduce((sum, count) => sum + count),
     hasLongText: rowLines.some((count) => count > 1) || wrappedLines.some(Boolean),

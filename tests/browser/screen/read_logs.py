@@ -123,17 +123,15 @@ def _labels(row: Reading, server: ServerView, view: ClusterView) -> Iterator[str
 
 
 def _gaps(lines: list[Reading], view: ClusterView) -> Iterator[str]:
-    """Wherever the list skips indexes, and only there, it names them or counts their no-ops."""
+    """Wherever the list skips indexes, and only there, it names them."""
     servers = view.servers.values()
     for line, next_line in zip_longest(lines, lines[1:]):
         gap = range(line["index"] + 1, (next_line or line)["index"])
         numbers = {int(number) for number in re.findall(r"\d+", line["gap"])}
+        is_true = numbers == {*gap[:1], *gap[-1:]}
         if "no-op" in line["gap"]:
             entries = [it.log[index] for it in servers for index in gap if index in _held(it)]
-            are_no_ops = all(entry.command is None for entry in entries)
-            is_true = are_no_ops and max(numbers, default=1) == len(gap)
-        else:
-            is_true = numbers == {*gap[:1], *gap[-1:]}
+            is_true = is_true and all(entry.command is None for entry in entries)
         if not is_true:
             yield f"log: the list skips {list(gap)}, and says {line['gap']!r}"
 

@@ -88,6 +88,8 @@ def _past(lane: Reading, now_ms: float, trace: Trace) -> Iterator[str]:
         for name in lane["servers"]:
             if _bar_kind(bar) != _kind(name, view) or not _is_true(bar["text"], name, view):
                 yield f"lane: {name} at {view.at_ms:.0f} ms reads {bar['kind']}, {bar['text']!r}"
+            if bar["hasTerm"] != (view.servers[name] in view.leaders):
+                yield f"lane: {name} at {view.at_ms:.0f} ms has the wrong fill"
         duration = re.search(r"(\d\.\d) s$", bar["text"])
         if duration and abs(1000 * float(duration[1]) - share * span_ms) > 50 + SLIVER * span_ms:
             yield f"lane: {bar['text']!r} lasts {share * span_ms:.0f} ms"
@@ -117,6 +119,8 @@ def _is_true(text: str, name: str, view: ClusterView) -> bool:
         "down": not server.alive,
         "paused": server.paused,
         "leads": server in view.leaders,
+        "L": server in view.leaders,
+        "✕": not server.alive,
         "term": text.endswith(f"term {server.current_term}"),
         "cut off": size == 1 or size < _largest_other_side(name, view),
         "split": size == _largest_other_side(name, view),

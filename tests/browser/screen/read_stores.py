@@ -21,6 +21,8 @@ ABSENT = "not set"
 def store_differences(table: Reading, view: ClusterView, *, is_compared: bool) -> Iterator[str]:
     stores = {name: dict(it.encoded_store) for name, it in view.servers.items() if it.alive}
     yield from _headings(table["headings"], stores, view)
+    if table["needsHeadings"] and not table["hasHeadings"]:
+        yield "store: the columns have no headings"
     yield from _keys(table, stores)
     yield from _room(table, is_compared=is_compared)
     for row in table["rows"]:

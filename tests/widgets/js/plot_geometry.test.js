@@ -83,16 +83,16 @@ function down(begin_ms, end_ms) {
   return { kind: "down", begin_ms, end_ms, labels: ["down"], term: null, is_timed: true };
 }
 
-test("a bar has the longest label that fits, or one beside it where the lane is empty", () => {
+test("a bar has the longest label that fits, or one that points at it, or a mark", () => {
   const time = new TimeAxis([], 3000, 12_000);
   time.width = 300;
   const periods = [down(100, 1100), down(1200, 1300), down(1400, 1700), down(2500, 2600)];
   const bars = placeBars(periods, time, (text) => 6 * text.length);
   assert.deepEqual(
     bars.map(({ label }) => label),
-    ["down for 1.0 s", "", "down", "down"],
+    ["down for 1.0 s", "✕", "down", "down ▸"],
   );
-  assert.ok(bars[3].labelX + 24 < bars[3].left);
+  assert.ok(bars[3].labelX + 36 < bars[3].left);
 });
 
 test("lanes leave room for the lines, and those that are left out are named", () => {

@@ -96,7 +96,7 @@ def picture_texts(cluster: Cluster, lines: int = 4) -> list[str]:
     return [text.words + text.strong for text in picture.texts]
 
 
-def test_the_list_prefers_a_write_to_no_ops_and_says_how_many_it_skips():
+def test_the_list_prefers_a_write_to_no_ops_and_says_which_it_skips():
     cluster = Cluster(size=3, seed=1)
     for number in range(12):
         cluster.client().set("seats", number)
@@ -104,7 +104,7 @@ def test_the_list_prefers_a_write_to_no_ops_and_says_how_many_it_skips():
         cluster.time_out(cluster.followers[0])
         cluster.run_for(200)
     texts = picture_texts(cluster)
-    assert "5 no-ops" in texts[texts.index("SET seats 11") + 1]
+    assert "15–19 are no-ops" in texts[texts.index("SET seats 11") + 1]
 
 
 def test_a_write_that_will_be_overwritten_is_listed_only_with_its_retry():

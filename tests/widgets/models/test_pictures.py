@@ -345,6 +345,16 @@ def test_a_heading_says_stale_only_if_all_its_servers_are():
     assert count
 
 
+@pytest.mark.parametrize("value, has_headings", [("short", True), ("long " * 10, False)])
+def test_servers_have_headings_unless_all_values_are_stacked(value: str, *, has_headings: bool):
+    cluster = Cluster(size=3, seed=1)
+    cluster.isolate("S3")
+    cluster.client().set("note", value)
+    cluster.run_for(500)
+    texts = StoreLayout(followed(cluster.view), Space(300, 11, 8)).picture.texts
+    assert ("S1 S2" in [text.words for text in texts]) == has_headings
+
+
 def test_a_long_value_leaves_room_for_other_keys_and_commands():
     cluster = Cluster(size=5)
     client = cluster.client()

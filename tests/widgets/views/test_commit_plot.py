@@ -93,7 +93,7 @@ def test_two_leaders_and_the_partition_have_the_same_bars_in_lab_picture_and_fig
     assert [bar["kind"] for bar in bars].count("cut") == 2
     (drawn,) = commit_index(cluster).select_traces({"name": "leaders and faults"})
     for bar, hover in zip(bars, drawn.hovertext, strict=True):
-        assert bar["labels"][0] in hover
+        assert all(label in hover for label in bar["labels"][0].split(", "))
         assert bar["labels"][-1] in picture_text(cluster)
 
 
@@ -275,6 +275,26 @@ def test_an_even_split_names_its_sides_and_cuts_nobody_off():
     cluster.partition({"S1", "S2"})
     cluster.run_for(10)
     assert list(lanes_of(cluster).values()) == 2 * [["split (S1 S2)"]] + 2 * [["split (S3 S4)"]]
+
+
+@pytest.mark.parametrize("action, label", [("isolate", "cut off"), ("pause", "paused")])
+def test_a_leader_keeps_the_colour_of_its_term_in_an_outage(action: str, label: str):
+    cluster = Cluster(seed=2)
+    getattr(cluster, action)(cluster.run_until_elected())
+    cluster.run_for(50)
+    (lane,) = plotted(cluster).drawing["lanes"]
+    assert lane["bars"][-1]["labels"] == [f"leads, {label}", label]
+    assert lane["bars"][-1]["term"] == 1
+
+
+def test_a_label_outside_its_bar_points_at_it():
+    cluster = Cluster(seed=2)
+    for _ in range(2):
+        cluster.crash("S1")
+        cluster.run_for(100)
+        cluster.restart("S1")
+        cluster.run_for(2_000)
+    assert "S1|◂ down|down ▸|" in picture_text(cluster)
 
 
 def test_a_part_of_an_outage_has_no_duration():

@@ -18,10 +18,10 @@ from widgets.models.commit_labels import (
     restart_legend,
     text_px,
 )
-from widgets.models.commit_lanes import CommitLane, end_of, periods_between, row_count
+from widgets.models.commit_lanes import CommitLane, periods_between, row_count
 from widgets.models.commit_time import TimeAxis, index_range, round_numbers, steps_between
 from widgets.models.series import Step
-from widgets.palette import SERVER_LINE, term_colour, term_tint
+from widgets.palette import SERVER_LINE, term_tint
 from widgets.text.labels import commit_title
 from widgets.views.commit_plot.state import CommitLinesState
 from widgets.views.svg import (
@@ -55,7 +55,7 @@ BAR_PAINTS: dict[str, dict[str, object]] = {
     "leads": {},
     "fault": DASHED,
     "cut": {"fill": PANEL, "stroke": BAD},
-    "paused": {"fill": LINE},
+    "paused": {"fill": LINE, "stroke": SOFT},
     "down": {"fill": SOFT},
 }
 
@@ -75,7 +75,7 @@ def _bar(bar: PlacedBar, top: float) -> Iterator[str]:
     if bar.period["term"] is not None:
         paint = paint | {"fill": term_tint(bar.period["term"], 38)}
     yield box(LEFT + bar.left, top, round(bar.right - bar.left, 1), BAR_PX, rx=2, **paint)
-    ink = BAD if kind == "cut" else INK
+    ink = BAD if kind == "cut" and bar.period["term"] is None else INK
     if kind == "down" and bar.contains_label:
         ink = PANEL
     yield _label(LEFT + bar.label_x, top + BAR_PX / 2, bar.label, ink)
@@ -155,11 +155,6 @@ class StaticPlot:
         bars = periods_between(lane["bars"], *self._span)
         for bar in place_bars(bars, lambda at_ms: self._x(at_ms) - LEFT, width, self._view.at_ms):
             yield from _bar(bar, top)
-        for period in periods_between(lane["periods"], *self._span):
-            if period["term"] is not None:
-                start = self._x(period["begin_ms"]), top + BAR_PX
-                end = self._x(end_of(period)), top + BAR_PX
-                yield stroke(start, end, stroke=term_colour(period["term"]), stroke_width=2)
         indexes = [self._commits[name] for name in servers if name in self._commits]
         yield _label(self._right + 7, middle, range_text(indexes), ink, bold=is_leader)
 

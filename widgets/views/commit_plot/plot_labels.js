@@ -139,24 +139,33 @@ export function placeBars(periods, time, measure) {
 }
 
 /**
- * Gives a bar without a label one before or after it, if the lane is empty there.
+ * Points at a bar without a label from where the lane is empty, or else marks it.
  * @param {Bar[]} bars @param {number} width @param {Measure} measure
  */
 function labelShortBars(bars, width, measure) {
   let freeX = 0;
   for (const [place, bar] of bars.entries()) {
-    const limit = place + 1 < bars.length ? bars[place + 1].left - CLEARANCE_PX : width;
-    const label = bar.period.labels.at(-1) ?? "";
-    const labelPx = measure(label) + PADDING_PX;
-    // A sliver's label would seem to belong to the bar that it follows.
-    const isSliver = bar.right < freeX;
-    if (!bar.label && bar.left - labelPx >= freeX) {
-      bar.label = label;
-      bar.labelX = bar.left - labelPx;
-    } else if (!bar.label && !isSliver && bar.right + labelPx <= limit) {
-      bar.label = label;
-      bar.labelX = bar.right + PADDING_PX;
-    }
+    const limit = (bars[place + 1]?.left ?? width) - CLEARANCE_PX;
+    if (!bar.label) labelShortBar(bar, freeX, limit, measure);
     freeX = Math.max(bar.right, bar.labelX + measure(bar.label)) + CLEARANCE_PX;
+  }
+}
+
+/** @param {Bar} bar @param {number} freeX @param {number} limit @param {Measure} measure */
+function labelShortBar(bar, freeX, limit, measure) {
+  const label = bar.period.labels.at(-1) ?? "";
+  const labelPx = measure(COMMIT_PLOT.beforeBar(label)) + PADDING_PX;
+  const mark = COMMIT_PLOT.marks[bar.period.kind];
+  // A sliver's label would seem to belong to the bar that it follows.
+  const isSliver = bar.right < freeX;
+  if (bar.left - labelPx >= freeX) {
+    bar.label = COMMIT_PLOT.beforeBar(label);
+    bar.labelX = bar.left - labelPx;
+  } else if (!isSliver && bar.right + labelPx <= limit) {
+    bar.label = COMMIT_PLOT.afterBar(label);
+    bar.labelX = bar.right + PADDING_PX;
+  } else if (mark && measure(mark) + PADDING_PX <= bar.right - bar.left) {
+    bar.label = mark;
+    bar.labelX = (bar.left + bar.right - measure(mark)) / 2;
   }
 }

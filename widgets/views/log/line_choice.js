@@ -130,7 +130,7 @@ class LineChoice {
   gapText(first, last) {
     const indexes = range(first, last);
     const areNoOps = indexes.every((index) => this.layout.linesAt(index).every(isNoOp));
-    return areNoOps ? LOG.unlistedNoOps(indexes.length) : LOG.unlisted(first, last);
+    return areNoOps ? LOG.unlistedNoOps(first, last) : LOG.unlisted(first, last);
   }
 }
 

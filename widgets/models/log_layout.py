@@ -235,10 +235,13 @@ class LogLayout:
         label_px = space.measure(str(self.indexes.stop - 1)) + PADDING_PX
         widths = [self._edge_after(index) - self._edge_after(index - 1) for index in self.indexes]
         step = ceil(label_px / min(widths, default=label_px))
+        indexes = self.indexes
         if self._edges[0] > self._left:
+            if step > 1:  # A wide label right after the heading would read as the snapshot's index.
+                indexes = indexes[1:]
             x = (self._left + self._edges[0]) / 2
             yield Text(x, y, space.text_px, SNAPSHOT, colour="soft", anchor="middle")
-        for index in self.indexes:
+        for index in indexes:
             x = (self._edge_after(index - 1) + self._edge_after(index)) / 2
             if index % step == 0 and x + label_px / 2 <= space.width_px:
                 yield Text(x, y, space.text_px, str(index), colour="soft", anchor="middle")

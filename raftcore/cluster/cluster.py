@@ -925,6 +925,10 @@ class Cluster(ActionMethods, RunHandle):
         As the cluster runs, the server first catches up on the log, and then gets its vote.
         If the leader is deposed first, the change may be lost; call this again with that name.
 
+        The leader gives up, and the server stays a learner, if a round of catching up takes over
+        ten election timeouts, or if none of ten rounds takes less than one (thesis 4.2.1). With
+        limited bandwidth, a round may take longer while the server answers heartbeats.
+
         Args:
             server: The server to add, which is created if necessary. The default is a new server.
 

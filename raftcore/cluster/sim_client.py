@@ -12,6 +12,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from math import inf, nextafter
 
+from raftcore.consensus.extensions.overload import RetryBackoff
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import (
@@ -76,8 +77,8 @@ class SimClient:
     Args:
         servers: The servers that it may ask. The list may grow.
         submitted: The number of the last command that an earlier client of this name sent.
-        backs_off: Whether the client waits longer for the answer to a large command. A simulated
-            client need not, since a large message is as fast as a small one in a simulation.
+        backs_off: Whether the client waits longer for the answer to a large command, as a live
+            client must.
     """
 
     __slots__ = (
@@ -96,6 +97,7 @@ class SimClient:
         "_redirects",
         "_request",
         "_request_began_ms",
+        "_retry_backoff",
         "_send",
         "_servers",
         "_session_active_ms",
@@ -133,6 +135,7 @@ class SimClient:
         self.submitted = submitted
         self.answered = 0
         self._backs_off = backs_off
+        self._retry_backoff = RetryBackoff() if config.is_overload_protected else None
 
         # ---- commands
         self._queue: deque[SubmittedCommand] = deque()
@@ -217,6 +220,8 @@ class SimClient:
         ):
             return
         if message.is_answer:
+            if self._retry_backoff:
+                self._retry_backoff.note_answer(message.server_id, self._clock.now_ms)
             self._prefer_server(message.server_id)
             self._take_answer(operation, message)
         elif message.is_unknown:
@@ -322,6 +327,8 @@ class SimClient:
         self._redirects = self._timeouts = 0
         self._latest_in_doubt = self._earlier_in_doubt = False
         self._tried_servers.clear()
+        if self._retry_backoff:
+            self._retry_backoff.attempts_ms.clear()
         self._ask(server)
 
     def _ask(self, server: ServerId) -> None:
@@ -332,11 +339,24 @@ class SimClient:
         if self._is_repeat_target:
             self._tried_servers.remove(server)
         self._tried_servers.append(server)
+        if not self._is_backing_off(server):
+            self._send_request(server)
+        self._wait(self.config.client_retry_ms)
+
+    def _is_backing_off(self, server: ServerId) -> bool:
+        """Whether a redirect has named a leader that may still be working on an earlier attempt."""
+        if self._retry_backoff is None or not self._redirects:
+            return False
+        max_wait_ms = self.config.client_limit_ms / 2
+        return self._retry_backoff.should_wait(server, self._clock.now_ms, max_wait_ms)
+
+    def _send_request(self, server: ServerId) -> None:
+        if self._retry_backoff:
+            self._retry_backoff.note_attempt(server, self._clock.now_ms)
         opens_session = self._request.sequence_num < 0
         if not opens_session:
             self._attempts += 1
         self._send(self.id, ((server, self._request),))
-        self._wait(self.config.client_retry_ms)
 
     def _follow_redirect(self, leader: ServerId | None) -> None:
         # A refusal proves that the latest attempt was not accepted, unless this server was asked
@@ -344,6 +364,8 @@ class SimClient:
         if not self._is_repeat_target:
             self._latest_in_doubt = False
         self._redirects += 1
+        if self._retry_backoff:
+            self._retry_backoff.note_refusal(self._target, leader)
         if leader is not None and self._redirects <= len(self._servers):
             self._ask(leader)
         else:  # no leader is known, or the redirects go in circles

@@ -5,6 +5,7 @@ A round is one numbered set of heartbeats; extensions/reads.py explains what the
 
 from typing import Protocol, assert_never
 
+from raftcore.consensus.extensions import overload
 from raftcore.consensus.extensions.membership import start_change
 from raftcore.consensus.extensions.pre_vote import refuse_pre_vote, withdraw_pre_vote
 from raftcore.consensus.extensions.reads import confirm_rounds, start_early_reads, start_round
@@ -16,7 +17,7 @@ from raftcore.consensus.extensions.transfer import (
 from raftcore.consensus.node_io import Operation, ProposeConfChange, ProposeTransfer, SnapshotReady
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.basic_types import SNAPSHOT, Index, ServerId, Term
 from raftcore.vocabulary.events import MembershipChangeEnded, TransferEnded, VoteDenied
 from raftcore.vocabulary.extension_messages import (
     ExtensionRpc,
@@ -27,7 +28,7 @@ from raftcore.vocabulary.extension_messages import (
     TimeoutNow,
 )
 from raftcore.vocabulary.membership import Configuration
-from raftcore.vocabulary.messages import RequestVote
+from raftcore.vocabulary.messages import AppendEntriesReply, ClientReply, ClientRequest, RequestVote
 from raftcore.vocabulary.reasons import Reason
 
 
@@ -55,6 +56,8 @@ def dispatch(node: HookedNode, stimulus: ExtensionRpc | Operation) -> None:
         case InstallSnapshot():
             me.send(stimulus.leader_id, rules.answer_install_snapshot(me, stimulus))
         case InstallSnapshotReply():
+            if me.config.is_overload_protected and overload.is_current(me, stimulus):
+                overload.note_ordered_reply(me, stimulus)
             rules.handle_install_snapshot_reply(me, stimulus)
             node.continue_replication(stimulus.follower_id)
         # membership changes (§6)
@@ -137,6 +140,46 @@ def after_commit(node: HookedNode, old_commit_index: Index) -> None:
         _advance_change(node)
         if me.log.last_index > old_last_index:
             node.replicate()
+
+
+# ---- overload protection
+
+
+def start_protected_heartbeat(node: HookedNode, follower: ServerId) -> None:
+    """Send a heartbeat behind the data in flight, and another that overtakes it."""
+    me = node.state
+    if overload.has_data_in_flight(me, follower):
+        overload.send_bare_heartbeat(me, follower)
+    if me.progress[follower].state is SNAPSHOT:
+        overload.continue_snapshot(me, follower)
+    elif overload.awaits_first_entries(me, follower):
+        overload.ask_about_first_entries(me, follower)
+    else:
+        node.rules.start_heartbeat(me, follower)
+
+
+def handle_protected_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
+    """Pass a reply to the rule of Figure 2, unless it answers a bare heartbeat."""
+    me = node.state
+    if overload.is_current(me, reply) and overload.answers_bare_heartbeat(reply):
+        overload.handle_bare_reply(me, reply)
+    else:
+        node.rules.handle_append_entries_reply(me, reply)
+        if overload.is_current(me, reply):
+            overload.note_ordered_reply(me, reply)
+            if not reply.success:
+                overload.after_refusal(me, reply)
+    node.continue_replication(reply.follower_id)
+
+
+def answer_protected_request(node: HookedNode, request: ClientRequest) -> ClientReply | None:
+    """Pass a request to the rule of Figure 2, unless it is already waiting in the log."""
+    me = node.state
+    if overload.is_waiting(me, request):
+        return None
+    reply = node.rules.answer_client_request(me, request)
+    overload.remember_request(me, request)
+    return reply
 
 
 # ---- membership changes (§6)

@@ -10,7 +10,7 @@ from math import inf
 
 from msgspec import Struct, field
 
-from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.basic_types import ClientId, Index, ServerId
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import ClientRequest
 from raftcore.vocabulary.persistent_state import Snapshot
@@ -22,6 +22,7 @@ class SnapshotProgress(Struct, kw_only=True):
     snapshot_ms: when the leader started sending it, or last got a reply to one of its chunks.
     offset: how many bytes the follower holds, as the leader learned in round `offset_round`.
     chunk_round: the round in which the leader last sent data.
+    ordered_round: with overload protection, the latest answered round that stayed behind the data.
     catching_up: whether the follower has installed a snapshot and may still lack many of the
         entries after it.
     """
@@ -31,6 +32,7 @@ class SnapshotProgress(Struct, kw_only=True):
     offset: int = 0
     offset_round: int = 0
     chunk_round: int = 0
+    ordered_round: int = 0
     catching_up: bool = False
 
     def needs_snapshot(self, match_index: Index) -> bool:
@@ -69,12 +71,14 @@ class ConfChange(Struct):
         complete when the new servers have that entry.
     began_ms: when that round began.
     rounds: how many rounds have been started.
+    heard_ms: with overload protection, when a new server last answered while it waited for data.
     """
 
     wanted: Configuration
     target_index: Index
     began_ms: float
     rounds: int = 1
+    heard_ms: float = -inf
 
 
 class PendingRead(Struct, frozen=True):
@@ -126,6 +130,7 @@ class LeaderState(Struct):
         the lease is void from then on.
     check_quorum_from_ms: when check-quorum applies again after the timeouts were changed. Rounds
         that were sent under the previous timeouts say nothing about the new ones.
+    latest_requests: with overload protection, the index of each client's latest request.
     """
 
     quorum_heard_ms: float
@@ -140,6 +145,7 @@ class LeaderState(Struct):
     transferred: bool = False
     change: ConfChange | None = None
     check_quorum_from_ms: float = -inf
+    latest_requests: dict[ClientId, Index] = {}
 
     def note_answer(self, follower: ServerId, answered_round: int) -> None:
         """Record that a follower has answered this round. A late reply changes nothing."""
@@ -181,3 +187,4 @@ class LeaderState(Struct):
             self.transfer = LeaderTransfer(self.transfer.target, deadline_ms)
         if self.change:
             self.change.began_ms = rescaled_moment(self.change.began_ms, now_ms, factor)
+            self.change.heard_ms = rescaled_moment(self.change.heard_ms, now_ms, factor)

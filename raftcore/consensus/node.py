@@ -106,6 +106,8 @@ class RaftNode:
         match stimulus:
             case AppendEntries():
                 self._answer_append(stimulus, rules.answer_append_entries(me, stimulus))
+            case AppendEntriesReply() if me.config.is_overload_protected:
+                hooks.handle_protected_reply(self, stimulus)
             case AppendEntriesReply():
                 rules.handle_append_entries_reply(me, stimulus)
                 self.continue_replication(stimulus.follower_id)
@@ -186,7 +188,10 @@ class RaftNode:
     def send_heartbeats(self) -> None:
         me = self.state
         for peer in me.progress:
-            self.rules.start_heartbeat(me, peer)
+            if me.config.is_overload_protected:
+                hooks.start_protected_heartbeat(self, peer)
+            else:
+                self.rules.start_heartbeat(me, peer)
         hooks.after_heartbeats(me)
 
     def _answer_client_requests(self, requests: tuple[ClientRequest, ...]) -> None:
@@ -195,8 +200,12 @@ class RaftNode:
         rules = self.rules
         for request in requests:
             is_read = type(request.command) is Get and request.command.mode is not ReadMode.LOG
-            answer = rules.answer_read if is_read else rules.answer_client_request
-            reply = answer(me, request)
+            if is_read:
+                reply = rules.answer_read(me, request)
+            elif me.config.is_overload_protected:
+                reply = hooks.answer_protected_request(self, request)
+            else:
+                reply = rules.answer_client_request(me, request)
             if reply:
                 me.send(request.client_id, reply)
         if me.leader_state:

@@ -30,6 +30,7 @@ class Progress(SnapshotProgress):
         state: PROBE sends one message at a time, until the leader knows where the logs agree.
             REPLICATE sends several without waiting. SNAPSHOT sends `snapshot` instead (§7).
         in_flight: The last index of each unanswered AppendEntries with entries, oldest first.
+            An empty probe of extensions/overload.py counts as `next_index`.
     """
 
     next_index: Index

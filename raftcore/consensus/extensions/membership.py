@@ -135,7 +135,7 @@ def continue_catch_up(me: NodeState, change: ConfChange) -> None:
     Abandon the change after too many rounds or too much time.
     """
     new_voters = without(change.wanted.voters, me.configuration.voters)
-    elapsed_ms = me.now_ms - change.began_ms
+    elapsed_ms = me.now_ms - max(change.began_ms, change.heard_ms)
     lagging_servers = servers_behind(me, change, new_voters)
     if not lagging_servers:
         change.target_index = me.log.last_index

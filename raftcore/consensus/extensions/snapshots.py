@@ -137,12 +137,29 @@ def send_chunk(me: NodeState, follower: ServerId, *, is_heartbeat: bool = False)
     is_silent = me.now_ms - progress.snapshot_ms >= me.max_timeout_ms
     if progress.offset == 0 and me.snapshot and is_silent:
         switch_to_snapshot(progress, me.snapshot, me.now_ms)
-    snapshot = progress.snapshot
     leader_state = me.leader_state
-    assert snapshot
+    assert progress.snapshot
     assert leader_state
+    chunk = next_chunk(me, follower)
+    # A snapshot in one chunk stays whole, since a user's own Raft does not understand chunks.
+    size_bytes = len(progress.snapshot.data)
+    is_large = size_bytes > max(SMALL_SNAPSHOT_BYTES, me.config.snapshot_chunk_bytes)
+    seems_lost = leader_state.answered.get(follower, 0) > progress.chunk_round
+    if is_heartbeat and is_large and not seems_lost:
+        chunk = empty_chunk_after(chunk)
+    else:
+        progress.chunk_round = leader_state.round
+    me.send(follower, chunk)
+
+
+def next_chunk(me: NodeState, follower: ServerId) -> InstallSnapshot:
+    """The first chunk that the follower has not acknowledged."""
+    progress = me.progress[follower]
+    snapshot = progress.snapshot
+    assert snapshot
+    assert me.leader_state
     end = progress.offset + me.config.snapshot_chunk_bytes
-    chunk = InstallSnapshot(
+    return InstallSnapshot(
         me.current_term,
         me.id,
         snapshot.last_included_index,
@@ -151,17 +168,13 @@ def send_chunk(me: NodeState, follower: ServerId, *, is_heartbeat: bool = False)
         progress.offset,
         snapshot.data[progress.offset : end],
         end >= len(snapshot.data),
-        leader_state.round,
+        me.leader_state.round,
     )
-    # A snapshot in one chunk stays whole, since a user's own Raft does not understand chunks.
-    is_large = len(snapshot.data) > max(SMALL_SNAPSHOT_BYTES, me.config.snapshot_chunk_bytes)
-    seems_lost = leader_state.answered.get(follower, 0) > progress.chunk_round
-    if is_heartbeat and is_large and not seems_lost:
-        # An empty chunk follows the one in flight. At offset 0, it would mean "start again".
-        chunk = replace(chunk, offset=chunk.offset + len(chunk.data), data=b"", done=False)
-    else:
-        progress.chunk_round = leader_state.round
-    me.send(follower, chunk)
+
+
+def empty_chunk_after(chunk: InstallSnapshot) -> InstallSnapshot:
+    """A heartbeat that follows the chunk in flight. At offset 0, it would mean "start again"."""
+    return replace(chunk, offset=chunk.offset + len(chunk.data), data=b"", done=False)
 
 
 def handle_install_snapshot_reply(me: NodeState, reply: InstallSnapshotReply) -> None:

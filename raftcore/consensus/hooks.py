@@ -17,7 +17,7 @@ from raftcore.consensus.extensions.transfer import (
 from raftcore.consensus.node_io import Operation, ProposeConfChange, ProposeTransfer, SnapshotReady
 from raftcore.consensus.rule_table import Rules
 from raftcore.consensus.state import NodeState
-from raftcore.vocabulary.basic_types import SNAPSHOT, Index, ServerId, Term
+from raftcore.vocabulary.basic_types import REPLICATE, SNAPSHOT, Index, ServerId, Term
 from raftcore.vocabulary.events import MembershipChangeEnded, TransferEnded, VoteDenied
 from raftcore.vocabulary.extension_messages import (
     ExtensionRpc,
@@ -161,15 +161,27 @@ def start_protected_heartbeat(node: HookedNode, follower: ServerId) -> None:
 def handle_protected_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
     """Pass a reply to the rule of Figure 2, unless it answers a bare heartbeat."""
     me = node.state
-    if overload.is_current(me, reply) and overload.answers_bare_heartbeat(reply):
+    if not overload.is_current(me, reply):
+        node.rules.handle_append_entries_reply(me, reply)
+    elif overload.answers_bare_heartbeat(reply):
         overload.handle_bare_reply(me, reply)
     else:
-        node.rules.handle_append_entries_reply(me, reply)
-        if overload.is_current(me, reply):
-            overload.note_ordered_reply(me, reply)
-            if not reply.success:
-                overload.after_refusal(me, reply)
+        _handle_ordered_reply(node, reply)
     node.continue_replication(reply.follower_id)
+
+
+def _handle_ordered_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
+    me = node.state
+    progress = me.progress[reply.follower_id]
+    in_flight = list(progress.in_flight) if progress.state is REPLICATE else []
+    overload.note_ordered_reply(me, reply)
+    node.rules.handle_append_entries_reply(me, reply)
+    if not overload.is_current(me, reply):  # A user's rule may have made the leader step down.
+        return
+    if reply.success:
+        overload.skip_entries_in_flight(me, reply.follower_id, in_flight)
+    else:
+        overload.after_refusal(me, reply)
 
 
 def answer_protected_request(node: HookedNode, request: ClientRequest) -> ClientReply | None:

@@ -10,6 +10,8 @@ ordinary heartbeat names an entry, so it stays behind the data, and its reply sh
 lost. A bare heartbeat names none. Raft tolerates any order of messages, so safety is not affected.
 """
 
+from collections import deque
+
 from msgspec import Struct
 
 from raftcore.consensus.extensions.snapshots import (
@@ -19,7 +21,7 @@ from raftcore.consensus.extensions.snapshots import (
     switch_to_snapshot,
 )
 from raftcore.consensus.state import NodeState
-from raftcore.vocabulary.basic_types import PROBE, SNAPSHOT, Index, ServerId, Term
+from raftcore.vocabulary.basic_types import PROBE, REPLICATE, SNAPSHOT, Index, ServerId, Term
 from raftcore.vocabulary.commands import value_bytes
 from raftcore.vocabulary.extension_messages import InstallSnapshot, InstallSnapshotReply
 from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, ClientRequest, Message
@@ -41,13 +43,17 @@ def has_data_in_flight(me: NodeState, follower: ServerId) -> bool:
 
 
 def send_bare_heartbeat(me: NodeState, follower: ServerId) -> None:
-    """Every log matches at index 0 (§5.3), so any follower accepts this, and commits nothing."""
+    """Every log matches at index 0 (§5.3), so this changes no log and commits nothing."""
     assert me.leader_state
     me.send(follower, AppendEntries(me.current_term, me.id, 0, 0, (), 0, me.leader_state.round))
 
 
 def answers_bare_heartbeat(reply: AppendEntriesReply) -> bool:
-    return reply.success and reply.match_index == 0
+    """A user's follower may refuse one after a snapshot, but it has still heard the leader."""
+    if reply.success:
+        return reply.match_index == 0
+    names_request = reply.round > 0
+    return names_request and reply.prev_log_index == 0
 
 
 def is_current(me: NodeState, reply: AppendEntriesReply | InstallSnapshotReply) -> bool:
@@ -127,6 +133,22 @@ def ask_about_first_entries(me: NodeState, follower: ServerId) -> None:
     """Send a heartbeat that names the last entry in flight. A refusal shows that it was lost."""
     index = me.progress[follower].in_flight[-1]
     _send_heartbeat(me, follower, index, me.log.term_at(index))
+
+
+def skip_entries_in_flight(me: NodeState, follower: ServerId, in_flight: list[Index]) -> None:
+    """Count the entries that are still on their way as sent again, after a successful reply.
+
+    A user's rule may rightly set nextIndex to matchIndex + 1 (Figure 2). Each reply would then
+    repeat all messages in flight, whose last indexes were `in_flight` before the rule ran.
+    """
+    progress = me.progress[follower]
+    was_rewound = progress.next_index == progress.match_index + 1
+    if in_flight and was_rewound and progress.next_index <= in_flight[-1]:
+        progress.state = REPLICATE
+        progress.next_index = in_flight[-1] + 1
+        progress.in_flight = deque(in_flight)
+        progress.forget_arrived()
+        me.emit_progress(follower)
 
 
 def after_refusal(me: NodeState, reply: AppendEntriesReply) -> None:

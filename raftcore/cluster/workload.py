@@ -79,7 +79,7 @@ def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> s
     if client_count < MAX_WORKLOAD_CLIENTS:
         advice = f"Leave out `clients` to get {client_count}, or lower the rate."
         if config.bandwidth_mbps:
-            advice += " If bandwidth_mbps is the limit, more clients can lower the throughput."
+            advice += " If bandwidth_mbps is the limit, more clients won't raise the throughput."
     return (
         f"clients={workload.clients} is too few for {workload.rate:g} commands a second. Each "
         "client sends one command at a time, so together they manage at most about "
@@ -119,6 +119,10 @@ def read_share(workload: StartWorkload) -> float:
     if workload.requests:
         return fmean(isinstance(request, Get) for request in workload.requests)
     return workload.read_share
+
+
+def key_name(number: int) -> str:
+    return f"order:{number}"
 
 
 def _mean(quantiles: Sequence[float], default: float) -> float:
@@ -202,7 +206,7 @@ class Workload:
             return random.choice(settings.requests)
         world.workload_commands += 1
         number = world.workload_commands
-        key = f"order:{random.randint(1, settings.keys)}"
+        key = key_name(random.randint(1, settings.keys))
         # values are unique, so a read shows which write it saw
         value = f"{STATUSES[number % len(STATUSES)]}-{number}"
         if settings.value_bytes:

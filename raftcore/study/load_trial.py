@@ -1,5 +1,6 @@
 """A ready-made run under load, for sweeps over any option of the cluster, its clients or rules."""
 
+import warnings
 from collections.abc import Sequence
 from typing import Any
 
@@ -7,12 +8,12 @@ from msgspec.structs import replace
 
 from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.cluster.warm_up import WARM_UP_MS
-from raftcore.cluster.workload import with_clients
+from raftcore.cluster.workload import key_name, with_clients
 from raftcore.user_code.rulebook import AnyNode
 from raftcore.vocabulary.actions import StartWorkload, client_names
 from raftcore.vocabulary.basic_types import ClientId
 from raftcore.vocabulary.config import PRODUCTION, takes_settings
-from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.errors import ConfigError, UnknownOutcomeError
 from raftcore.vocabulary.scalars import check_bool, check_positive
 
 COMMANDS_PER_S = 50.0
@@ -58,12 +59,16 @@ def under_load(
         always_busy: Instead of keeping a rate, each client sends its next command as soon as it has
             an answer. With enough clients, this measures the highest throughput.
         value_bytes: Written values are padded to this size. They have about 10 bytes without it.
+            If there are reads, each key first gets a value of this size.
         read_share: The fraction of commands that are reads, from 0 to 1.
         trace: False is faster, and enough for the measure `throughput`.
         **config: Any options of Config. The others are those of `PRODUCTION`.
 
     Raises:
         ConfigError: An argument is not valid.
+
+    Warns:
+        UserWarning: There are too few clients, or the values to read could not be written.
 
     Examples:
         >>> from raftcore.study import throughput
@@ -87,16 +92,33 @@ def under_load(
         workload = replace(workload, value_bytes=value_bytes)
     workload = with_clients(workload, clients, settings, len(cluster.server_ids))
     simulation_of(cluster).run_until_won()
+    if workload.value_bytes and workload.read_share:
+        _fill_keys(cluster, workload, workload.value_bytes)
     _connect(cluster, client_names(workload))
     simulation_of(cluster).act_now(workload)
     cluster.run_for(WARM_UP_MS + run_ms)
     return cluster
 
 
+def _fill_keys(cluster: Cluster, workload: StartWorkload, value_bytes: int) -> None:
+    """Give the reads values to find. The writes take turns, so that no queue builds up."""
+    client = cluster.client(client_names(workload)[0])
+    try:
+        for number in range(1, workload.keys + 1):
+            client.set(key_name(number), "." * value_bytes)
+    except UnknownOutcomeError:
+        warnings.warn(
+            f"A write with value_bytes={value_bytes} got no answer before the workload "
+            "began, so reads may find no value, and seem faster than they should.",
+            stacklevel=4,  # the user's line, above under_load and its wrapper
+        )
+
+
 def _connect(cluster: Cluster, clients: Sequence[ClientId]) -> None:
     """Have each client write once, to open its session. The warm-up may not use every client."""
+    answer_count = cluster.totals.answered + len(clients)
     for client in clients:
         cluster.submit(f"SET warm-up {client}", client=client)
     limit_ms = cluster.now_ms + CONNECT_LIMIT_MS
-    while cluster.totals.answered < len(clients) and cluster.now_ms < limit_ms:
+    while cluster.totals.answered < answer_count and cluster.now_ms < limit_ms:
         cluster.run_for(10)

@@ -29,6 +29,29 @@ def test_values_have_their_size_and_files_and_tests_repeat_the_run(always_busy):
     assert len(cluster.client().get("order:1")) == 300
 
 
+@pytest.mark.parametrize("reads", ["lease", "read index", "stale", "log"])
+def test_reads_of_large_values_are_limited_by_the_bandwidth(reads):
+    load = {"always_busy": True, "read_share": 1, "value_bytes": 20_000}
+    cluster = under_load(1, run_ms=2_000, bandwidth_mbps=10, reads=reads, trace=False, **load)
+    senders = 5 if reads == "stale" else 1
+    assert 40 < throughput(cluster)["answered_per_s"] < 70 * senders
+    assert len(cluster.client().get("order:1")) == 20_000
+
+
+@pytest.mark.parametrize("read_share", [0.5, 1])
+def test_every_key_has_a_value_for_the_reads(read_share):
+    cluster = under_load(1, size=3, run_ms=1, read_share=read_share, value_bytes=300)
+    store = cluster.servers[cluster.leader].kv_store
+    assert [len(store[key]) for key in store if key != "warm-up"] == [300] * 10
+
+
+def test_a_value_that_cannot_be_written_in_time_causes_a_warning():
+    settings = {"bandwidth_mbps": 1, "client_limit_ms": 500}
+    with pytest.warns(UserWarning, match="value_bytes") as caught:
+        under_load(1, size=3, run_ms=1, read_share=1, value_bytes=100_000, **settings)
+    assert [warning.filename for warning in caught] == [__file__]
+
+
 def test_time_passes_without_delays_and_the_clients_can_be_stopped():
     cluster = Cluster(size=1, seed=1, delay_ms=(0, 0), sync_ms=0)
     cluster.run_for(500)

@@ -26,7 +26,7 @@ from raftcore.explain.connectivity import (
     why_unreachable,
 )
 from raftcore.explain.node_reasons import ABOUT_ELECTIONS, known_reason, recent_departure
-from raftcore.explain.queues import overload_note, queue_note
+from raftcore.explain.queues import heartbeat_queue_note, overload_note
 from raftcore.explain.refusal import vote_refused
 from raftcore.explain.slow_parts import slow_disk, slow_parts
 from raftcore.explain.timing import timing_problem
@@ -65,7 +65,7 @@ def why_no_leader(view: ClusterView) -> str:
     if not view.uses("is_quorum"):
         return "No majority follows a leader. A custom rule decides what a quorum is."
     voters = view.configuration.all_voters
-    queue_text = queue_note(view, voters, voters)
+    queue_text = heartbeat_queue_note(view, voters, voters)
     if not view.reports_roles:
         observations = f"{slow_parts(view)} {_reported_leadership(view)}{queue_text}".lstrip()
         return _too_few_running(view) or _no_connected_majority(view) or observations

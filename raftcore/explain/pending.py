@@ -21,7 +21,7 @@ from raftcore.explain.connectivity import (
     why_unreachable,
 )
 from raftcore.explain.election import why_no_leader
-from raftcore.explain.queues import overload_note, queue_note
+from raftcore.explain.queues import heartbeat_queue_note, overload_note, queue_note
 from raftcore.explain.refusal import why_refused
 from raftcore.statemachine.command_text import format_command
 from raftcore.trace.view import ClusterView, OperationView, ServerView, require_view
@@ -176,7 +176,7 @@ def _read_waits(view: ClusterView, operation: OperationView) -> str:
         if read is not None and view.uses("answer_read", "is_quorum"):
             obstacle = _why_round_unanswered(view, leader)
             voters = leader.configuration.all_voters
-            queue_text = "" if obstacle else queue_note(view, [leader.id], voters)
+            queue_text = "" if obstacle else heartbeat_queue_note(view, [leader.id], voters)
             return (
                 f"{paused_prefix(leader)}{leader.id} will answer the read once a majority has "
                 f"answered its heartbeat round {read.round}, which confirms that it is still the "

@@ -5,6 +5,7 @@ from random import Random
 from typing import Any
 
 import pytest
+from helpers.opaque_raft import OpaqueRaft
 
 from raftcore import PRODUCTION, Cluster, ConditionNotReached, UnknownOutcomeError
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
@@ -15,6 +16,7 @@ from raftcore.study import client_latency, commit_latency, throughput
 from raftcore.trace.view import ClusterView
 
 SETTING = "bandwidth_mbps"
+PATIENT_TIMERS = {"election_timeout_ms": (3_000, 6_000), "client_retry_ms": 5_000}
 
 
 def overloaded(seed: int, **settings: Any) -> Cluster:
@@ -45,9 +47,10 @@ def answers_under_load(cluster: Cluster) -> list[str]:
     return [text for view in views for text in answers(view)]
 
 
+@pytest.mark.parametrize("is_protected", [False, True])
 @pytest.mark.parametrize("seed", range(4))
-def test_overload_is_named_and_is_not_a_violation(seed: int):
-    cluster = overloaded(seed)
+def test_overload_is_named_and_is_not_a_violation(seed: int, is_protected: bool):
+    cluster = overloaded(seed, overload_protection=is_protected)
     counts = [text.count(SETTING) for text in answers_under_load(cluster)]
     assert max(counts) == 1
     assert sum(counts) > len(counts) / 2  # queues drain between the elections
@@ -60,15 +63,58 @@ def test_liveness_neither_fails_nor_passes():
     assert (result.checked, result.not_live) == ((), None)
 
 
+@pytest.mark.parametrize("cure", [PATIENT_TIMERS, {"overload_protection": True}])
 @pytest.mark.parametrize("seed", range(2))
-def test_the_advice_helps_and_the_measures_show_it(seed: int):
-    cure = {"election_timeout_ms": (3_000, 6_000), "client_retry_ms": 5_000}
-    before, after = overloaded(seed), overloaded(seed, **cure)
+def test_the_advice_helps_and_the_measures_show_it(seed: int, cure: dict[str, Any]):
+    settings = {"overload_protection": False}
+    before, after = overloaded(seed, **settings), overloaded(seed, **settings | cure)
     assert all(name in " ".join(answers_under_load(before)) for name in cure)
     assert after.totals.answered > before.totals.answered
     for measure in (throughput, client_latency, commit_latency):
         assert measure(before)["new_terms"] == throughput(before)["new_terms"] != 0
         assert measure(after)["new_terms"] == 0
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_a_protected_cluster_is_not_told_to_change_its_timers(seed: int):
+    text = " ".join(answers_under_load(overloaded(seed)))
+    assert "commands" in text
+    for name in (*PATIENT_TIMERS, "overload_protection", "client_limit_ms"):
+        assert name not in text
+
+
+@pytest.mark.parametrize("is_protected", [False, True])
+def test_an_idle_cluster_gets_no_advice_about_clients(is_protected: bool):
+    cluster = led_by_s1(3, PRODUCTION.replace(bandwidth_mbps=1, overload_protection=is_protected))
+    cluster.crash("S3")
+    for number in range(30):
+        cluster.client().set(f"k{number}", "x" * 4_000)
+    cluster.restart("S3")
+    cluster.run_for(400)
+    text = why_no_leader(cluster.view)
+    advice = text[text.index("queue") :]
+    assert "S3" in advice
+    assert "commands" not in advice
+    assert "client" not in advice
+    assert ("election_timeout_ms" in advice) != is_protected
+
+
+def test_a_read_is_not_said_to_wait_for_data_that_its_heartbeats_overtake():
+    cluster = large_write()
+    cluster.submit("GET other", client="C2", through="S1")
+    cluster.run_until(lambda: bool(cluster.view.servers["S1"].reads))
+    (read,) = (operation for operation in cluster.view.waiting if operation.client == "C2")
+    assert SETTING not in why_pending(cluster.view, read)
+
+
+def test_the_heartbeats_of_another_raft_are_not_protected():
+    cluster = Cluster(size=3, seed=1, node=OpaqueRaft, bandwidth_mbps=0.5)
+    cluster.client().set("k", "small")
+    cluster.submit("SET k " + "x" * 50_000)
+    cluster.run_for(100)
+    text = why_no_leader(cluster.view)
+    assert "election_timeout_ms" in text
+    assert "overload_protection" not in text
 
 
 def repair_slow_links(cluster: Cluster) -> None:
@@ -121,9 +167,9 @@ def test_a_wait_that_runs_out_names_the_queue():
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_a_client_that_gives_up_names_the_queue(seed: int):
-    cluster = Cluster(size=5, seed=seed, bandwidth_mbps=2, delay_ms=(20, 30), client_limit_ms=3_000)
-    with pytest.raises(UnknownOutcomeError, match=SETTING):
+def test_a_client_that_gives_up_names_the_queue_and_its_limit(seed: int):
+    cluster = Cluster(size=5, seed=seed, bandwidth_mbps=2, delay_ms=(20, 30), client_limit_ms=1_000)
+    with pytest.raises(UnknownOutcomeError, match=f"{SETTING}.*client_limit_ms"):
         cluster.client().set("book", "x" * 100_000)
     with pytest.raises(UnknownOutcomeError, match=SETTING):
         cluster.submit("SET book " + "x" * 100_000).result()

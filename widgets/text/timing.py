@@ -36,7 +36,9 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
         return f"{text} (§5.6).", True
     if config.bandwidth_mbps:
         text = f"Not counting the time to send at {config.bandwidth_mbps:g} Mbit/s, {comparison}."
-        return f"{text} A long send queue can cause elections (§5.6).", False
+        if not config.overload_protection:
+            text += " A long send queue can cause elections (§5.6)."
+        return text, False
     text = (
         f"Round trip: up to {reply_ms:,.0f} ms, much less than the shortest election "
         f"timeout, {timeout_ms:,.0f} ms, as §5.6 requires."

@@ -166,7 +166,7 @@ def throughput(cluster: Cluster) -> Measures:
         `answered_per_s`; `submitted_per_s`, the offered load, which is higher under overload;
         `entries_per_s`, the committed entries, including retries and new sessions (deprecated name:
         `committed_per_s`); `messages_per_s`, between servers; `terms`, the latest term; and
-        `new_terms`, which is above 0 if elections began while measuring, as under overload.
+        `new_terms`, which is above 0 if elections began while measuring.
     """
     _require_cluster(cluster)
     start = simulation_of(cluster).world.warm_up_totals or Totals()

@@ -41,3 +41,11 @@ def test_a_leader_with_a_full_network_stays_and_answers_about_as_many_writes_as_
     cluster = repeat(row, trace=False)
     assert cluster.totals.term == 1
     assert throughput(cluster)["answered_per_s"] == pytest.approx(row.answered_per_s, rel=0.2)
+
+
+@pytest.mark.slow
+def test_large_values_cause_no_election_and_are_about_as_fast_as_in_etcd():
+    for row in etcd.measurements().query("experiment == 'large'").itertuples():
+        cluster = repeat(row, trace=False)
+        assert cluster.totals.term == 1
+        assert throughput(cluster)["answered_per_s"] == pytest.approx(row.answered_per_s, rel=0.35)

@@ -1,1 +1,1 @@
-"""Extensions to Figure 2 from the paper's later sections and the thesis, one in each module."""
+"""Extensions to Figure 2 from the paper's later sections, the thesis and etcd, one per module."""

@@ -154,7 +154,7 @@ class LiveClient:
         self._loop = asyncio.get_running_loop()
         directory = open_cluster(data)
         cluster = directory.cluster
-        config = cluster.config
+        config = replace(cluster.config, bandwidth_mbps=0)  # Only simulations have a limit.
         if limit_ms is not None:
             config = replace(config, client_limit_ms=limit_ms)
         self._id = name or new_client_name(directory)

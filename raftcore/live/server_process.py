@@ -133,7 +133,7 @@ class ServerProcess:
         self._server = GuardedServer(
             server_id,
             Configuration(self._first_voters),
-            data.cluster.config,
+            data.cluster.config.replace(bandwidth_mbps=0),  # Only simulations have a limit.
             SystemRandom().random,
             called_through(recorder.call, book.of_server(server_id)),
             self._disk,

@@ -27,6 +27,7 @@ from raftcore.live.wire import VERSION, FrameReader, Hello, Parcel, encode_frame
 from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.commands import Set
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConfigError, ControlError, DiskFullError, RaftLabError
 from raftcore.vocabulary.events import MessageDelivered, MessageDropped, MessageSent
 from raftcore.vocabulary.messages import AppendEntries, ClientRequest
@@ -460,3 +461,24 @@ def test_servers_show_actions_on_several_names(cluster: LiveCluster):
     wait_until(lambda: cluster.servers["S1"].role == cluster.servers["S2"].role == "down")
     cluster.restart("S1", "S2")
     wait_until(lambda: all(server.alive for server in cluster.servers.values()))
+
+
+@pytest.mark.real_time
+def test_real_servers_ignore_a_simulated_bandwidth():
+    """Overload protection would send bare heartbeats to a follower that does not answer."""
+    with LiveCluster(size=3, config=Config(bandwidth_mbps=1)) as cluster:
+
+        def heartbeats_to_s3() -> list[AppendEntries]:
+            messages = (
+                event.message
+                for event in cluster.trace
+                if type(event) is MessageSent and event.target == "S3"
+            )
+            requests = (message for message in messages if type(message) is AppendEntries)
+            return [request for request in requests if not request.entries]
+
+        run_async(set_x(cluster))
+        cluster.crash("S3")
+        run_async(set_x(cluster))
+        wait_until(lambda: sum(message.leader_commit > 2 for message in heartbeats_to_s3()) > 5)
+        assert all(message.leader_commit for message in heartbeats_to_s3()[-4:])

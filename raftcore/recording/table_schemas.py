@@ -145,8 +145,8 @@ MESSAGES: Columns = {
     ),
     "prev_log_index": Column(
         COUNT,
-        "the prevLogIndex of an AppendEntries, which is the leader's nextIndex for the target "
-        "minus 1; none for other messages",
+        "the prevLogIndex of an AppendEntries: the leader's nextIndex for the target minus 1, "
+        "except in some heartbeats with `overload_protection`; none for other messages",
     ),
     "answer": category(
         "accepted or refused, for an AppendEntriesReply; none for other messages", APPEND_ANSWERS

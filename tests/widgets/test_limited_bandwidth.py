@@ -7,11 +7,16 @@ from helpers.opaque_raft import OpaqueRaft
 from raftcore import Cluster, Config, ProgramClient
 from raftcore.fuzz import hunt
 from raftcore.nodes import Node, PySyncObj
+from raftcore.vocabulary.events import MessageSent
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message
 from widgets.play.frame import Frame
 from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.play.run_checker import RunChecker
+from widgets.text.messages import message_text
+from widgets.text.narration import narrate
 from widgets.views.checks.checks_panel import ChecksPanel
+from widgets.views.event_feed.line_kinds import HEARTBEATS, LineKinds
 
 
 @pytest.mark.parametrize("mbps", [0, 10])
@@ -68,3 +73,49 @@ def test_undo_restores_the_queues(command: dict[str, object]):
     for run in (cluster, untouched):
         run.run_for(1_000)
     assert list(cluster.trace) == list(untouched.trace)
+
+
+BARE_HEARTBEAT = AppendEntries(2, "S1", 0, 0, (), 0)
+BARE_REPLY = AppendEntriesReply(2, "S2", True, 0)
+
+
+@pytest.mark.parametrize("message", [BARE_HEARTBEAT, BARE_REPLY])
+def test_a_bare_heartbeat_and_its_reply_report_no_index(message: Message):
+    assert "0" not in message_text(message)
+
+
+@pytest.mark.parametrize(
+    "messages",
+    [
+        (BARE_HEARTBEAT, AppendEntries(2, "S1", 5, 2, (), 4)),
+        (BARE_REPLY, AppendEntriesReply(2, "S2", True, 5)),
+    ],
+)
+def test_the_feed_recognises_repeats_of_alternating_heartbeats(messages: tuple[Message, ...]):
+    line_kinds = LineKinds()
+    kinds = [line_kinds.of(MessageSent(0, 1, "S1", "S2", message, 9)) for message in messages * 2]
+    assert [kind == HEARTBEATS for kind in kinds] == [False, False, True, True]
+
+
+def test_the_narration_promises_no_entry_when_the_leader_probes_without_one():
+    cluster = Cluster(size=3, seed=1, bandwidth_mbps=1)
+    leader = cluster.run_until_elected()
+    cluster.client().set("x", 1)
+    follower, successor = cluster.followers
+    cluster.crash(follower)
+    cluster.client().set("x", "v" * 10_000)
+    cluster.crash(leader)
+    cluster.restart(follower)
+    cluster.time_out(successor)
+    start = len(cluster.trace)
+    cluster.run_for(500)
+    sentences = [
+        narrate(cluster.trace, position + 1).text
+        for position, event in enumerate(cluster.trace)
+        if position >= start
+        and type(event) is MessageSent
+        and type(event.message) is AppendEntries
+        and not event.message.entries
+    ]
+    assert any("refused" in sentence for sentence in sentences)
+    assert not any("sends entry" in sentence for sentence in sentences)

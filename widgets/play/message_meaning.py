@@ -47,6 +47,13 @@ def heartbeat_content(message: Message) -> tuple[object, ...] | None:
     return None
 
 
+def is_bare(message: Message) -> bool:
+    """Whether it is a heartbeat that names no entry, or the reply that accepts one."""
+    if type(message) is AppendEntriesReply:
+        return message.success and message.match_index == 0
+    return type(message) is AppendEntries and message.prev_log_index == 0 and not message.entries
+
+
 def repeat_key(message: Message) -> Hashable:
     """A key that is equal for repeats of a message, such as a resent AppendEntries."""
     if isinstance(message, Opaque):

@@ -84,6 +84,9 @@ def message_details(message: Message) -> str:
     match message:
         case RequestVote() | PreVote():
             return _log_end(message) + extra_fields
+        case AppendEntries(prev_log_index=0, prev_log_term=0, entries=(), leader_commit=0):
+            # A heartbeat that overtakes data has these values, whatever the leader has committed.
+            return f"names no entry and commits nothing{extra_fields}"
         case AppendEntries():
             prev_index = message.prev_log_index
             if prev_index or message.prev_log_term:

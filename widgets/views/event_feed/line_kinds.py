@@ -2,7 +2,7 @@
 
 from raftcore.vocabulary.basic_types import Address
 from raftcore.vocabulary.events import AnyEvent, MessageDropped, MessageSent
-from widgets.play.message_meaning import heartbeat_content
+from widgets.play.message_meaning import heartbeat_content, is_bare
 from widgets.text.events import PRINTED, STEPS, event_kind
 
 HEARTBEATS = "heartbeats"
@@ -30,8 +30,11 @@ class LineKinds:
     """
 
     def __init__(self) -> None:
-        self._latest_content: dict[tuple[type, Address, Address], tuple[object, ...]] = {}
-        """The latest content for each type of event (sent or dropped), source and target."""
+        self._latest_content: dict[tuple[type, Address, Address, bool], tuple[object, ...]] = {}
+        """The latest content for each type of event (sent or dropped), source and target.
+
+        Bare heartbeats are kept apart, since they alternate with ordinary ones.
+        """
 
     def of(self, event: AnyEvent) -> str:
         """Return the event's kind, and remember its message in order to recognise repeats."""
@@ -40,7 +43,7 @@ class LineKinds:
         content = heartbeat_content(event.message)
         if content is None:
             return event_kind(event)
-        link = type(event), event.source, event.target
+        link = type(event), event.source, event.target, is_bare(event.message)
         if self._latest_content.get(link) == content:
             return HEARTBEATS
         self._latest_content[link] = content

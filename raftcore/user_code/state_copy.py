@@ -101,6 +101,7 @@ def copy_state(me: NodeState) -> NodeState:
         leader_state.sent = leader_state.sent.copy()
         leader_state.early_reads = leader_state.early_reads.copy()
         leader_state.reads = leader_state.reads.copy()
+        leader_state.latest_requests = leader_state.latest_requests.copy()
         leader_state.change = copy(leader_state.change)
         state.leader_state = leader_state
     if me.incoming_snapshot:

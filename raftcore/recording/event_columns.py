@@ -23,8 +23,10 @@ from msgspec import Struct
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary import extension_messages as ext
 from raftcore.vocabulary import messages as msg
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import AnyEvent, Event
 from raftcore.vocabulary.messages import Message
+from raftcore.vocabulary.saved_settings import original_config
 
 CHUNK_EVENTS = 8_192
 """How many events are converted at once.
@@ -154,6 +156,8 @@ def column_layout(kind: type[Event]) -> ColumnLayout:
 
 def _rest_decoder(kind: type[Event], rest: tuple[str, ...]) -> Callable[[bytes | None], Any]:
     """Decodes these fields. An older recording may lack the last ones, which have defaults."""
+    if kind is ev.ConfigChanged:
+        return _decode_config
     fields = [
         (field.name, field.type, msgspec.field(default=field.default))
         for field in msgspec.structs.fields(kind)
@@ -163,6 +167,11 @@ def _rest_decoder(kind: type[Event], rest: tuple[str, ...]) -> Callable[[bytes |
     decoder = msgspec.msgpack.Decoder(array)
     no_fields = _ENCODE(())  # the column is null if the event had no such field when it was saved
     return lambda data: msgspec.structs.astuple(decoder.decode(data or no_fields))
+
+
+def _decode_config(data: bytes | None) -> tuple[Config]:
+    (settings,) = msgspec.msgpack.decode(data or b"", type=tuple[dict[str, Any]])
+    return (original_config(msgspec.convert(settings, Config), settings),)
 
 
 def _columns_of(kind: type[Event]) -> list[str]:

@@ -26,7 +26,13 @@ from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.untyped_commands import check_untyped_commands
 from raftcore.recording.validation import check_actions, check_names
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
-from raftcore.vocabulary.scenario import Scenario, check_scenario, warn_of_changed_workload
+from raftcore.vocabulary.saved_settings import setting_names
+from raftcore.vocabulary.scenario import (
+    Scenario,
+    check_scenario,
+    warn_of_changed_workload,
+    with_original_config,
+)
 
 FORMAT = "raftlab recording"
 VERSION = 10
@@ -268,12 +274,13 @@ def _read_header(metadata: dict[bytes, bytes], name: str, is_intact: bool) -> He
             raise FileError(f"{name} is damaged: {_WRONG_CHECKSUM}")
         _check_kind(kind, name)
         header = msgspec.json.decode(header_json, type=Header)
-        check_scenario(header.scenario)
+        scenario = with_original_config(header.scenario, setting_names(header_json))
+        check_scenario(scenario)
     except (*UNREADABLE, ConfigError, CommandError) as error:
         raise FileError(
             f"{name} is a damaged recording: {shortened(error) if is_intact else _WRONG_CHECKSUM}"
         ) from None
-    return header
+    return msgspec.structs.replace(header, scenario=scenario)
 
 
 def _check_kind(kind: _FormatAndVersion, name: str) -> None:

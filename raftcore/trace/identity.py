@@ -148,10 +148,11 @@ def _has_error_text(struct: Struct) -> bool:
 
 
 def _non_default_fields(struct: Struct) -> dict[str, object]:
+    # Runs of 1.1.0 are repeated with overload protection off, so only its effects may count.
     return {
         field.name: getattr(struct, field.name)
         for field in _fields_of(type(struct))
-        if getattr(struct, field.name) != field.default
+        if getattr(struct, field.name) != field.default and field.name != "overload_protection"
     }
 
 

@@ -34,6 +34,7 @@ from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.saved_settings import original_config, setting_names
 from raftcore.vocabulary.scalars import as_float, int_argument
 from raftcore.vocabulary.server_names import store_plain_names
 from raftcore.vocabulary.times import is_same_time
@@ -416,12 +417,18 @@ def _read(text: bytes, name: str) -> Scenario:
         )
     try:
         scenario = msgspec.json.decode(text, type=ScenarioFile).scenario
+        scenario = with_original_config(scenario, setting_names(text))
         check_scenario(scenario)
     except (msgspec.ValidationError, ConfigError, CommandError) as error:
         raise FileError(f"{name} is a damaged scenario: {shortened(error)}") from None
     if header.version == _RANDOM_CLIENT_VERSION:
         warn_of_changed_workload(scenario, name)
     return scenario
+
+
+def with_original_config(scenario: Scenario, saved_names: Iterable[str]) -> Scenario:
+    """A decoded scenario with the Config that its run had; see `original_config`."""
+    return replace(scenario, config=original_config(scenario.config, saved_names))
 
 
 def warn_of_changed_workload(scenario: Scenario, name: str) -> None:

@@ -4,6 +4,7 @@ The recordings, scenarios, links and answers use the fields that 1.1.0 added.
 """
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -37,6 +38,16 @@ def random_run() -> Cluster:
     cluster.start_workload()
     cluster.start_nemesis(every_ms=500)
     cluster.run_for(5_000)
+    return cluster
+
+
+def limited_run(**settings: Any) -> Cluster:
+    """The calls behind the files whose names begin with "limited"."""
+    cluster = Cluster(size=3, seed=7, bandwidth_mbps=0.1, snapshot_every=8, **settings)
+    cluster.run_until_elected()
+    cluster.set_config(heartbeat_ms=40)
+    cluster.start_workload(clients=4, always_busy=True, read_share=0, value_bytes=500)
+    cluster.run_for(1_500)
     return cluster
 
 
@@ -89,3 +100,41 @@ def test_the_answers_keep_their_digests_and_verdicts():
         prediction = answer.restore()
         assert answer.digest == run_digest(prediction.run.trace)
         assert answer.was_right == prediction.is_right
+
+
+def test_a_limited_recording_has_no_overload_protection(tmp_path: Path):
+    cluster = limited_run(overload_protection=False)
+    original = Recording.load(FILES / "limited_run.parquet")
+    original.save(tmp_path / "copy.parquet")
+    for run in (original, Recording.load(tmp_path / "copy.parquet")):
+        assert list(run.trace) == list(cluster.trace)
+        assert run.scenario == cluster.scenario
+        assert not run.parameters["overload_protection"]
+        assert not run.view.config.overload_protection
+    assert diff(limited_run(), original) is not None
+
+
+def test_limited_scenarios_links_and_answers_have_no_overload_protection():
+    cluster = limited_run(overload_protection=False)
+    assert Scenario.load(FILES / "limited_scenario.json") == cluster.scenario
+    assert diff(open_link("limited_link.txt"), cluster) is None
+    [answer] = load_answers(FILES / "limited_answers.json")
+    assert not answer.scenario.config.overload_protection
+    assert answer.restore().is_right
+
+
+@pytest.mark.parametrize("is_protected", [False, True])
+def test_new_files_are_not_mistaken_for_those_of_1_1(is_protected: bool, tmp_path: Path):
+    cluster = limited_run(overload_protection=is_protected)
+    cluster.recording.save(tmp_path / "run.parquet")
+    run = Recording.load(tmp_path / "run.parquet")
+    assert run.scenario == cluster.scenario
+    assert run.view.config == cluster.config
+    assert Scenario.from_json(cluster.scenario.to_json()) == cluster.scenario
+    assert Cluster.from_url(cluster.to_url("https://example.org")).config == cluster.config
+
+
+def test_a_handwritten_scenario_gets_the_default_protection():
+    text = """{"format": "raftlab scenario", "version": 3,
+        "scenario": {"size": 3, "seed": 1, "config": {"bandwidth_mbps": 1}}}"""
+    assert Scenario.from_json(text).config.overload_protection

@@ -24,7 +24,8 @@ from raftcore.vocabulary.errors import (
 )
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scenario import Scenario, check_scenario
+from raftcore.vocabulary.saved_settings import ScenarioHolder
+from raftcore.vocabulary.scenario import Scenario, check_scenario, with_original_config
 
 FORMAT = "raftlab predictions"
 FILE_NAME = "predictions.json"
@@ -128,6 +129,10 @@ class AnswerFile(Struct, kw_only=True):
     answers: tuple[SavedAnswer, ...] = ()
 
 
+class _SettingsOfAnswers(Struct):
+    answers: tuple[ScenarioHolder, ...] = ()
+
+
 def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
     """The answers in this file; none if there is no file.
 
@@ -135,9 +140,14 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
     """
     checked_path = check_path(path)
     try:
-        file = msgspec.json.decode(checked_path.read_bytes(), type=AnswerFile)
-        for answer in file.answers:
-            check_scenario(answer.scenario)
+        text = checked_path.read_bytes()
+        file = msgspec.json.decode(text, type=AnswerFile)
+        holders = msgspec.json.decode(text, type=_SettingsOfAnswers).answers
+        answers = []
+        for answer, holder in zip(file.answers, holders, strict=True):
+            scenario = with_original_config(answer.scenario, holder.scenario.config)
+            check_scenario(scenario)
+            answers.append(msgspec.structs.replace(answer, scenario=scenario))
     except FileNotFoundError:
         return ()
     except (*UNREADABLE, RaftLabError) as error:
@@ -149,7 +159,7 @@ def load_answers(path: str | Path) -> tuple[SavedAnswer, ...]:
             f"{path} has the format {file.format!r}, version {file.version}; "
             f"this lab reads {FORMAT!r}, version 1"
         )
-    return file.answers
+    return tuple(answers)
 
 
 def save_answer(path: str | Path, prediction: Prediction, cell: str = "") -> None:

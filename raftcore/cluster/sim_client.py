@@ -12,7 +12,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from math import inf, nextafter
 
-from raftcore.consensus.extensions.overload import RetryBackoff
+from raftcore.cluster.retry_backoff import RetryBackoff, longest_wait_ms
 from raftcore.vocabulary.basic_types import Address, ClientId, Index, ServerId
 from raftcore.vocabulary.clock import Clock
 from raftcore.vocabulary.commands import (
@@ -347,7 +347,7 @@ class SimClient:
         """Whether a redirect has named a leader that may still be working on an earlier attempt."""
         if self._retry_backoff is None or not self._redirects:
             return False
-        max_wait_ms = self.config.client_limit_ms / 2
+        max_wait_ms = longest_wait_ms(self._request.command, self.config)
         return self._retry_backoff.should_wait(server, self._clock.now_ms, max_wait_ms)
 
     def _send_request(self, server: ServerId) -> None:

@@ -148,6 +148,9 @@ def after_commit(node: HookedNode, old_commit_index: Index) -> None:
 def start_protected_heartbeat(node: HookedNode, follower: ServerId) -> None:
     """Send a heartbeat behind the data in flight, and another that overtakes it."""
     me = node.state
+    if me.progress[follower].omits_rounds:
+        node.rules.start_heartbeat(me, follower)
+        return
     if overload.has_data_in_flight(me, follower):
         overload.send_bare_heartbeat(me, follower)
     if me.progress[follower].state is SNAPSHOT:
@@ -161,7 +164,8 @@ def start_protected_heartbeat(node: HookedNode, follower: ServerId) -> None:
 def handle_protected_reply(node: HookedNode, reply: AppendEntriesReply) -> None:
     """Pass a reply to the rule of Figure 2, unless it answers a bare heartbeat."""
     me = node.state
-    if not overload.is_current(me, reply):
+    overload.note_missing_round(me, reply)
+    if not overload.is_protected(me, reply):
         node.rules.handle_append_entries_reply(me, reply)
     elif overload.answers_bare_heartbeat(reply):
         overload.handle_bare_reply(me, reply)

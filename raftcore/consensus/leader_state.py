@@ -23,6 +23,7 @@ class SnapshotProgress(Struct, kw_only=True):
     offset: how many bytes the follower holds, as the leader learned in round `offset_round`.
     chunk_round: the round in which the leader last sent data.
     ordered_round: with overload protection, the latest answered round that stayed behind the data.
+    omits_rounds: whether a reply had no round, which ends that protection for this follower.
     catching_up: whether the follower has installed a snapshot and may still lack many of the
         entries after it.
     """
@@ -33,6 +34,7 @@ class SnapshotProgress(Struct, kw_only=True):
     offset_round: int = 0
     chunk_round: int = 0
     ordered_round: int = 0
+    omits_rounds: bool = False
     catching_up: bool = False
 
     def needs_snapshot(self, match_index: Index) -> bool:

@@ -76,10 +76,11 @@ def test_a_slow_write_is_appended_once():
     assert keys["key0"] == 1
 
 
-def test_slow_reads_are_not_answered_again_and_again():
-    cluster = Cluster(size=3, seed=1, bandwidth_mbps=2)
+@pytest.mark.parametrize("size", [1, 3])
+def test_slow_reads_are_not_answered_again_and_again(size: int):
+    cluster = Cluster(size=size, seed=1, bandwidth_mbps=2)
     write(cluster, 1, 20_000)
-    cluster.start_workload(clients=16, always_busy=True, requests=["GET key0"])
+    cluster.start_workload(clients=32, always_busy=True, requests=["GET key0"])
     cluster.run_for(8_000)
     answered = cluster.totals.answered
     cluster.run_for(10_000)
@@ -142,6 +143,15 @@ def test_a_leader_still_gives_up_on_a_silent_new_server():
     cluster.run_for(5_000)
     assert name in cluster.view.configuration.learners
     assert len(cluster.servers[name].kv_store) == 10
+
+
+def test_lost_messages_do_not_make_a_client_wait_longer():
+    def duration_ms(**settings: Any) -> float:
+        cluster = Cluster(3, 1, PRODUCTION, bandwidth_mbps=100, loss=0.2, **settings)
+        write(cluster, 200, 1)
+        return cluster.now_ms
+
+    assert duration_ms() < 1.3 * duration_ms(overload_protection=False)
 
 
 def failover_ms(seed: int, **settings: Any) -> float:

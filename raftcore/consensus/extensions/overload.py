@@ -1,9 +1,10 @@
 """Overload protection: with limited bandwidth, a slow transfer must not pass for a lost one.
 
 1. Heartbeats overtake data, so a follower that waits for a large message starts no election.
-2. A leader does not append a retry of a command that still waits in its log.
+2. A leader does not append a retry of a command that still waits in its log. Nor does a server
+   queue a second answer behind the first (cluster/uplink.py).
 3. A snapshot, or a probe's large batch of entries, is sent about once.
-4. A client waits longer before it repeats a request to a leader that is only slow.
+4. A client waits longer before it repeats a request to a slow leader (cluster/retry_backoff.py).
 
 As in etcd, entries and snapshots have their own stream, and all other messages overtake them. An
 ordinary heartbeat names an entry, so it stays behind the data, and its reply shows whether that was
@@ -11,8 +12,6 @@ lost. A bare heartbeat names none. Raft tolerates any order of messages, so safe
 """
 
 from collections import deque
-
-from msgspec import Struct
 
 from raftcore.consensus.extensions.snapshots import (
     empty_chunk_after,
@@ -43,7 +42,7 @@ def has_data_in_flight(me: NodeState, follower: ServerId) -> bool:
 
 
 def send_bare_heartbeat(me: NodeState, follower: ServerId) -> None:
-    """Every log matches at index 0 (§5.3), so this changes no log and commits nothing."""
+    """Every log matches at index 0 (§5.3), so a correct follower changes nothing."""
     assert me.leader_state
     me.send(follower, AppendEntries(me.current_term, me.id, 0, 0, (), 0, me.leader_state.round))
 
@@ -52,14 +51,24 @@ def answers_bare_heartbeat(reply: AppendEntriesReply) -> bool:
     """A user's follower may refuse one after a snapshot, but it has still heard the leader."""
     if reply.success:
         return reply.match_index == 0
-    names_request = reply.round > 0
-    return names_request and reply.prev_log_index == 0
+    return reply.prev_log_index == 0
 
 
 def is_current(me: NodeState, reply: AppendEntriesReply | InstallSnapshotReply) -> bool:
     """Whether a follower of this leader answers a request of this term (§5.1)."""
     is_from_follower = reply.follower_id in me.progress
     return is_from_follower and reply.term == me.current_term and reply.reason is not STALE_TERM
+
+
+def is_protected(me: NodeState, reply: AppendEntriesReply) -> bool:
+    """Whether the reply is current, and its round tells which data it followed."""
+    return is_current(me, reply) and not me.progress[reply.follower_id].omits_rounds
+
+
+def note_missing_round(me: NodeState, reply: AppendEntriesReply) -> None:
+    """A user's Raft that answers in a later step gives no round, so its losses can't be seen."""
+    if is_current(me, reply) and reply.round == 0:
+        me.progress[reply.follower_id].omits_rounds = True
 
 
 def handle_bare_reply(me: NodeState, reply: AppendEntriesReply) -> None:
@@ -157,6 +166,7 @@ def after_refusal(me: NodeState, reply: AppendEntriesReply) -> None:
     follower = reply.follower_id
     progress = me.progress[follower]
     if awaits_first_entries(me, follower):
+        # nextIndex can't go lower, so the rule would never repeat the entries if they are lost.
         if reply.prev_log_index == progress.in_flight[-1] and reply.round > progress.chunk_round:
             progress.in_flight.clear()
             progress.chunk_round = me.leader_state.round
@@ -186,43 +196,3 @@ def _send_heartbeat(me: NodeState, follower: ServerId, index: Index, term: Term)
         me.current_term, me.id, index, term, (), me.commit_index, heartbeat_round
     )
     me.send(follower, message)
-
-
-# ---- 4. clients wait for a slow leader
-
-
-class RetryBackoff(Struct):
-    """Decides when a client repeats a request to a leader that has not answered it.
-
-    Meanwhile the client asks the other servers as usual, so it finds a new leader just as soon.
-
-    Attributes:
-        attempts_ms: For each server that may have the request, its first and its latest attempt.
-        latency_ms: How long the latest answer took, from the first attempt at that server.
-    """
-
-    attempts_ms: dict[ServerId, tuple[float, float]] = {}
-    latency_ms: float = 0.0
-
-    def note_attempt(self, server: ServerId, now_ms: float) -> None:
-        first_ms, _ = self.attempts_ms.get(server, (now_ms, now_ms))
-        self.attempts_ms[server] = first_ms, now_ms
-
-    def note_refusal(self, server: ServerId, leader: ServerId | None) -> None:
-        """After any sign of an election, no server is expected to answer an earlier attempt."""
-        self.attempts_ms.pop(server, None)
-        if leader not in self.attempts_ms:
-            self.attempts_ms.clear()
-
-    def note_answer(self, server: ServerId, now_ms: float) -> None:
-        if server in self.attempts_ms:
-            first_ms, _ = self.attempts_ms[server]
-            self.latency_ms = now_ms - first_ms
-
-    def should_wait(self, leader: ServerId, now_ms: float, max_wait_ms: float) -> bool:
-        """Wait for twice the latest latency, and twice as long after each further attempt."""
-        if leader not in self.attempts_ms:
-            return False
-        first_ms, latest_ms = self.attempts_ms[leader]
-        wait_ms = max(2 * self.latency_ms, latest_ms - first_ms)
-        return now_ms - latest_ms < min(wait_ms, max_wait_ms)

@@ -209,6 +209,34 @@ def test_another_raft_follows_a_protected_leader(snapshot_every: int):
     assert not cluster.violations
 
 
+class RepliesLater(PlainRaft):
+    def on_start(self, saved):
+        self.inbox = []
+        super().on_start(saved)
+
+    def on_message(self, source, message):
+        if not self.inbox:
+            self.set_timer("inbox", 2)
+        self.inbox.append((source, message))
+
+    def on_timer(self, name):
+        if name != "inbox":
+            super().on_timer(name)
+        while self.inbox:
+            super().on_message(*self.inbox.pop(0))
+
+
+@pytest.mark.parametrize("snapshot_every", [0, 8])
+def test_a_raft_that_replies_in_a_later_step_gets_lost_data_again(snapshot_every: int):
+    nodes = {"S3": RepliesLater}
+    cluster = Cluster(3, 1, node=nodes, bandwidth_mbps=8, snapshot_every=snapshot_every)
+    cluster.crash("S3")
+    write(cluster, 20, 100)
+    cluster.restart("S3")
+    cluster.run_for(3_000)
+    assert len(cluster.servers["S3"].kv_store) == 20
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("config", [Config(), PRODUCTION.replace(reads="lease")])
 def test_overtaking_heartbeats_are_safe(config: Config):

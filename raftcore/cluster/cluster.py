@@ -927,7 +927,8 @@ class Cluster(ActionMethods, RunHandle):
 
         The leader gives up, and the server stays a learner, if a round of catching up takes over
         ten election timeouts, or if none of ten rounds takes less than one (thesis 4.2.1). With
-        limited bandwidth, a round may take longer while the server answers heartbeats.
+        limited bandwidth, a round may take longer while the server answers heartbeats. But it
+        never catches up while clients fill the link, so lower the load first.
 
         Args:
             server: The server to add, which is created if necessary. The default is a new server.

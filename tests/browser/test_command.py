@@ -10,6 +10,7 @@ from zipfile import ZipFile
 
 import pytest
 from helpers.paths import RAFT_LAB
+from helpers.waiting import wait_until_listening
 from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import WINDOW, free_port, stop_server
@@ -48,7 +49,9 @@ def from_the_wheel(browser: Browser, tmp_path: Path) -> Iterator[Page]:
         try:
             addresses = (re.search(r"http://127\.0\.0\.1\S+", line) for line in process.stderr)
             page = context.new_page()
-            page.goto(next(filter(None, addresses))[0], timeout=LIMIT_MS)
+            url = next(filter(None, addresses))[0]
+            wait_until_listening(url)
+            page.goto(url, timeout=LIMIT_MS)
             page.wait_for_function(CONNECTED, timeout=LIMIT_MS)
             yield page
         finally:

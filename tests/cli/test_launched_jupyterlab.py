@@ -13,6 +13,7 @@ from urllib.request import ProxyHandler, build_opener
 import pytest
 from helpers.needs import needs_posix
 from helpers.paths import RAFT_LAB
+from helpers.waiting import wait_until_listening
 from jupyter_client import BlockingKernelClient
 from websocket import create_connection
 
@@ -41,7 +42,9 @@ def address(home: Path) -> Iterator[str]:
         [RAFT_LAB, *options], cwd=home, env=env, stderr=subprocess.PIPE, encoding="utf-8"
     ) as process:
         try:
-            yield next(filter(None, (re.search(r"http://127\S+", it) for it in process.stderr)))[0]
+            url = next(filter(None, (re.search(r"http://127\S+", it) for it in process.stderr)))[0]
+            wait_until_listening(url)
+            yield url
         finally:
             process.terminate()
             process.communicate()

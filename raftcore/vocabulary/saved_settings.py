@@ -11,6 +11,8 @@ from msgspec.structs import replace
 
 from raftcore.vocabulary.config import Config
 
+ADDED_AFTER_1_1 = frozenset({"overload_protection", "regions", "round_trips_ms"})
+
 
 class _SavedScenario(Struct):
     config: dict[str, Raw] = {}
@@ -30,6 +32,6 @@ def setting_names(text: bytes | str) -> Iterable[str]:
 def original_config(config: Config, saved_names: Iterable[str]) -> Config:
     """The Config that a run had, given the decoded one and the settings that its file lists."""
     missing_names = set(Config.__struct_fields__).difference(saved_names)
-    if config.bandwidth_mbps and missing_names == {"overload_protection"}:
+    if config.bandwidth_mbps and missing_names == ADDED_AFTER_1_1:
         return replace(config, overload_protection=False)
     return config

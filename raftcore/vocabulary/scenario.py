@@ -34,6 +34,7 @@ from raftcore.vocabulary.initial_logs import check_logs
 from raftcore.vocabulary.keywords import KeywordsOnly
 from raftcore.vocabulary.paths import check_path
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.regions import check_placement
 from raftcore.vocabulary.saved_settings import original_config, setting_names
 from raftcore.vocabulary.scalars import as_float, int_argument
 from raftcore.vocabulary.server_names import store_plain_names
@@ -172,6 +173,7 @@ class Scenario(
                 "pass your functions to Cluster.from_scenario(scenario, commands=[…])"
             )
         check_config(self.config)
+        check_placement(self.config, size)
 
     def _check_tuple(self, field: str, item_types: frozenset[type], description: str) -> None:
         """Store a field as a tuple. Raises ConfigError if an item has another type."""

@@ -1,0 +1,197 @@
+"""Places servers and clients in regions, and gives the distances between them.
+
+Distance is not a fault, so it is no part of a `Link`. The transport adds it to the link's delay.
+"""
+
+from collections.abc import Mapping
+from itertools import combinations
+from typing import Any, Protocol, TypeAlias
+
+from raftcore._support.natural_order import natural_sort_key
+from raftcore._support.reprs import short_repr
+from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name, is_server_name
+from raftcore.vocabulary.errors import ConfigError
+from raftcore.vocabulary.keywords import suggestion
+from raftcore.vocabulary.scalars import as_float
+from raftcore.vocabulary.server_names import plain_name
+
+Regions: TypeAlias = tuple[tuple[str, tuple[Address, ...]], ...]
+RoundTrips: TypeAlias = tuple[tuple[tuple[str, str], float], ...]
+
+MAX_NAME_LENGTH = 30
+LONGEST_ROUND_TRIP_MS = 60_000
+
+
+class Placement(Protocol):
+    """The two settings of a `Config`. Each holds the items of a dict, so that it can be hashed."""
+
+    @property
+    def regions(self) -> Regions: ...
+
+    @property
+    def round_trips_ms(self) -> RoundTrips: ...
+
+
+def region_of(config: Placement, name: Address) -> str | None:
+    """The region that lists a server or client, or else the first. None without regions."""
+    if not config.regions:
+        return None
+    for region, names in config.regions:
+        if name in names:
+            return region
+    first_region, _ = config.regions[0]
+    return first_region
+
+
+def distance_ms(config: Placement, source: Address, target: Address) -> float:
+    """The one-way delay between the regions of two servers or clients."""
+    if not config.regions:
+        return 0.0
+    ends = {region_of(config, source), region_of(config, target)}
+    for pair, round_trip_ms in config.round_trips_ms:
+        if ends.issuperset(pair):
+            return round_trip_ms / 2
+    return 0.0
+
+
+def placed_servers(config: Placement) -> list[ServerId]:
+    """The servers that the regions list."""
+    return [name for _, names in config.regions for name in names if is_server_name(name)]
+
+
+def check_regions(value: object) -> Regions:
+    """The setting `regions` as it is stored. Raises ConfigError."""
+    regions: dict[str, tuple[Address, ...]] = {}
+    region_by_name: dict[Address, str] = {}
+    for key, members in _items("regions", value, "{'us': ['S1', 'S2'], 'eu': ['S3', 'C1']}"):
+        region = _check_region_name(key)
+        if region in regions:
+            raise ConfigError(f"regions has {region!r} twice; list each region once")
+        regions[region] = _check_members(region, members)
+        for name in regions[region]:
+            if name in region_by_name:
+                raise ConfigError(
+                    f"regions has {name} in {region_by_name[name]!r} and again in {region!r}; "
+                    "list it once, in one region"
+                )
+            region_by_name[name] = region
+    return tuple(regions.items())
+
+
+def check_round_trips(value: object, regions: Regions) -> RoundTrips:
+    """The setting `round_trips_ms` as it is stored, ordered like `regions`. Raises ConfigError."""
+    names = [region for region, _ in regions]
+    times_ms: dict[tuple[str, str], float] = {}
+    for key, time in _items("round_trips_ms", value, "{('us', 'eu'): 70}"):
+        pair = _check_pair(key, names)
+        time_ms = as_float(time)
+        if time_ms is None or not 0 <= time_ms <= LONGEST_ROUND_TRIP_MS:
+            raise ConfigError(
+                f"round_trips_ms has {short_repr(time)} for {pair}; give a number of "
+                f"milliseconds from 0 to {LONGEST_ROUND_TRIP_MS:,}"
+            )
+        if times_ms.get(pair, time_ms) != time_ms:
+            raise ConfigError(
+                f"round_trips_ms has two different times for {pair}; give one for both directions"
+            )
+        times_ms[pair] = time_ms
+    for pair in combinations(names, 2):
+        if pair not in times_ms:
+            raise ConfigError(
+                f"round_trips_ms needs a time for each pair of regions; add one for {pair}, "
+                f"as in round_trips_ms={{{pair}: 70}}"
+            )
+    return tuple((pair, times_ms[pair]) for pair in combinations(names, 2))
+
+
+def check_placement(config: Placement, size: int) -> None:
+    """Raise ConfigError unless the regions list S1 to S`size`, and at most the next servers."""
+    if not config.regions:
+        return
+    servers = placed_servers(config)
+    expected_servers = [f"S{number}" for number in range(1, max(size, len(servers)) + 1)]
+    for name in servers:
+        if name not in expected_servers:
+            raise ConfigError(
+                f"regions lists {name}, but the servers are {', '.join(expected_servers[:size])}; "
+                "list each of them, and continue without a gap for any that you will add later"
+            )
+    missing_servers = [name for name in expected_servers if name not in servers]
+    if missing_servers:
+        raise ConfigError(
+            f"the cluster has size={size}, but regions does not list "
+            f"{', '.join(missing_servers)}; put each server in a region, or change the size"
+        )
+
+
+def _items(setting: str, value: object, example: str) -> list[tuple[Any, Any]]:
+    if isinstance(value, Mapping):
+        return list(value.items())
+    if isinstance(value, tuple | list) and all(map(_is_pair, value)):
+        return list(value)
+    raise ConfigError(f"{setting}={short_repr(value)} must be a dict, such as {example}")
+
+
+def _is_pair(value: object) -> bool:
+    return isinstance(value, tuple | list) and len(value) == 2
+
+
+def _check_region_name(value: object) -> str:
+    name = plain_name(value)
+    if is_server_name(name) or is_client_name(name):
+        raise ConfigError(
+            f"the keys of regions must be regions, not {name}; write {{'us': [{name!r}]}}"
+        )
+    if (
+        isinstance(name, str)
+        and name.strip()
+        and name.isprintable()
+        and len(name) <= MAX_NAME_LENGTH
+    ):
+        return name
+    raise ConfigError(
+        f"{short_repr(value)} can't name a region; use 1 to {MAX_NAME_LENGTH} printable "
+        "characters, such as 'eu'"
+    )
+
+
+def _check_members(region: str, members: object) -> tuple[Address, ...]:
+    if not isinstance(members, list | tuple | set | frozenset):
+        raise ConfigError(
+            f"regions has {short_repr(members)} for {region!r}; give a list, such as ['S1', 'C1']"
+        )
+    names = [plain_name(member) for member in members]
+    for name in names:
+        if not is_server_name(name) and not is_client_name(name):
+            raise ConfigError(
+                f"regions has {short_repr(name)} in {region!r}, but servers are named S1, S2 … "
+                "and clients C1, C2 …"
+            )
+    if isinstance(members, set | frozenset):  # the order of a set differs between processes
+        names.sort(key=natural_sort_key)
+    return tuple(names)
+
+
+def _check_pair(pair: Any, regions: list[str]) -> tuple[str, str]:
+    """Two different regions, in the order of `regions`."""
+    if not regions:
+        raise ConfigError(
+            "round_trips_ms needs regions, such as regions={'us': ['S1', 'S2'], 'eu': ['S3']}"
+        )
+    if not _is_pair(pair):
+        raise ConfigError(
+            f"round_trips_ms has the key {short_repr(pair)}; give two regions, as in ('us', 'eu')"
+        )
+    for region in pair:
+        if region not in regions:
+            raise ConfigError(
+                f"round_trips_ms names {short_repr(region)}, which is not in regions; "
+                f"{suggestion(str(region), regions)}"
+            )
+    if pair[0] == pair[1]:
+        raise ConfigError(
+            f"round_trips_ms has the key {pair}; give two different regions, and use delay_ms "
+            "for the delay within a region"
+        )
+    first, second = (region for region in regions if region in pair)
+    return first, second

@@ -1,6 +1,6 @@
 """The actions of a scenario, which `Cluster.act` can schedule for a later time.
 
-To act now, call the cluster's method instead, such as `cluster.crash("S1")`.
+To act now, call the cluster's method instead, such as `cluster.crash("S1")`. `Wipe` is provisional.
 
 Examples:
     >>> from raftcore import Cluster
@@ -39,6 +39,7 @@ from raftcore.vocabulary.actions import (
     TakeSnapshot,
     TimeOut,
     TransferLeadership,
+    Wipe,
 )
 from raftcore.vocabulary.public import public_module
 
@@ -72,6 +73,7 @@ __all__ = [
     "TakeSnapshot",
     "TimeOut",
     "TransferLeadership",
+    "Wipe",
 ]
 
 public_module(__name__)

@@ -11,7 +11,10 @@ from collections.abc import Iterable
 from functools import partial
 from typing import Self
 
+from msgspec.structs import replace
+
 from raftcore._support.copying import copy_state
+from raftcore._support.natural_order import natural_sort_key
 from raftcore.checks.coverage.tracker import CoverageTracker
 from raftcore.checks.dispatch import Handler, handlers_of
 from raftcore.checks.invariants.base import Invariant
@@ -24,6 +27,7 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event, MessageSent
+from raftcore.vocabulary.wording import join_with_and
 
 MAX_VIOLATIONS_PER_PROPERTY = 5
 """Limits the violations that are kept, since a faulty server often repeats its mistake."""
@@ -151,7 +155,17 @@ class Monitor:
         count = self._counts.get(violation.property, 0) + 1
         self._counts[violation.property] = count
         if count <= MAX_VIOLATIONS_PER_PROPERTY:
-            self.violations.append(violation)
+            self.violations.append(self._with_wipes(violation))
+
+    def _with_wipes(self, violation: Violation) -> Violation:
+        """Name earlier wipes, since the servers in the violation may have followed every rule."""
+        if not self.state.wiped_servers:
+            return violation
+        names = join_with_and(sorted(self.state.wiped_servers, key=natural_sort_key))
+        sentence = (
+            f"{violation.sentence}. Raft's guarantees ended when {names} restarted after a wipe"
+        )
+        return replace(violation, sentence=sentence)
 
 
 def _violation_of_step(position: int, step: ev.UnsafeStep) -> Violation:

@@ -83,6 +83,7 @@ class RunState:
         raft_diverged: Whether State Machine Safety has found stores that differ.
         commands_diverged: Whether a custom command has made stores or answers differ. From then
             on, `reference_kv` does not say what a server should hold or answer.
+        wiped_servers: The servers that have restarted after losing data in a wipe.
     """
 
     __slots__ = (
@@ -107,6 +108,7 @@ class RunState:
         "reference_kv",
         "requests",
         "servers",
+        "wiped_servers",
     )
 
     def __init__(self, server_ids: Iterable[ServerId], config: Config) -> None:
@@ -133,6 +135,7 @@ class RunState:
         self.call: ev.Called | None = None
         self.raft_diverged = False
         self.commands_diverged = False
+        self.wiped_servers: set[ServerId] = set()
         self.leases = LeasePolicy(self.servers, config)
 
     # ---- queries
@@ -367,6 +370,10 @@ class RunState:
     def crashed(self, position: int, event: ev.Crashed | ev.Halted) -> None:
         self.servers[event.server].lose_volatile_state()
 
+    @on(ev.Wiped)
+    def wiped(self, position: int, event: ev.Wiped) -> None:
+        self.servers[event.server].wiped_at = position
+
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> None:
         """Restore the log from disk.
@@ -374,6 +381,9 @@ class RunState:
         Entries that were lost and that no other server has are forgotten, as if never appended.
         """
         server = self.servers[event.server]
+        if server.wiped_at != NO_POSITION and server.synced_term:
+            self.wiped_servers.add(server.id)
+        server.wiped_at = NO_POSITION
         # Before the log is replaced, note the entries that the crash may have lost.
         kept_count = max(server.synced_index, event.kept_index) - server.base.index
         unsynced_nodes = server.entries[max(kept_count, 0) :]

@@ -23,6 +23,8 @@ class TracedServer:
         last: The last of `entries`, or `base` if there are none.
         synced_term, synced_vote, synced_index: The term, vote and last index on its disk.
         votes: The voters whose votes it has counted, each with that event's trace position.
+        wiped_at: The trace position at which its disk was wiped since it last ran, or NO_POSITION.
+            The other fields show the loss only from its restart, since it does no harm before.
         won_alone: The terms that it has won as the sole voter since it started.
         configured_at, synced_at, role_at, commit_at: The trace position of the latest change of
             each kind, or NO_POSITION. Violations cite these as evidence.
@@ -48,6 +50,7 @@ class TracedServer:
         "synced_vote",
         "term",
         "votes",
+        "wiped_at",
         "won_alone",
     )
 
@@ -65,6 +68,7 @@ class TracedServer:
         self.synced_vote: ServerId | None = None
         self.synced_index: Index = 0
         self.synced_at = NO_POSITION
+        self.wiped_at = NO_POSITION
         self.term: Term = 0
         self.lose_volatile_state()
 

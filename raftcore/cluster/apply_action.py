@@ -41,6 +41,7 @@ from raftcore.vocabulary.events import (
     LinkChanged,
     Paused,
     Resumed,
+    Wiped,
 )
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.scenario import MAX_SERVERS
@@ -416,6 +417,19 @@ def apply_flip_bit(world: SimWorld, action: act.FlipBit) -> None:
     world.emit_action(action)
     if world.emit:
         world.emit(DiskDamaged(world.now_ms, name, description))
+
+
+@applies(act.Wipe)
+def apply_wipe(world: SimWorld, action: act.Wipe) -> None:
+    server = world.server(action.server)
+    # The checks of another Raft would take the lost data for a mistake in its code.
+    world.require_built_in("have a disk wiped")
+    if server.alive:
+        raise ControlError(f"{server.id} has not crashed; crash it first, and then wipe its disk")
+    world.emit_action(action)
+    world.disks[server.id].wipe()
+    if world.emit:
+        world.emit(Wiped(world.now_ms, server.id))
 
 
 def _connect_or_cut(world: SimWorld, source: Address, target: Address, up: bool) -> None:

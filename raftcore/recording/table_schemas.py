@@ -15,6 +15,7 @@ import pyarrow.compute as pc
 from raftcore.recording.event_columns import EVENT_TYPES, column_layout, masked_array
 from raftcore.recording.event_rows import Array
 from raftcore.recording.value_columns import SHARED_TEXT, object_column, value_column
+from raftcore.trace.faults import FAULT_KINDS
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import VERBS
 from raftcore.vocabulary.messages import Message
@@ -430,11 +431,6 @@ OUTAGES: Columns = {
     ),
 }
 
-FAULT_KINDS = (
-    *("crash", "halt", "pause", "clock", "disk", "bit flip"),
-    *("partition", "isolate", "cut", "delay", "loss", "duplication", "reordering"),
-)
-
 FAULTS: Columns = {
     "fault": Column(COUNT, "its number, from 1"),
     "kind": category(", ".join(FAULT_KINDS), FAULT_KINDS),
@@ -446,7 +442,7 @@ FAULTS: Columns = {
     "detail": Column(TEXT, "a partition's initial groups, the changed settings, or the reason"),
     "hit_leader": Column(BOOLEAN, "True if one of these servers was a leader when it began"),
     "from_ms": Column(TIME, "when it began"),
-    "to_ms": Column(TIME, "when it was fully repaired or replaced; a bit flip ends at once"),
+    "to_ms": Column(TIME, "when it was fully repaired or replaced; damage to data ends at once"),
     **INTERVAL,
     "outage_ms": Column(
         TIME,

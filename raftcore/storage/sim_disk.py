@@ -334,6 +334,11 @@ class SimDisk:
                 del self.files[change.name]
         self.unsynced_names.clear()
 
+    def wipe(self) -> None:
+        """Remove all files for good."""
+        self.files.clear()
+        self.unsynced_names.clear()
+
     def flip_bit(self, random: Random) -> str:
         """Flip one random bit of the synced data and describe which.
 

@@ -20,6 +20,7 @@ from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.server_faults import SERVER_FAULTS
 
 Part: TypeAlias = tuple[str, ...]
 """A part of the cluster that a fault can affect.
@@ -30,16 +31,11 @@ A part of a link is a field of `Link`, the source and the target, as in ("up", "
 
 FAULT_EVENTS: EventTypes = frozenset(
     {
+        *SERVER_FAULTS,
         ev.Acted,
-        ev.ClockRateChanged,
         ev.ConfigChanged,
-        ev.Crashed,
         ev.Created,
-        ev.DiskChanged,
-        ev.DiskDamaged,
-        ev.Halted,
         ev.LinkChanged,
-        ev.Paused,
         ev.Restarted,
         ev.Resumed,
     }
@@ -57,6 +53,14 @@ _LINK_FAULTS = {
     "reordering": "reordering",
 }
 """Maps a field of `Link` to the kind of fault that an unhealthy value in it is."""
+
+FAULT_KINDS = (
+    *(fault.kind for fault in SERVER_FAULTS.values()),
+    "partition",
+    "isolate",
+    "cut",
+    *_LINK_FAULTS.values(),
+)
 
 
 class Fault(Struct):
@@ -152,12 +156,6 @@ class FaultTracker:
 
     def _change_server(self, event: ev.ServerEvent, server: ServerId) -> None:
         match event:
-            case ev.Crashed():
-                self._set_fault(("process", server), "crash", f"power_loss={event.power_loss}")
-            case ev.Halted():
-                self._set_fault(("process", server), "halt", event.reason)
-            case ev.Paused():
-                self._set_fault(("process", server), "pause")
             case ev.Restarted() | ev.Resumed():
                 self._repair(("process", server))
             case ev.Created():
@@ -167,12 +165,18 @@ class FaultTracker:
             case ev.ClockRateChanged(rate=1):
                 self._repair(("clock", server))
             case ev.ClockRateChanged(rate=rate):
-                self._set_fault(("clock", server), "clock", f"rate={rate}", rate)
+                self._begin_server_fault(event, rate)
             case ev.DiskChanged():
                 self._change_disk(server, event.disk)
-            case ev.DiskDamaged():
-                self._set_fault(("data", server), "bit flip", event.what)
-                self._repair(("data", server))  # a bit flip has no duration, so it ends at once
+            case _ if type(event) in SERVER_FAULTS:
+                self._begin_server_fault(event)
+
+    def _begin_server_fault(self, event: ev.ServerEvent, setting: Any = None) -> None:
+        fault = SERVER_FAULTS[type(event)]
+        part = (fault.part, event.server)
+        self._set_fault(part, fault.kind, fault.detail(event), setting)
+        if fault.part == "data":
+            self._repair(part)
 
     def _change_disk(self, server: ServerId, disk: DiskState) -> None:
         faulty_settings = asdict(disk).items() - asdict(DiskState(self.config.sync_ms)).items()

@@ -22,6 +22,7 @@ from raftcore.vocabulary.basic_types import ClientId, Index, Term
 from raftcore.vocabulary.commands import OpenSession
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.quorum import majority, quorum_index
+from raftcore.vocabulary.server_faults import SERVER_FAULTS, breaks_assumptions
 
 HistoryFold = Callable[[EntryHistory, ClusterView, Any], EntryHistory | None]
 
@@ -159,14 +160,14 @@ def _acted(history: EntryHistory, _view: ClusterView, event: ev.Acted) -> EntryH
     return None if is_custom else history
 
 
-def _disk_changed(
-    history: EntryHistory, _view: ClusterView, event: ev.DiskChanged
+def _fault_began(
+    history: EntryHistory, _view: ClusterView, event: ev.ServerEvent
 ) -> EntryHistory | None:
-    return None if event.disk.loses_writes else history
+    return None if breaks_assumptions(event) else history
 
 
 def _guarantees_lost(_history: EntryHistory, _view: ClusterView, _event: ev.Event) -> None:
-    """Drop the history: a damaged disk or another Raft may lose entries that were safe."""
+    """Drop the history: another Raft may lose entries that were safe."""
     return
 
 
@@ -178,7 +179,6 @@ HISTORY_FOLDS: Mapping[type[ev.Event], HistoryFold] = {
     ev.Applied: _applied,
     ev.Completed: _completed,
     ev.Acted: _acted,
-    ev.DiskChanged: _disk_changed,
-    ev.DiskDamaged: _guarantees_lost,
+    **dict.fromkeys(SERVER_FAULTS, _fault_began),
     ev.NodeStarted: _guarantees_lost,
 }

@@ -298,6 +298,7 @@ def _crashed(server: ServerView, event: ev.Crashed) -> ServerView:
         id=server.id,
         alive=False,
         killed=not event.power_loss,
+        wiped=server.wiped,
         role=None,
         current_term=server.current_term,
         voted_for=server.voted_for,
@@ -379,6 +380,21 @@ def _disk_damaged(server: ServerView, event: ev.DiskDamaged) -> ServerView:
     return replace(server, damage=event.what)
 
 
+def _wiped(server: ServerView, event: ev.Wiped) -> ServerView:
+    """Forget what was on the disk. The configuration stays, since it may say who is a member."""
+    return replace(
+        server,
+        wiped=True,
+        current_term=0,
+        voted_for=None,
+        log=LogView(),
+        synced_index=0,
+        snapshots=(),
+        damage="",
+        lost_commit_index=0,
+    )
+
+
 def _append_refused(server: ServerView, event: ev.AppendRefused) -> ServerView:
     return replace(server, refusal=event)
 
@@ -449,4 +465,5 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.ClockRateChanged: _clock_rate_changed,
     ev.DiskChanged: _disk_changed,
     ev.DiskDamaged: _disk_damaged,
+    ev.Wiped: _wiped,
 }

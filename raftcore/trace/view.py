@@ -113,6 +113,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
         saved_log: The log that an opaque node has saved, if the lab can read it.
         halted: Why the server stopped by itself, or "".
         killed: Whether it is down because only its process ended, without a power failure.
+        wiped: Whether its disk was emptied since it last ran.
         role: Its role, or None while it is down.
         encoded_store: Its store, with each value as text: JSON, but most strings have no quotes.
         changed_keys: The keys that it wrote or removed last, the latest first. They go back at most
@@ -151,6 +152,7 @@ class ServerView(Struct, frozen=True, kw_only=True):
     paused: bool = False
     halted: str = ""
     killed: bool = False
+    wiped: bool = False
     role: Role | None = Role.FOLLOWER
     current_term: Term = 0
     voted_for: ServerId | None = None

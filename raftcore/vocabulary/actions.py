@@ -701,6 +701,19 @@ class FlipBit(ServerAction, frozen=True, tag=True):
         return f"bit flipped on the disk of {self.server}"
 
 
+class Wipe(ServerAction, frozen=True, tag=True):
+    """Empty the disk of a crashed server. This is provisional."""
+
+    def describe(self) -> str:
+        return f"the disk of {self.server} is wiped"
+
+    def label(self) -> str:
+        return f"wipe the disk of {self.server}"
+
+    def past_label(self) -> str:
+        return f"{self.server} wiped"
+
+
 class SwapRules(TimedAction, frozen=True, tag=True):
     """Replace the rules, starting with the next message. Servers keep their state.
 
@@ -950,6 +963,7 @@ Action: TypeAlias = (
     | SetClockRate
     | SetDisk
     | FlipBit
+    | Wipe
     | SwapRules
     | DropMessage
     | DuplicateMessage

@@ -465,6 +465,10 @@ class DiskDamaged(ServerEvent, frozen=True, gc=False, tag=True):
     what: str
 
 
+class Wiped(ServerEvent, frozen=True, gc=False, tag=True):
+    """The disk of the crashed server was emptied."""
+
+
 class Paused(ServerEvent, frozen=True, gc=False, tag=True):
     """The server was paused."""
 
@@ -651,6 +655,7 @@ AnyEvent: TypeAlias = (
     | ClockRateChanged
     | DiskChanged
     | DiskDamaged
+    | Wiped
     | Paused
     | Resumed
     | MessageSent

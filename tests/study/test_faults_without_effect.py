@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from raftcore import Cluster, study
-from raftcore.recording.table_schemas import FAULT_KINDS
 from raftcore.study import measures
+from raftcore.trace.faults import FAULT_KINDS
 
 MEASURES = [getattr(study, name) for name in study.__all__ if name in vars(measures)]
 

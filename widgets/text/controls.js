@@ -155,6 +155,12 @@ export const CONTROL_TEXTS = {
       "Corrupt one bit on its disk; at the restart a checksum detects it (Figure 2, " +
       "persistent state).",
   },
+  wipe: {
+    label: "Wipe disk",
+    about:
+      "Empty its disk. If it then restarts, committed writes can be lost (Figure 2, " +
+      "persistent state).",
+  },
   drop_message: {
     label: "Drop",
     about: "Lose this message; a request without a reply is repeated if necessary (§5.5).",

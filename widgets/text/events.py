@@ -303,6 +303,7 @@ EVENT_TEXTS: dict[type, tuple[str, EventText]] = {
     events.Restarted: ("faults", restarted),
     events.ClockRateChanged: ("faults", lambda e: f"{e.server}'s clock runs at {e.rate:g}×"),
     events.DiskChanged: ("faults", disk_changed),
+    events.Wiped: ("faults", lambda e: f"{e.server}'s disk is wiped"),
     events.DiskDamaged: ("faults", lambda e: f"{e.server}'s disk is damaged: {e.what}"),
     events.NodeStarted: ("membership", lambda e: f"{e.server} runs {e.node}"),
     events.Printed: (PRINTED, lambda e: f"{e.server} prints: {printable(clip(e.text))}"),

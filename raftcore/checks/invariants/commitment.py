@@ -12,7 +12,7 @@ from raftcore.checks.coverage.elections import (
 from raftcore.checks.coverage.log import entry_committed
 from raftcore.checks.coverage.membership import joint_decision
 from raftcore.checks.dispatch import on
-from raftcore.checks.entry_tree import EntryNode, is_same_entry
+from raftcore.checks.entry_tree import NO_POSITION, EntryNode, is_same_entry
 from raftcore.checks.format import contrast_entries, describe_entry
 from raftcore.checks.invariants.base import Invariant
 from raftcore.checks.invariants.elections import elected_without_majority, missing_majority
@@ -197,11 +197,12 @@ class CommittedIsDurable(Invariant):
             # Don't use node_at here: a snapshot that was never synced may have replaced the entry.
             if server.last.may_contain(last_synced_node):
                 return None
-        sentence = (
-            f"{event.server} had synced its log up to index {synced_index} and lost part of it in "
-            "a crash"
+        is_wiped = server.wiped_at != NO_POSITION
+        loss = "it when its disk was wiped" if is_wiped else "part of it in a crash"
+        sentence = f"{event.server} had synced its log up to index {synced_index} and lost {loss}"
+        return self.violation(
+            position, event, sentence, (event.server,), server.synced_at, server.wiped_at
         )
-        return self.violation(position, event, sentence, (event.server,), server.synced_at)
 
 
 class LeaderCompleteness(Invariant):

@@ -232,11 +232,20 @@ class MonotonicTerm(Invariant):
     def restarted(self, position: int, event: ev.Restarted) -> Violation | None:
         server = self.servers[event.server]
         term = event.current_term
-        if term < server.synced_term:
+        if term >= server.synced_term:
+            return None
+        if server.wiped_at == NO_POSITION:
             return self._decrease_violation(
                 position, event, server.synced_term, term, server.synced_at
             )
-        return None
+        sentence = (
+            f"{server.id} restarted with a wiped disk, and went back from term "
+            f"{server.synced_term} to term {term}. Raft assumes stable storage. The safe way is to "
+            f"remove {server.id} from the cluster, and add a new server"
+        )
+        return self.violation(
+            position, event, sentence, (server.id,), server.synced_at, server.wiped_at
+        )
 
     def _decrease_violation(
         self,

@@ -29,12 +29,12 @@ from raftcore.checks.violation import Violation
 from raftcore.consensus.state import NodeState
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.actions import FlipBit, SetDisk
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries
+from raftcore.vocabulary.server_faults import SERVER_FAULTS, breaks_assumptions
 
 
 class CheckedDisk(Protocol):
@@ -101,6 +101,7 @@ class StateMonitor:
         """The invariant's name and the servers of each violation that `check` has returned."""
         self._handlers: dict[type, Callable[[Any], None]] = {
             **dict.fromkeys(ev.ServerEvent.__subclasses__(), self._mark_active),
+            **dict.fromkeys(SERVER_FAULTS, self._fault_began),
             ev.MessageSent: self._sent,
             ev.MessageDelivered: self._delivered,
             ev.Synced: self._synced,
@@ -111,7 +112,7 @@ class StateMonitor:
             ev.ClockRateChanged: self._lease_event,
             ev.TimerSet: self._lease_event,
             ev.ConfigChanged: self._leases.absorb,
-            ev.Acted: self._acted,
+            ev.Acted: self._leases.absorb,
         }
 
     def observe(
@@ -204,13 +205,10 @@ class StateMonitor:
         self._active_servers[event.server] = None
         self._leases.absorb(event)
 
-    def _acted(self, event: ev.Acted) -> None:
-        self._leases.absorb(event)
-        action = event.action
-        if isinstance(action, FlipBit) or (
-            isinstance(action, SetDisk) and action.loses_writes is True
-        ):
-            self._durable_state(action.server).trusted = False
+    def _fault_began(self, event: ev.ServerEvent) -> None:
+        self._active_servers[event.server] = None
+        if breaks_assumptions(event):
+            self._durable_state(event.server).trusted = False
 
     def _durable_state(self, name: ServerId) -> DurableState:
         disk = self._durable_states.get(name)

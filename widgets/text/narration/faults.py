@@ -46,6 +46,12 @@ def restarted(event: events.Restarted, context: EventContext) -> Narration:
     """A server runs again, with what its disk has kept."""
     last_index = event.kept_index + len(event.entries)
     server = context.server(event.server)
+    if server.wiped:
+        text = (
+            f"{event.server} restarts with a wiped disk. It has forgotten its term, vote and log, "
+            "which Raft assumes never happens. Figure 2"
+        )
+        return Narration(text, (event.server,))
     log = f"its log up to entry {last_index}" if last_index else "an empty log"
     if last_index < server.log.last_index:
         verb = "was" if last_index + 1 == server.log.last_index else "were"
@@ -241,6 +247,11 @@ def _bit_flipped(action: actions.FlipBit, context: EventContext) -> Narration:
     return Narration(f"{text} Figure 2", (action.server,))
 
 
+def _wiped(action: actions.Wipe, context: EventContext) -> Narration:
+    text = f"{_capitalised(action.describe())}: its term, vote and log are gone. Figure 2"
+    return Narration(text, (action.server,))
+
+
 def _membership_requested(action: actions.ChangeMembership, context: EventContext) -> Narration:
     return Narration(
         f"The leader is asked to change the voters to {' '.join(action.voters)}. §6", action.voters
@@ -288,6 +299,7 @@ ACTIONS: dict[type, Callable[[Any, EventContext], Narration]] = {
     actions.SetClockRate: _clock_changed,
     actions.SetDisk: _disk_changed,
     actions.FlipBit: _bit_flipped,
+    actions.Wipe: _wiped,
     actions.ChangeMembership: _membership_requested,
 }
 """For each type of action, the function that narrates it.

@@ -159,6 +159,8 @@ def disk_state(server: ServerView, healthy_sync_ms: float, is_syncing: bool) -> 
     faults += disk_fault_texts(disk, healthy_sync_ms)
     if server.damage:
         faults.append("has a flipped bit")
+    if server.wiped:
+        faults.append("is wiped")
     return {
         "faults": faults,
         "slow": disk is not None and disk.sync_ms > healthy_sync_ms,

@@ -189,5 +189,5 @@ class Client(Named):
     def _finish(self, simulation: Simulation, operation: SubmittedCommand) -> Completed:
         answer = simulation.finish(operation)
         require_same_run(simulation, self._current_simulation())
-        require_outcome(answer, simulation.overload_note)
+        require_outcome(answer, simulation.delay_note)
         return answer

@@ -100,7 +100,7 @@ class ClientOperation:
             )
         answer = simulation.finish(state)
         require_same_run(simulation, self._current_simulation())
-        require_outcome(answer, simulation.overload_note)
+        require_outcome(answer, simulation.delay_note)
         return result_of(answer)
 
     # ---- from the client

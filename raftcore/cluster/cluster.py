@@ -16,6 +16,7 @@ at a time, puts their actions in order. Only one of them advances the clock (`ow
 """
 
 import re
+import sys
 import warnings
 import weakref
 from collections.abc import Callable, Collection, Coroutine, Iterable, Iterator, Mapping, Sequence
@@ -35,6 +36,7 @@ from raftcore._support.arguments import takes_no_arguments, takes_one_argument
 from raftcore._support.console import unattended
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr, summary
+from raftcore._support.source_lines import is_user_code
 from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
@@ -52,6 +54,7 @@ from raftcore.cluster.simulation import Simulation, scenario_requests
 from raftcore.cluster.workload import clients_needed
 from raftcore.cluster.world import SimWorld, Totals
 from raftcore.consensus.rule_table import Rules
+from raftcore.explain.short_timers import warn_of_short_timers
 from raftcore.statemachine.command_text import parse_action
 from raftcore.trace.handle import RunHandle, fixed_run, require_same_run
 from raftcore.trace.trace import Trace
@@ -84,6 +87,7 @@ from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.initial_logs import count_servers
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.regions import placed_servers
 from raftcore.vocabulary.scalars import LONGEST_MS
 from raftcore.vocabulary.scenario import Scenario, check_repeatable, number_gestures
 from raftcore.vocabulary.server_names import AnyServer, plain_name
@@ -120,7 +124,7 @@ class Cluster(ActionMethods, RunHandle):
 
     Args:
         size: The number of servers, from 1 to 9. They are named S1, S2 and so on. The default is 5,
-            or the servers that `logs` names.
+            or the servers that `regions` or `logs` names.
         seed: The integer from which all random choices follow.
         config: Timeouts, network delays and Raft's extensions. The default is the paper's Raft;
             `PRODUCTION` adds pre-vote, check-quorum and leader stickiness.
@@ -182,10 +186,10 @@ class Cluster(ActionMethods, RunHandle):
         invariants: "AnyInvariants" = None,
         **settings: object,
     ) -> None:
-        if size is None:
-            size = count_servers(logs) or DEFAULT_SIZE
         rulebook = Rulebook.of(rules, node, commands, invariants)
         config = rulebook.supported_config(with_settings(config, settings))
+        if size is None:
+            size = len(placed_servers(config)) or count_servers(logs) or DEFAULT_SIZE
         scenario = Scenario(
             size=size,
             seed=seed,
@@ -198,6 +202,10 @@ class Cluster(ActionMethods, RunHandle):
         self._simulation = Simulation(scenario, rulebook, new_trace(trace, scenario), checks)
         """The only reference to the run, which `switch_run` replaces."""
         self._simulation.relations.clusters = [weakref.ref(self)]
+        # Replays and hunts create many clusters, which must not repeat the warning. The caller is
+        # above the wrappers of `takes_settings` and `public_class`.
+        if config.regions and is_user_code(sys._getframe(3).f_code.co_filename):  # noqa: SLF001
+            warn_of_short_timers(config, wrappers=2)
 
     def _fixed(self) -> "Cluster":
         return _fixed_cluster(self._simulation)

@@ -202,6 +202,9 @@ def _changed_settings(scenario: Scenario) -> dict[str, object]:
     """The settings that differ from the defaults, except those that Cluster sets itself."""
     defaults = asdict(Config())
     settings = asdict(scenario.config)
+    for name in ("regions", "round_trips_ms"):
+        if settings[name]:
+            settings[name] = dict(settings[name])
     # Cluster overrides these two settings when it runs another Raft.
     if any(rule.rule == NODE for rule in scenario.rules):
         del settings["leader_guard"], settings["snapshot_chunk_bytes"]

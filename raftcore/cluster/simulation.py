@@ -59,6 +59,7 @@ from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.workload import read_share
 from raftcore.cluster.world import SimWorld
 from raftcore.explain.queues import overload_note
+from raftcore.explain.short_timers import timer_note
 from raftcore.server import Server
 from raftcore.statemachine.command_text import parse_action, parse_command
 from raftcore.trace.trace import Trace
@@ -477,15 +478,16 @@ class Simulation:
                 "resume those that have stopped"
             )
         return ConditionNotReached(
-            f"{failure} within {precise_time(limit_ms)}; {state}.{self.overload_note()} {advice}"
+            f"{failure} within {precise_time(limit_ms)}; {state}.{self.delay_note()} {advice}"
         )
 
-    def overload_note(self) -> str:
-        """Sentences to append to an error if the trace shows a long send queue; otherwise ""."""
+    def delay_note(self) -> str:
+        """Sentences to append to an error about short timers or a long send queue, or ""."""
+        note = timer_note(self.world.config)
         if not self.world.config.bandwidth_mbps or self._trace is None:
-            return ""
+            return note
         with self.lock:
-            return overload_note(self.view)
+            return note + overload_note(self.view)
 
     def submit(
         self, command: Command | str, *, client: ClientId = "C1", through: ServerId | None = None

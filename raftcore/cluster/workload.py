@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import pairwise
 from math import ceil
-from statistics import fmean
+from statistics import fmean, median_high
 from typing import cast
 
 from msgspec.structs import replace
@@ -24,9 +24,10 @@ from raftcore.vocabulary.actions import (
     check_action,
     client_names,
 )
-from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Command, Get, ReadMode, Set
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.regions import distance_ms
 
 STATUSES = ("new", "paid", "packed", "shipped", "arrived")
 
@@ -64,14 +65,15 @@ def clients_needed(workload: StartWorkload, config: Config, size: int) -> int:
     """The default number of clients for the workload's programs or rate."""
     if workload.programs:
         return max(PROGRAM_CLIENTS, len(workload.programs))
-    client_count = ceil(_commands_in_progress(workload, config, size) / USUAL_BUSY_SHARE)
+    busy_count = max(_busy_clients_by_leader(workload, config, size))
+    client_count = ceil(busy_count / USUAL_BUSY_SHARE)
     default_count = StartWorkload(0.0).clients
     return min(max(client_count, default_count), MAX_WORKLOAD_CLIENTS)
 
 
 def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> str | None:
     """A warning if the workload's clients would be its bottleneck."""
-    busy_share = _commands_in_progress(workload, config, size) / workload.clients
+    busy_share = min(_busy_clients_by_leader(workload, config, size)) / workload.clients
     if busy_share <= MAX_BUSY_SHARE:
         return None
     client_count = clients_needed(workload, config, size)
@@ -88,7 +90,15 @@ def why_too_few_clients(workload: StartWorkload, config: Config, size: int) -> s
     )
 
 
-def _commands_in_progress(workload: StartWorkload, config: Config, size: int) -> float:
+def _busy_clients_by_leader(workload: StartWorkload, config: Config, size: int) -> list[float]:
+    """An estimate for each server as the leader. They differ only if there are regions."""
+    servers = [f"S{number}" for number in range(1, size + 1)]
+    return [_commands_in_progress(workload, config, servers, leader) for leader in servers]
+
+
+def _commands_in_progress(
+    workload: StartWorkload, config: Config, servers: list[ServerId], leader: ServerId
+) -> float:
     """Estimate how many clients are busy at a time in a cluster without faults (Little's law)."""
     shortest_ms, longest_ms = config.delay_ms
     # The quantiles are fractions of the range of delays. Without them, the mean is in the middle.
@@ -100,7 +110,12 @@ def _commands_in_progress(workload: StartWorkload, config: Config, size: int) ->
     delivery_share = 1 - config.loss
     retries = 1 / max(delivery_share * delivery_share, 1e-9) - 1
     to_leader_ms = round_trip_ms + retries * config.client_retry_ms
+    size = len(servers)
     to_majority_ms = round_trip_ms if size > 1 else 0.0
+    if config.regions:
+        clients = client_names(workload)
+        to_leader_ms += 2 * fmean(distance_ms(config, client, leader) for client in clients)
+        to_majority_ms += 2 * median_high(distance_ms(config, leader, peer) for peer in servers)
     syncs = 2 if size > 1 else 1  # the leader's, and then a follower's
     write_ms = to_leader_ms + to_majority_ms + syncs * config.sync_ms
     read_ms = to_leader_ms + to_majority_ms

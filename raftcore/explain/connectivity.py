@@ -13,6 +13,7 @@ from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.connection import LinkProblem, link_problem
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import groups_without_majority, is_quorum, majority
+from raftcore.vocabulary.regions import distance_ms
 from raftcore.vocabulary.wording import join_with_and
 
 PLURALS = {"is": "are", "has": "have", "holds": "hold", "does": "do", "counts": "count"}
@@ -73,6 +74,7 @@ def problem_between(view: ClusterView, server: ServerView, peer: ServerView) -> 
         view.links.get((peer.id, server.id)),
         server.clock_rate,
         peer.clock_rate,
+        distance_ms(view.config, server.id, peer.id),
     )
 
 
@@ -123,7 +125,8 @@ def _poor_link_text(
         return f"is too lossy ({100 * max(link.loss for link in links):g}% loss)"
     if view.config.reply_delays_ms or view.config.late_replies_ms:  # replies have other delays
         return "is too slow"
-    return f"is too slow (up to {max(link.delay_ms[1] for link in links):,.0f} ms)"
+    delay_ms = distance_ms(view.config, server, peer) + max(link.delay_ms[1] for link in links)
+    return f"is too slow (up to {delay_ms:,.0f} ms)"
 
 
 def _cut_text(view: ClusterView, server: ServerId, peer: ServerId) -> str:

@@ -28,6 +28,7 @@ from raftcore.explain.connectivity import (
 from raftcore.explain.node_reasons import ABOUT_ELECTIONS, known_reason, recent_departure
 from raftcore.explain.queues import heartbeat_queue_note, overload_note
 from raftcore.explain.refusal import vote_refused
+from raftcore.explain.short_timers import timer_note
 from raftcore.explain.slow_parts import slow_disk, slow_parts
 from raftcore.explain.timing import timing_problem
 from raftcore.explain.winners import can_win
@@ -57,6 +58,10 @@ def why_no_leader(view: ClusterView) -> str:
         ConfigError: `view` is not a view.
     """
     require_view(view)
+    return _describe_leadership(view) + timer_note(view.config)
+
+
+def _describe_leadership(view: ClusterView) -> str:
     if view.leader is not None:
         leader_text = _describe_leader(view, view.servers[view.leader])
         return f"{leader_text} {_who_can_win(view)}".rstrip() + overload_note(view)

@@ -16,6 +16,7 @@ from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.events import MessageSent
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, Message
+from raftcore.vocabulary.regions import distance_ms
 
 
 class _Wait(Struct, frozen=True):
@@ -166,4 +167,5 @@ def _longest_delay_ms(view: ClusterView, flight: MessageSent) -> float:
     config = view.config
     link = view.links.get((flight.source, flight.target), config.healthy_link)
     delay_ms = max((link.delay_ms[1], *config.reply_delays_ms))
+    delay_ms += distance_ms(config, flight.source, flight.target)
     return delay_ms * (2 if link.reordering else 1) + max(config.late_replies_ms, default=0.0)

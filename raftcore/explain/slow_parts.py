@@ -3,6 +3,7 @@
 from raftcore.explain.connectivity import clauses_by_server, is_running
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
+from raftcore.vocabulary.regions import distance_ms
 
 
 def slow_parts(view: ClusterView) -> str:
@@ -33,12 +34,17 @@ def slow_disk(view: ClusterView, server: ServerView) -> str:
 def bad_link(view: ClusterView, name: ServerId, peers: list[ServerId]) -> str:
     """A phrase for a lossy or slow link between a server and a peer; "" if there is none."""
     directions = [pair for peer in peers for pair in ((name, peer), (peer, name))]
-    changed_links = [view.links[pair] for pair in directions if pair in view.links]
-    links = [link for link in changed_links if link.up]
-    loss = max((link.loss for link in links), default=0)
+    changed_links = {pair: view.links[pair] for pair in directions if pair in view.links}
+    links = {pair: link for pair, link in changed_links.items() if link.up}
+    loss = max((link.loss for link in links.values()), default=0)
     if loss:
         return f"a link that loses {100 * loss:g}% of its messages"
-    delay_ms = max((link.delay_ms[1] for link in links), default=0)
+    raised_delays_ms = [
+        distance_ms(view.config, *pair) + link.delay_ms[1]
+        for pair, link in links.items()
+        if link.delay_ms[1] > view.config.delay_ms[1]
+    ]
+    delay_ms = max(raised_delays_ms, default=0)
     if _is_slow(view, delay_ms, view.config.delay_ms[1]):
         return f"a link with a delay of up to {delay_ms:,.0f} ms"
     return ""

@@ -3,10 +3,20 @@
 from math import ceil
 
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.regions import farthest_client_ms, farthest_server_ms
 
 
 def round_trip_ms(config: Config) -> float:
-    """The longest time that a request and its reply spend on healthy links."""
+    """The longest time that a request and its reply spend on healthy links between servers."""
+    return _local_round_trip_ms(config) + 2 * farthest_server_ms(config)
+
+
+def client_round_trip_ms(config: Config) -> float:
+    """Like `round_trip_ms`, between a client and a server."""
+    return _local_round_trip_ms(config) + 2 * farthest_client_ms(config)
+
+
+def _local_round_trip_ms(config: Config) -> float:
     return (
         config.delay_ms[1]
         + max(config.reply_delays_ms, default=config.delay_ms[1])

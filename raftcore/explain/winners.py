@@ -19,6 +19,7 @@ from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries
 from raftcore.vocabulary.public import public_function
 from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.regions import farthest_server_ms
 
 
 @public_function
@@ -42,7 +43,8 @@ def can_win(view: ClusterView) -> tuple[ServerId, ...] | None:
     """
     require_view(view)
     config = view.config
-    replies_come_in_time = 2 * config.delay_ms[0] < config.election_timeout_ms[1]
+    delay_ms = config.delay_ms[0] + farthest_server_ms(config)
+    replies_come_in_time = 2 * delay_ms < config.election_timeout_ms[1]
     if view.entry_history is None or config.loss == 1 or not replies_come_in_time:
         return None
     # a server that is starting has not reported its configuration yet

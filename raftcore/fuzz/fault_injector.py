@@ -10,6 +10,7 @@ from raftcore.cluster.cluster import Cluster
 from raftcore.trace.view import idle_clients
 from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import Command, Get, ReadMode, Set
+from raftcore.vocabulary.regions import farthest_server_ms
 
 WRITERS = ("C1", "C2", "C3")
 READERS = ("C6", "C7", "C8")
@@ -30,7 +31,8 @@ class FaultInjector:
     @property
     def round_ms(self) -> float:
         """The longest time that a message and a sync take without faults."""
-        return self.cluster.config.delay_ms[1] + self.cluster.config.sync_ms
+        config = self.cluster.config
+        return farthest_server_ms(config) + config.delay_ms[1] + config.sync_ms
 
     @property
     def election_wait_ms(self) -> float:

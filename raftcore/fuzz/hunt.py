@@ -15,6 +15,7 @@ from raftcore.checks.invariants.commands import DeterministicCommands
 from raftcore.checks.liveness.convergence import ANSWERED, UNCHECKED_WITH_BANDWIDTH
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules, repeat_run
+from raftcore.explain.short_timers import warn_of_short_timers
 from raftcore.fuzz.application import (
     TERMINATION,
     checked_commands,
@@ -120,7 +121,7 @@ def hunt(
             rules. Rules that can't be pickled are tested on one core.
         on_progress: Called with each progress message, instead of showing it. The summary names the
             properties that no run exercised, and the situations that never occurred.
-        size: The number of servers. By default, each seed draws its own.
+        size: The number of servers. By default, those in `config.regions`, or a random number.
         config: The servers' settings. By default, each seed draws its own. Progress while
             some links are cut is checked only with the three extensions of `PRODUCTION`.
         node: Another Raft to test: a subclass of Node, or a Program.
@@ -176,6 +177,8 @@ def hunt(
     workers = count_cores(cores)
     exclusions = Exclusions.of(ignore, min_size, custom_names)
     _check_choices(wanted, size, exclusions, custom_names)
+    if isinstance(config, Config):
+        warn_of_short_timers(config)
     setup_commands = checked_commands("setup", setup, rulebook)
     # Note the variables outside the client programs, to warn later if the runs changed them.
     state_before = outside_state(rulebook.programs.values())

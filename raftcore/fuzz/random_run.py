@@ -31,6 +31,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId, Term
 from raftcore.vocabulary.commands import VERBS, Command, Get, ReadMode
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import ConditionNotReached, ControlError
+from raftcore.vocabulary.regions import placed_servers
 
 STEPS_PER_RUN = 60
 """Random actions in one run."""
@@ -86,6 +87,8 @@ class RandomRun(FaultInjector):
         if rulebook.nodes:
             excluded_faults.update(BUILT_IN_ONLY)
         drawn_size, drawn_config, drawn_mix = self._draw(seed, random, rulebook, excluded_faults)
+        if isinstance(config, Config) and config.regions:
+            drawn_size = len(placed_servers(config))
         # Another Raft (a node) or a custom command may be meant for one server, such as "S5", which
         # then has to exist. The key None stands for all servers.
         named_numbers = [int(name[1:]) for name in (*rulebook.nodes, *rulebook.commands) if name]

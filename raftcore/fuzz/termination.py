@@ -30,6 +30,7 @@ from raftcore.vocabulary.commands import Command
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import Completed
+from raftcore.vocabulary.regions import farthest_client_ms, farthest_server_ms
 from raftcore.vocabulary.scenario import Scenario
 
 PATIENCE_MS = max(STALLS_MS)
@@ -229,6 +230,10 @@ def _time_programs(
     rules = rules.with_correct_raft()
     # rare heartbeats make the run cheap
     config = replace(config, heartbeat_ms=900, election_timeout_ms=(2_000, 4_000))
+    if config.regions:  # the one server stands for a leader in the worst place
+        distance_ms = farthest_client_ms(config) + farthest_server_ms(config)
+        delay_ms = tuple(distance_ms + bound_ms for bound_ms in config.delay_ms)
+        config = replace(config, delay_ms=delay_ms, regions=(), round_trips_ms=())
     with Cluster(
         size=1, seed=seed, config=config, rules=rules, checks=False, trace=False
     ) as cluster:

@@ -19,13 +19,13 @@ from msgspec.structs import replace
 from raftcore._support.atomic_files import save_together, sync_directory
 from raftcore._support.reprs import short_repr, shortened
 from raftcore.live.addresses import CLIENT, ServerAddress, TlsAddress, UnixAddress, parse_address
-from raftcore.live.link_faults import with_real_links
+from raftcore.live.link_faults import refuse_simulated, with_real_links
 from raftcore.live.real_clock import CLOCK, RealClock
 from raftcore.live.trace_writer import VERSION as TRACE_VERSION
 from raftcore.live.trace_writer import TraceWriter, latest_event
 from raftcore.live.wire import MAX_FRAME_BYTES
 from raftcore.vocabulary.basic_types import ClientId, ServerId, is_server_name
-from raftcore.vocabulary.config import PRODUCTION, Config
+from raftcore.vocabulary.config import PRODUCTION, Config, check_config
 from raftcore.vocabulary.errors import UNREADABLE, ConfigError, FileError, ServerNotFound
 from raftcore.vocabulary.events import Crashed, Halted
 from raftcore.vocabulary.paths import check_path
@@ -244,6 +244,8 @@ def create_cluster(
     number of initial members, by default all servers.
     """
     folder = check_path(path).absolute()
+    if check_config(config).regions:
+        refuse_simulated(["regions"])
     size = Scenario(size=size, seed=0, config=config).size  # raises ConfigError
     members = size if voters is None else int_argument("voters", voters)
     if members is None or not 1 <= members <= size:

@@ -29,7 +29,7 @@ from raftcore.cluster.world import client_not_found
 from raftcore.live.background_clients import BackgroundClients
 from raftcore.live.cluster_file import open_or_create
 from raftcore.live.json_log import last_error
-from raftcore.live.link_faults import HEALTHY
+from raftcore.live.link_faults import HEALTHY, refuse_simulated
 from raftcore.live.live_run import LiveRun
 from raftcore.live.server_process import READY
 from raftcore.live.temporary_folder import TemporaryFolder
@@ -39,7 +39,7 @@ from raftcore.user_code.rulebook import AnyNode, Rulebook
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import check_action
 from raftcore.vocabulary.basic_types import ServerId, is_client_name
-from raftcore.vocabulary.config import SIMULATED_ONLY, Config, takes_settings, with_settings
+from raftcore.vocabulary.config import Config, takes_settings, with_settings
 from raftcore.vocabulary.errors import NO_LIVE_COMMANDS, ConfigError, ControlError
 from raftcore.vocabulary.events import Crashed, Paused, Resumed
 from raftcore.vocabulary.link_state import Link
@@ -133,7 +133,7 @@ class LiveCluster(LiveRun):
         node: "AnyNode" = None,
         **settings: object,
     ) -> None:
-        _refuse_simulated(settings)
+        refuse_simulated(settings)
         book = Rulebook.of(rules, node)
         if book.is_opaque:
             raise ConfigError("an opaque node runs only in simulated time; use Cluster(node=…)")
@@ -611,15 +611,6 @@ class LiveCluster(LiveRun):
             for pipe in (process.stdin, process.stdout):
                 if pipe:
                     pipe.close()
-
-
-def _refuse_simulated(settings: Iterable[str]) -> None:
-    for name in settings:
-        if name in SIMULATED_ONLY:
-            raise ConfigError(
-                f"{name} applies only to a simulated Cluster, since a live one has real links and "
-                "disks; use set_link to add delay or loss"
-            )
 
 
 def _pack_rules(book: Rulebook) -> bytes:

@@ -107,6 +107,8 @@ class Bounds(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
                 raise ConfigError(
                     f"{switch} must be False: it depends on time, and a model has no clock"
                 )
+        if self.config.regions:
+            raise ConfigError("a model has no time, and so no distances; leave out regions")
         if self.config.snapshot_every:
             raise ConfigError(
                 f"snapshot_every={self.config.snapshot_every} must be 0: "

@@ -28,6 +28,7 @@ from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.regions import distance_ms
 
 _QUORUM_EVENTS = (
     ev.RoleChanged,
@@ -376,6 +377,7 @@ class _Cluster:
             self.links.get((follower, leader)),
             self._server(leader).clock_rate,
             self._server(follower).clock_rate,
+            distance_ms(self.config, leader, follower),
         )
         return problem is None
 

@@ -30,6 +30,7 @@ from raftcore.vocabulary.errors import ConfigError, ControlError
 from raftcore.vocabulary.initial_logs import FIGURE_7, count_servers
 from raftcore.vocabulary.messages import AppendEntriesReply
 from raftcore.vocabulary.public import public_function, public_module
+from raftcore.vocabulary.regions import distance_ms
 from raftcore.vocabulary.scalars import check_range
 
 __all__ = [
@@ -133,7 +134,8 @@ def crash_leader(
     # The leader's last heartbeats are not really sent. Instead, draw the time at which each would
     # arrive, and set that follower's election timer as if it had restarted then.
     heartbeat_arrivals_ms = {
-        server: _draw_delay_ms(config, random) for server in cluster.server_ids[1:]
+        server: distance_ms(config, "S1", server) + _draw_delay_ms(config, random)
+        for server in cluster.server_ids[1:]
     }
     cluster.run_to(max(heartbeat_arrivals_ms.values()))
     cluster.set_timers(

@@ -29,6 +29,7 @@ def link_problem(
     reply_link: Link | None,
     server_clock_rate: float,
     peer_clock_rate: float,
+    distance_ms: float = 0.0,
 ) -> LinkProblem | None:
     """Why a server is not connected to a peer; None if it is.
 
@@ -38,6 +39,7 @@ def link_problem(
         reply_link: The opposite direction, or None if it is as configured.
         server_clock_rate: The speed of the server's clock.
         peer_clock_rate: The speed of the peer's clock.
+        distance_ms: The one-way delay between their regions.
 
     Examples:
         >>> print(link_problem(Config(), None, Link((20_000, 20_000)), 1.0, 1.0))
@@ -47,9 +49,9 @@ def link_problem(
     reply_link = reply_link or config.healthy_link
     if not request_link.carries or not reply_link.carries:
         return LinkProblem.CUT
-    if _is_late(config, _median_delay_ms(config, request_link), peer_clock_rate):
+    if _is_late(config, distance_ms + _median_delay_ms(config, request_link), peer_clock_rate):
         return LinkProblem.SLOW
-    if _is_late(config, _reply_delay_ms(config, reply_link), server_clock_rate):
+    if _is_late(config, distance_ms + _reply_delay_ms(config, reply_link), server_clock_rate):
         return LinkProblem.SLOW
     if _loses_too_much(config, request_link, reply_link):
         return LinkProblem.LOSSY

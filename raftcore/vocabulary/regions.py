@@ -3,8 +3,8 @@
 Distance is not a fault, so it is no part of a `Link`. The transport adds it to the link's delay.
 """
 
-from collections.abc import Mapping
-from itertools import combinations
+from collections.abc import Callable, Mapping
+from itertools import combinations, product
 from typing import Any, Protocol, TypeAlias
 
 from raftcore._support.natural_order import natural_sort_key
@@ -33,13 +33,18 @@ class Placement(Protocol):
 
 
 def region_of(config: Placement, name: Address) -> str | None:
-    """The region that lists a server or client, or else the first. None without regions."""
+    """The region that lists a server or client, or None without regions.
+
+    An unlisted client is in the first region, and an unlisted server in the first that has servers.
+    """
     if not config.regions:
         return None
     for region, names in config.regions:
         if name in names:
             return region
     first_region, _ = config.regions[0]
+    if is_server_name(name):
+        return next(iter(_regions_with(config, is_server_name)), first_region)
     return first_region
 
 
@@ -52,6 +57,35 @@ def distance_ms(config: Placement, source: Address, target: Address) -> float:
         if ends.issuperset(pair):
             return round_trip_ms / 2
     return 0.0
+
+
+def farthest_server_ms(config: Placement) -> float:
+    """The longest one-way distance between two servers."""
+    if not config.regions:
+        return 0.0
+    return _farthest_ms(config, _regions_with(config, is_server_name))
+
+
+def farthest_client_ms(config: Placement) -> float:
+    """The longest one-way distance from a client, listed or not, to a server."""
+    if not config.regions:
+        return 0.0
+    first_region, _ = config.regions[0]
+    return _farthest_ms(config, [first_region, *_regions_with(config, is_client_name)])
+
+
+def _farthest_ms(config: Placement, source_regions: list[str]) -> float:
+    routes = set(product(source_regions, _regions_with(config, is_server_name)))
+    distances_ms = [
+        round_trip_ms / 2
+        for (one, other), round_trip_ms in config.round_trips_ms
+        if (one, other) in routes or (other, one) in routes
+    ]
+    return max(distances_ms, default=0.0)
+
+
+def _regions_with(config: Placement, is_wanted: Callable[[Address], bool]) -> list[str]:
+    return [region for region, names in config.regions if any(map(is_wanted, names))]
 
 
 def placed_servers(config: Placement) -> list[ServerId]:

@@ -38,6 +38,8 @@ OTHER_OPTIONS = {
     "loss": 0.1,
     "max_clock_drift": 0.2,
     "reads": "log",
+    "regions": {"us": ["S1", "S2", "S3"]},
+    "round_trips_ms": {("us", "eu"): 10},
 }
 
 
@@ -47,6 +49,8 @@ def test_every_option_has_its_entry(name: str, usual: Any):
     options = {name: value}
     if name == "late_replies_ms":
         options["reply_delays_ms"] = value
+    if name == "round_trips_ms":
+        options["regions"] = {"us": ["S1", "S2"], "eu": ["S3"]}
     parameters = Cluster(size=3, seed=0, **options).recording.parameters
     changed = {it.removesuffix("_min").removesuffix("_max") for it in differences(parameters)}
     assert changed == options.keys()

@@ -1,5 +1,6 @@
 """The timing requirement of §5.6 in words."""
 
+from raftcore.explain.short_timers import timer_note
 from raftcore.explain.timing import round_trip_ms
 from raftcore.vocabulary.config import Config
 
@@ -22,6 +23,8 @@ def timing_requirement_text(config: Config) -> tuple[str, bool]:
     >>> timing_requirement_text(slow)[0].partition(",")[0]
     'Elections may fail again and again: a round trip takes up to 171 ms'
     """
+    if note := timer_note(config):
+        return note.strip(), True
     reply_ms = round_trip_ms(config) + config.sync_ms
     timeout_ms = config.election_timeout_ms[0]
     comparison = (

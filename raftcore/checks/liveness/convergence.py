@@ -11,13 +11,14 @@ in flight to one follower (`most_in_flight`).
 
 from msgspec import Struct
 
-from raftcore.explain.timing import broadcast_ms, round_trip_ms
+from raftcore.explain.timing import broadcast_ms, client_round_trip_ms, round_trip_ms
 from raftcore.trace.view import LEADERSHIP, ClusterView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Index
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Completed, Event
 from raftcore.vocabulary.quorum import is_quorum
+from raftcore.vocabulary.regions import farthest_client_ms
 
 UNCHECKED_WITH_BANDWIDTH = (
     "With bandwidth_mbps, liveness is not checked: a send queue can delay a leader or an answer "
@@ -54,7 +55,8 @@ def snapshot_ms(view: ClusterView, config: Config) -> float:
 
 def answer_limit_ms(config: Config, servers: int) -> float:
     """The time allowed for an answer: an election, and two tries of every server."""
-    return convergence_limit_ms(config) + 2 * servers * config.client_retry_ms
+    attempt_ms = config.client_retry_ms + 4 * farthest_client_ms(config)  # with a redirect
+    return convergence_limit_ms(config) + 2 * servers * attempt_ms
 
 
 def can_answer_in_time(config: Config, servers: int) -> bool:
@@ -64,8 +66,9 @@ def can_answer_in_time(config: Config, servers: int) -> bool:
     then never follows a redirect to the leader, so each attempt may go to all servers in turn.
     """
     # Each attempt is allowed three round trips and four syncs.
-    two_attempts_ms = 6 * round_trip_ms(config) + 8 * config.sync_ms
-    if config.client_retry_ms <= broadcast_ms(config):
+    longest_trip_ms = max(round_trip_ms(config), client_round_trip_ms(config))
+    two_attempts_ms = 6 * longest_trip_ms + 8 * config.sync_ms
+    if config.client_retry_ms <= longest_trip_ms + 2 * config.sync_ms:
         two_attempts_ms += 2 * (servers - 1) * config.client_retry_ms
     session_lasts = not config.client_sessions or config.session_timeout_ms > 2 * two_attempts_ms
     return config.client_limit_ms > two_attempts_ms and session_lasts

@@ -43,7 +43,7 @@ from raftcore.explain.eligible_leaders import (
     with_actual_delays,
     with_fastest_clock,
 )
-from raftcore.explain.timing import broadcast_ms
+from raftcore.explain.timing import client_round_trip_ms
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import SNAPSHOT, ClientId
 from raftcore.vocabulary.config import Config
@@ -355,7 +355,8 @@ def _has_time_to_find_leader(now: ClusterView, config: Config) -> bool:
 
     After a reply that names no leader, a client waits for a heartbeat interval.
     """
-    attempt_ms = max(config.client_retry_ms, broadcast_ms(config) + config.heartbeat_ms)
+    reply_ms = client_round_trip_ms(config) + 2 * config.sync_ms
+    attempt_ms = max(config.client_retry_ms, reply_ms + config.heartbeat_ms)
     can_try_all = config.client_limit_ms >= 2 * len(now.servers) * attempt_ms
     return can_try_all or all(
         is_healthy(server, config) and server.leader == now.leader

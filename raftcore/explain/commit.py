@@ -64,6 +64,8 @@ def _why_not_committed(view: ClusterView, index: Index, server: ServerId | None)
     if not holder.reports_log:  # the lab then knows only the entries that it has applied
         return f"{holder.id} has applied entry {index}, so it considered it committed. §5.3"
     fate = entry_fate(view, holder.id, index)
+    if fate is Fate.LOST:
+        return f"{fate_text(view, holder.id, index)} §5.4"
     skipped_note = ""
     if fate is Fate.SKIPPED:
         skipped_note = f" {fate_text(view, holder.id, index)} Thesis 6.3"

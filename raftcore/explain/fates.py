@@ -1,7 +1,7 @@
 """Decides the fate of a log entry: whether it can still be lost, and what became of its command.
 
 The lab sees all servers and their past, so it can answer before any server knows. The answers
-assume Raft's own rules and disks that keep synced data. Otherwise the lab makes no claim.
+assume Raft's own rules and disks that keep synced data. Otherwise it only says what was lost.
 
 `view.entry_history` is that record of the past, or None if the lab makes no claim. An entry is
 identified by its index and term. A "holder" is a server whose log has the entry.
@@ -35,6 +35,8 @@ class Fate(StrEnum):
         WILL_BE_OVERWRITTEN: It conflicts with a safe entry, so it will never be committed.
         SKIPPED: It is committed, but was not carried out: its session had already seen that command
             or a later one (thesis 6.3).
+        LOST: It was committed, but the cluster has gone on without it. This takes a disk that
+            forgets, or a wrong rule.
     """
 
     COMMITTED = "committed"
@@ -42,6 +44,7 @@ class Fate(StrEnum):
     OPEN = "open"
     WILL_BE_OVERWRITTEN = "will be overwritten"
     SKIPPED = "skipped"
+    LOST = "lost"
 
 
 @public_function
@@ -54,16 +57,19 @@ def entry_fate(view: ClusterView, server: ServerId, index: Index) -> Fate | None
         index: The entry's index. The first entry has index 1.
 
     Returns:
-        The fate, or None if the lab makes no claim. That is the case with custom rules, other Rafts
-        or live servers, and once a disk has lied or was damaged. The result is also None, rather
-        than OPEN, in two cases: no server with the entry could win an election now; or the entry
-        was in the initial logs, and every server that could win has it.
+        The fate, or None if the lab makes no claim. With custom rules or live servers, and once a
+        disk has lied, was damaged or was wiped, the only fate is LOST. Other Rafts have none.
+        The result is also None, rather than OPEN, in two cases: no server with the entry could win
+        an election now; or the entry was in the initial logs, and every server that could win has
+        it.
 
     Raises:
         ServerNotFound: The server is not in this cluster.
         ConfigError: The log has no such entry, or `view` is not a view.
     """
     holder, index = _validate_entry(view, server, index)
+    if view.commit_record.is_lost(holder.log, index):
+        return Fate.LOST
     history = view.entry_history
     if history is None:
         return None
@@ -127,6 +133,8 @@ def fate_wordings(view: ClusterView, server: ServerId, index: Index) -> list[str
             ]
         case Fate.WILL_BE_OVERWRITTEN:
             return [*_overwritten_texts(view, holder, index), f"{server} will lose entry {index}."]
+        case Fate.LOST:
+            return [f"Entry {index} of {server} was committed, but the cluster has lost it."]
         case Fate.SKIPPED:
             return [_skipped_text(view, holder, index), f"Entry {index} was skipped as a repeat."]
 

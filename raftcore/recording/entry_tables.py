@@ -3,6 +3,7 @@
 It is made from the table `log`, which has a row for each copy of an entry on a server.
 """
 
+from collections.abc import Callable
 from typing import Any
 
 import numpy as np
@@ -11,43 +12,77 @@ import pandas as pd
 from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import ENTRIES, TEXT, interval_columns, to_frame
 from raftcore.recording.value_columns import object_column
-from raftcore.statemachine.entry_fields import changes_column
+from raftcore.statemachine.entry_fields import changes_column, entry_fields
+from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import LEADER
+from raftcore.vocabulary.basic_types import LEADER, ServerId
 
 
-def entries_frame(rows: EventRows, log: pd.DataFrame) -> pd.DataFrame:
-    """One row for each entry of the table `log`, in the order of their first copies."""
+def entries_frame(
+    rows: EventRows, log: pd.DataFrame, last_view: Callable[[], ClusterView]
+) -> pd.DataFrame:
+    """One row for each entry of the table `log`, in the order of their first copies.
+
+    `last_view` may be slow, and is called only if a committed entry may have been lost.
+    """
     log = log.assign(
         is_held=log["removed_by"].isna(),
         was_replaced=log["removed_by"].isin(["conflict", "snapshot"]),
     )
-    # the command tells entries apart where a wrong rule has violated Log Matching
-    copies = log.groupby(["index", "term", "command"], sort=False, dropna=False)
+    # Index and term may repeat if a rule is wrong, or if servers have forgotten their term.
+    copies = log.groupby(["index", "term", "command", "proposed_at_ms"], sort=False, dropna=False)
     summary = copies.agg(
         {"committed_at_ms": "min", "removed_at_ms": "max", "is_held": "any", "was_replaced": "any"}
     )
     table = copies.head(1).reset_index(drop=True)
     table[summary.columns] = summary.reset_index(drop=True)
-    leader_of_term = {
-        event.term: event.server for _, event in rows.events(ev.RoleChanged) if event.role is LEADER
-    }
-    table["leader"] = [leader_of_term.get(term) for term in table["term"]]
+    table["leader"] = _leaders(table, rows)
     table["commit_latency_ms"] = table["committed_at_ms"] - table["proposed_at_ms"]
+    table["is_lost_commit"] = table.index.isin(_lost_commits(table, last_view))
     table = _with_status(table, rows.now_ms)
-    table = _with_effects(table, rows)
+    table = _with_effects(table, rows, log.assign(entry=copies.ngroup()))
     return to_frame(ENTRIES, dict(table))
+
+
+def _leaders(table: pd.DataFrame, rows: EventRows) -> list[ServerId | None]:
+    """The leader of each entry's term. Of several, it is the one that had the entry first."""
+    elections = [event for _, event in rows.events(ev.RoleChanged) if event.role is LEADER]
+    leader_of_term = {event.term: event.server for event in elections}
+    leaderships = {(event.term, event.server) for event in elections}
+    return [
+        server if (term, server) in leaderships else leader_of_term.get(term)
+        for term, server in zip(table["term"], table["server"], strict=True)
+    ]
+
+
+def _lost_commits(table: pd.DataFrame, last_view: Callable[[], ClusterView]) -> list[int]:
+    """The rows of the entries that were committed, and then lost."""
+    committed = table[table["committed_at_ms"].notna()]
+    if committed["is_held"].all() and committed["index"].is_unique:
+        return []
+    record = last_view().commit_record
+    lost_indexes = {index for index, _ in record.lost}
+    suspects = committed[committed["index"].isin(lost_indexes)].fillna({"command": ""})
+    kept_rows = {}
+    for row, index, term, command in suspects[["index", "term", "command"]].itertuples():
+        if index <= record.log.last_index:
+            kept_entry = entry_fields(record.log[index])
+            if (term, command) == (kept_entry.term, kept_entry.command or ""):
+                kept_rows[index] = row  # of entries that look alike, the latest counts
+    return list(suspects.index.difference(list(kept_rows.values())))
 
 
 def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
     """Add whether and when each entry was committed, lost or overwritten."""
-    is_committed = table["committed_at_ms"].notna()
+    is_committed = table["committed_at_ms"].notna() & ~table["is_lost_commit"]
     committed_entries = table[is_committed].drop_duplicates("index").set_index("index")
     # The rival of an uncommitted entry is the entry that was committed at its index, if any.
     rivals = committed_entries.reindex(table["index"].mask(is_committed)).reset_index(drop=True)
     is_gone = ~table["is_held"]
-    is_lost = is_gone & ~table["was_replaced"]
-    is_overwritten = is_gone | rivals["term"].notna()
+    is_lost = table["is_lost_commit"] | (is_gone & ~table["was_replaced"])
+    # A later leader that lacks a committed entry may still replace it with its own.
+    is_from_later_term = table["term"] > max(committed_entries["term"], default=0)
+    is_overwritten = is_gone | (rivals["term"].notna() & ~is_from_later_term.astype(bool))
     status = np.select(
         [is_committed, is_lost, is_overwritten],
         ["committed", "lost", "overwritten"],
@@ -55,10 +90,10 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
     )
     removed_ms = table["removed_at_ms"].where(is_gone)
     # An entry has failed once its last copy is gone or a rival commits, whichever comes first.
-    failed_ms = pd.Series(np.fmin(removed_ms, rivals["committed_at_ms"]))
+    failed_ms = pd.Series(np.fmin(removed_ms, rivals["committed_at_ms"])).where(is_overwritten)
     # a deposed leader may create an entry at an index that is already committed
     ended_ms = table["committed_at_ms"].fillna(failed_ms.clip(lower=table["appended_at_ms"]))
-    rivals = rivals[status == "overwritten"]
+    rivals = rivals[(status == "overwritten") | table["is_lost_commit"]]
     return table.assign(
         status=status,
         overwritten_by=rivals["command"].fillna(rivals["operation"].astype(TEXT)),
@@ -69,29 +104,48 @@ def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:
     )
 
 
-def _with_effects(table: pd.DataFrame, rows: EventRows) -> pd.DataFrame:
+def _with_effects(table: pd.DataFrame, rows: EventRows, log: pd.DataFrame) -> pd.DataFrame:
     """Add what each entry did on the first server that applied it."""
-    applied_events = _first_of_each_index(rows, ev.Applied)
-    called_events = _first_of_each_index(rows, ev.Called)
-    writing_indexes = [event.index for event in applied_events if event.changed_key is not None]
-    writing_indexes += [event.index for event in called_events if event.changes]
-    changes = {event.index: changes_column(event.changes, rows.decode) for event in called_events}
+    applications = _first_of_each_entry(rows, ev.Applied, log)
+    calls = _first_of_each_entry(rows, ev.Called, log)
+    writing_rows = [row for row, event in applications if event.changed_key is not None]
+    writing_rows += [row for row, event in calls if event.changes]
+    changes = {row: changes_column(event.changes, rows.decode) for row, event in calls}
     # A successful call's result is stored as encoded text. A failed call has a plain sentence.
-    results = {
-        event.index: rows.decode(event.value) if event.ok else event.value
-        for event in called_events
-    }
-    # Only committed entries were applied. The others get the index 0, which matches no event.
-    index = table["index"].astype("int64").where(table["status"] == "committed", 0)
+    results = {row: rows.decode(event.value) if event.ok else event.value for row, event in calls}
     return table.assign(
-        repeated=index.isin([event.index for event in applied_events if event.repeated]),
-        took_effect=index.isin(writing_indexes),
-        result=object_column(list(map(results.get, index))),
-        changes=object_column(list(map(changes.get, index))),
+        repeated=table.index.isin([row for row, event in applications if event.repeated]),
+        took_effect=table.index.isin(writing_rows),
+        result=object_column(list(map(results.get, table.index))),
+        changes=object_column(list(map(changes.get, table.index))),
     )
 
 
-def _first_of_each_index(rows: EventRows, kind: type[ev.Applied | ev.Called]) -> list[Any]:
+def _first_of_each_entry(
+    rows: EventRows, kind: type[ev.Applied | ev.Called], log: pd.DataFrame
+) -> list[tuple[int, Any]]:
+    """Each entry's row, as in the column `entry` of `log`, with its first event of this kind.
+
+    An event belongs to the committed copy that its server appended last at that index.
+    """
     positions = rows.where(kind)
-    _, first_occurrences = np.unique(rows.numbers("index")[positions], return_index=True)
-    return rows.events_at(kind, positions[first_occurrences])
+    events = pd.DataFrame(
+        {
+            "position": positions,
+            "server": np.array(rows.words("server"), dtype=object)[rows.codes("server")[positions]],
+            "index": rows.numbers("index")[positions],
+            "at_ms": rows.numbers("at_ms")[positions],
+        }
+    )
+    copies = log.loc[log["committed_at_ms"].notna(), ["server", "index", "appended_at_ms", "entry"]]
+    key_types = {"server": "object", "index": "int64"}
+    matches = pd.merge_asof(
+        events.astype(key_types),
+        copies.astype(key_types),
+        left_on="at_ms",
+        right_on="appended_at_ms",
+        by=list(key_types),
+    )
+    first_matches = matches.dropna().drop_duplicates("entry")
+    first_events = rows.events_at(kind, first_matches["position"].to_numpy())
+    return list(zip(first_matches["entry"].astype(int), first_events, strict=True))

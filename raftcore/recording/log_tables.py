@@ -36,7 +36,7 @@ _READ_FROM_COLUMNS: Kinds = (
     ev.LeaderRecognized,
 )
 # These are rare enough to be decoded into objects.
-_DECODED: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted, ev.Created)
+_DECODED: Kinds = (ev.Started, ev.SnapshotInstalled, ev.Restarted, ev.Created, ev.Wiped)
 
 
 def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
@@ -73,12 +73,13 @@ def log_frames(rows: EventRows) -> dict[str, pd.DataFrame]:
         elif kind is ev.SnapshotTaken:
             log.compact(at_ms, index)
         elif kind is ev.SnapshotInstalled:
-            log.install(at_ms, decoded_events[position])
+            leader_rows = next((other.rows for other in logs if other.server == log.leader), [])
+            log.install(at_ms, decoded_events[position], leader_rows)
         elif kind is ev.Started:
             log.append(at_ms, 1, decoded_events[position].entries)
         elif kind is ev.Restarted:
             log.restart(at_ms, decoded_events[position])
-        elif kind is ev.Created:
+        elif kind in (ev.Created, ev.Wiped):
             log.empty(at_ms)
         else:  # RoleChanged or LeaderRecognized
             log.term = int(rows.numbers("term")[position])
@@ -100,7 +101,10 @@ def _with_proposal_times(log: pd.DataFrame, rows: EventRows, known: Facts) -> pd
     # this run, so their time is missing, and `skipna=False` keeps it missing for later copies.
     initial_row_count = rows.numbers("entries")[rows.where(ev.Started)].sum()
     appended_ms = log["appended_at_ms"].mask(log.index < initial_row_count)
-    copies = appended_ms.groupby([log["index"], log["term"]])
+    identity = [log["index"], log["term"]]
+    if known is Facts.ALL:  # servers that have forgotten their term may use both again
+        identity.append(log["proposed_at_ms"])
+    copies = appended_ms.groupby(identity)
     return log.assign(proposed_at_ms=copies.transform("first", skipna=False))
 
 
@@ -202,11 +206,16 @@ class _Log:
         self._add_removal(at_ms, "compaction", compacted_rows)
         self.base = snapshot_index
 
-    def install(self, at_ms: float, event: ev.SnapshotInstalled) -> None:
+    def install(
+        self, at_ms: float, event: ev.SnapshotInstalled, leader_rows: Sequence[int]
+    ) -> None:
         """Record that a leader's snapshot replaced the log, or its beginning."""
         snapshot_index = event.last_included_index
         if not event.kept:  # the log did not match the snapshot, and was discarded
-            self._remove(at_ms, "snapshot", [row for row in self.rows if self._is_uncommitted(row)])
+            shared_count = self._count_before_conflict(leader_rows[:snapshot_index])
+            replaced_rows = [row for row in self.rows[:shared_count] if self._is_uncommitted(row)]
+            self._remove(at_ms, "snapshot", replaced_rows + self.rows[shared_count:])
+            del self.rows[shared_count:]
             self.rows = [NO_ROW if self._is_uncommitted(row) else row for row in self.rows]
         self.compact(at_ms, snapshot_index)
         if not event.kept:
@@ -236,7 +245,7 @@ class _Log:
         self.base = event.snapshot_index
 
     def empty(self, at_ms: float) -> None:
-        """Record that a new server, with an empty disk, has taken this server's name."""
+        """Record that the disk was wiped, or that a new server has taken this server's name."""
         self.term = 0
         self.leader = None
         self._remove(at_ms, "new disk", self.rows)
@@ -257,6 +266,15 @@ class _Log:
             )
         del self.rows[last_index:]
         self.rows += [NO_ROW] * (last_index - len(self.rows))
+
+    def _count_before_conflict(self, other_rows: Sequence[int]) -> int:
+        """The number of entries before the first whose term differs from the other log's."""
+        entries = self.table.entries
+        for count, (row, other_row) in enumerate(zip(self.rows, other_rows, strict=False)):
+            is_comparable = NO_ROW not in (row, other_row) and self.known >= Facts.FIGURE_2
+            if is_comparable and entries[row].term != entries[other_row].term:
+                return count
+        return len(self.rows)
 
     def _is_uncommitted(self, row: int) -> bool:
         return row != NO_ROW and isnan(self.table.committed_at_ms[row])

@@ -31,7 +31,7 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
     table = intervals_to_frame(
         OPERATIONS, list(row_by_command.values()), "submitted_at_ms", "returned_at_ms", rows.now_ms
     )
-    committed_entries = _without_read_modes(entries[entries["status"] == "committed"])
+    committed_entries = _without_read_modes(entries[entries["committed_at_ms"].notna()])
     effects_by_command = committed_entries.groupby(
         _COMMAND_IDENTITY, as_index=False, dropna=False
     ).agg({"index": "min", "took_effect": "any", "changes": "first"})

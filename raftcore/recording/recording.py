@@ -413,7 +413,9 @@ class Recording(RunHandle):
             "messages": messages_frame,
             "servers": servers_frame,
             "stores": stores_frame,
-            "entries": lambda rows: entries_frame(rows, self._frame("log").exact),
+            "entries": lambda rows: entries_frame(
+                rows, self._frame("log").exact, lambda: self._run.trace.view_after(len(rows))
+            ),
             "log": log_frames,
             "operations": lambda rows: operations_frame(rows, self._frame("entries").exact),
             "pre_votes": pre_votes_frame,

@@ -44,6 +44,7 @@ STATE_EVENTS = (
     ev.SnapshotInstalled,
     ev.Crashed,
     ev.Halted,
+    ev.Wiped,
     ev.Restarted,
     ev.Paused,
     ev.Resumed,
@@ -188,7 +189,8 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
     changes.set(
         rows.where(ev.Crashed, ev.Halted), alive=0, commit_index=0, last_applied=0, **follower_state
     )
-    changes.set(rows.where(ev.Created), alive=1, term=0, last_index=0, snapshot_index=0)
+    changes.set(rows.where(ev.Created), alive=1)
+    changes.set(rows.where(ev.Created, ev.Wiped), term=0, last_index=0, snapshot_index=0)
     for position, event in rows.events(ev.Restarted):
         base = event.snapshot_index
         last_index = max(event.kept_index, base) + len(event.entries)

@@ -249,7 +249,8 @@ ENTRIES: Columns = {
     ),
     "status": category(
         "committed, overwritten (another entry was committed at its index, or replaced its last "
-        "copy), lost (with the crash or the disk of each server that had it), or pending",
+        "copy), lost (with the crash or the disk of each server that had it, or after its "
+        "commit), or pending",
         ("committed", "overwritten", "lost", "pending"),
     ),
     "overwritten_by": Column(
@@ -258,7 +259,7 @@ ENTRIES: Columns = {
     ),
     "overwritten_by_term": Column(COUNT, "the term of that entry"),
     "repeated": Column(BOOLEAN, "True for a retry that the state machine recognised and skipped"),
-    "took_effect": Column(BOOLEAN, "True if it has written to the store"),
+    "took_effect": Column(BOOLEAN, "True if it has written to the store, even if lost later"),
     "result": Column(
         VALUE, "the answer or refusal of a custom command, on the first server that applied it"
     ),
@@ -268,7 +269,7 @@ ENTRIES: Columns = {
         "with their new values; None for a key that was removed or set to None",
     ),
     "from_ms": Column(TIME, "when it was created, or else first appended"),
-    "to_ms": Column(TIME, "when it was committed, overwritten or lost"),
+    "to_ms": Column(TIME, "when it was committed, or else overwritten or lost"),
     **INTERVAL,
 }
 

@@ -16,6 +16,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
+from raftcore.trace.commit_record import CommitRecord
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.history_fold import HISTORY_FOLDS, HistoryFold
 from raftcore.trace.server_fold import SERVER_FOLDS
@@ -105,8 +106,12 @@ _commit = _of_server(SERVER_FOLDS[ev.Committed])
 
 
 def _committed(view: ClusterView, event: ev.Committed) -> ClusterView:
-    """Also record a new highest commit index in `recent_commits`, and drop the old ones."""
+    """Also update `commit_record`, and add a new highest commit index to `recent_commits`."""
     view = _commit(view, event)
+    server = view.servers[event.server]
+    if server.role is LEADER and not view.has_nodes:
+        record = view.commit_record.after_commit(server.id, server.log, event.index)
+        view = _with_commit_record(view, record)
     commits = view.recent_commits
     if commits and event.index <= commits[-1][0]:
         return view
@@ -115,6 +120,19 @@ def _committed(view: ClusterView, event: ev.Committed) -> ClusterView:
     old_count = bisect_left(commits, timeout_ago_ms, key=itemgetter(1))
     recent_commits = commits[max(0, old_count - 1) :]
     return replace(view, recent_commits=(*recent_commits, (event.index, event.at_ms)))
+
+
+def _with_commit_record(view: ClusterView, record: CommitRecord) -> ClusterView:
+    """After a loss, the times of earlier commits no longer say how far a server lags."""
+    recent_commits = view.recent_commits if record.lost is view.commit_record.lost else ()
+    return replace(view, commit_record=record, recent_commits=recent_commits)
+
+
+def _entries_removed(view: ClusterView, event: ev.ServerEvent) -> ClusterView:
+    """Fold an event that may have removed the last copy of a committed entry."""
+    view = _of_server(SERVER_FOLDS[type(event)])(view, event)
+    logs = (server.log for server in view.servers.values())
+    return _with_commit_record(view, view.commit_record.after_removal(logs))
 
 
 def _created(view: ClusterView, event: ev.Created) -> ClusterView:
@@ -416,6 +434,9 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     **{kind: _of_server(fold) for kind, fold in SERVER_FOLDS.items()},
     ev.SnapshotTaken: _snapshot_taken,
     ev.Committed: _committed,
+    ev.LogTruncated: _entries_removed,
+    ev.Restarted: _entries_removed,
+    ev.Wiped: _entries_removed,
     ev.RoleChanged: _role_changed,
     ev.VoteGranted: _vote_granted,
     ev.VoteDenied: _vote_denied,

@@ -10,6 +10,7 @@ from msgspec import Struct
 
 from raftcore._support.persistent_map import Map
 from raftcore._support.reprs import short_repr, summary
+from raftcore.trace.commit_record import CommitRecord
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.actions import FIRST_WORKLOAD_CLIENT, StartNemesis, StartWorkload
@@ -297,6 +298,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         last_elected_term: That term, or 0.
         recent_commits: Each new highest commit index of the run with its time, oldest first. They
             go back to the last one that is older than an election timeout.
+        commit_record: The committed entries, and those that were lost. Empty for other Rafts.
         largest_snapshot_bytes: The size of the largest snapshot so far.
         workload: The settings of the running workload, if any.
         nemesis: The settings of the running nemesis, if any.
@@ -318,6 +320,7 @@ class ClusterView(Struct, frozen=True, kw_only=True):
     last_elected: ServerId | None = None
     last_elected_term: Term = 0
     recent_commits: tuple[tuple[Index, float], ...] = ()
+    commit_record: CommitRecord = CommitRecord()
     largest_snapshot_bytes: int = 0
     workload: StartWorkload | None = None
     nemesis: StartNemesis | None = None

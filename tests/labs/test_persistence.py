@@ -106,7 +106,28 @@ def test_a_sound_disk_prevents_the_second_leader():
     assert student.leaders == {"S1": 1}
 
 
-def test_the_recipe_of_exercise_2_elects_a_leader_without_the_acknowledged_value():
+@pytest.mark.parametrize("leader_crashes, paid", [(False, "yes"), (True, None)])
+def test_a_wipe_loses_the_write_only_without_the_leader(leader_crashes: bool, paid: str | None):
+    cluster = cluster_of(LAB, 8)
+    assert cluster.view.latest_leader.id == "S1"
+    if leader_crashes:
+        cluster.crash("S1")
+        cluster.restart("S2", "S3")
+    else:
+        cluster.restart("S2")
+    cluster.run_for(1_500)
+    assert cluster.servers["S2"].kv_store["x"] == 1
+    assert cluster.servers["S2"].kv_store.get("paid") == paid
+    assert cluster.violations[0].property == "Monotonic Term"
+
+
+def test_replacing_a_wiped_member_is_safe():
+    cluster = cluster_of(LAB, 9)
+    assert cluster.view.configuration.voters == ("S1", "S3", "S4")
+    assert not cluster.violations
+
+
+def test_the_recipe_of_exercise_1_elects_a_leader_without_the_acknowledged_value():
     cluster = RECIPES["Disk that loses writes"].cluster()
     assert list(cluster.recording.operations["outcome"]) == ["ok"]
     cluster.run_for(1_000)

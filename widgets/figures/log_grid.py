@@ -34,9 +34,9 @@ def log_grid(run: Run, at_ms: float | None = None, *, indexes: range | None = No
     and pale and dashed if not. A bar marks the commit index. A leader has an L, which is hollow if
     it can't commit.
 
-    An entry that will be overwritten has a red border, and one that is safe, although no running
-    server knows it to be committed, has a thick one. A command that will be overwritten, or was
-    skipped as a repeat, is struck through.
+    An entry that is lost or will be overwritten has a red border, and its command is struck
+    through, as is one that was skipped as a repeat. An entry that is safe, although no running
+    server knows it to be committed, has a thick border.
 
     Args:
         run: A cluster or a recording.

@@ -80,7 +80,9 @@ def server_periods(
     faults = _fault_periods(series)
     periods_of = {}
     for name in series.servers:
-        periods = periods_between([*_own_periods(series, name), *faults[name]], from_ms, to_ms)
+        periods = periods_between(
+            [*_own_periods(series, name, to_ms), *faults[name]], from_ms, to_ms
+        )
         for period in periods:
             if period["begin_ms"] <= from_ms:
                 period["begin_ms"] = from_ms
@@ -149,19 +151,22 @@ def _period(
     }
 
 
-def _own_periods(series: TimelineSeries, name: ServerId) -> Iterator[LanePeriod]:
-    """A server's creation, leaderships and stops."""
+def _own_periods(series: TimelineSeries, name: ServerId, to_ms: float) -> Iterator[LanePeriod]:
+    """A server's creation, leaderships and stops. Wipes after `to_ms` are left out."""
     server = series.servers[name]
     created_ms, _ = server.commits.steps[0]
     if created_ms > series.begin_ms:
         yield _period("created", created_ms, created_ms, ["created"])
     for leadership in server.leaderships:
-        labels = f"leads term {leadership.term}", "leads"
+        labels = [f"leads term {leadership.term}", "leads"]
         yield _period("leads", leadership.from_ms, leadership.to_ms, labels, leadership.term)
     for stop in server.stops:
         kind: PeriodKind = "paused" if stop.kind == "pause" else "down"
         label = "down" if stop.kind == "crash" else STOPS[stop.kind]
-        yield _period(kind, stop.from_ms, stop.to_ms, [label])
+        last_ms = min(stop.to_ms, to_ms)
+        is_wiped = any(stop.from_ms <= at_ms <= last_ms for at_ms in server.wipes_ms)
+        labels = [f"wiped, {label}", "wiped"] if is_wiped and kind == "down" else [label]
+        yield _period(kind, stop.from_ms, stop.to_ms, labels)
 
 
 def _fault_periods(series: TimelineSeries) -> defaultdict[ServerId, list[LanePeriod]]:

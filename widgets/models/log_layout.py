@@ -18,7 +18,14 @@ from raftcore.vocabulary.basic_types import Index, Role, ServerId
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.models.log_lines import LogLine, end_text, first_loss, log_lines, loss_note
-from widgets.models.log_list import GAP_PX, PADDING_PX, STRUCK_FATES, LogList, command_colour
+from widgets.models.log_list import (
+    GAP_PX,
+    PADDING_PX,
+    RED_FATES,
+    STRUCK_FATES,
+    LogList,
+    command_colour,
+)
 from widgets.models.logs import (
     LogSource,
     extent,
@@ -27,6 +34,7 @@ from widgets.models.logs import (
     is_figure,
     is_filler,
     log_source,
+    lost_wordings,
     newest_index,
     with_saved_logs,
 )
@@ -64,6 +72,7 @@ DASH_LEGENDS = {
 }
 OUTLINE_LEGENDS = {
     "will be overwritten": "red: will be overwritten",
+    "lost": "red: lost",
     "safe": "thick border: safe",
     "skipped": "thin border: skipped as a repeat",
 }
@@ -248,7 +257,7 @@ class LogLayout:
 
     def _notes(self, listed_lines: list[LogLine], legend: str, top: float) -> list[Text]:
         omissions = " ".join([self._omission_note(listed_lines), *self._conflict_notes()])
-        return self._space.notes([omissions.strip(), legend], top)
+        return self._space.notes([*lost_wordings(self._view)[:1], omissions.strip(), legend], top)
 
     def _conflict_notes(self) -> Iterator[str]:
         """Where the conflicts begin that reach beyond the left edge."""
@@ -391,7 +400,7 @@ class LogLayout:
         centred = partial(Text, anchor="middle", is_struck=line.fate in STRUCK_FATES)
         upper_text, lower_text = self._cell_text(line) if self.has_commands else ("", "")
         if not upper_text:
-            colour = "bad" if line.fate is Fate.WILL_BE_OVERWRITTEN else "ink"
+            colour = "bad" if line.fate in RED_FATES else "ink"
             yield Text(x, y, size, term, colour=colour, anchor="middle")
             return
         corner_px = CORNER_SCALE * self._space.measure(term) + PADDING_PX
@@ -441,7 +450,7 @@ def _indexes_text(indexes: range) -> str:
 
 def _outline(server: ServerView, line: LogLine) -> str:
     """The border of a cell; none if it is simply committed. A crashed server is shown as it was."""
-    if line.fate in (Fate.WILL_BE_OVERWRITTEN, Fate.SAFE, Fate.SKIPPED):
+    if line.fate and line.fate is not Fate.OPEN:
         return line.fate.value
     return "uncommitted" if line.index > server.known_committed else ""
 

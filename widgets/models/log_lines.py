@@ -57,7 +57,8 @@ def _holder_groups(view: ClusterView, index: Index) -> list[list[ServerView]]:
     for server in view.servers.values():
         if holds(server.log, index):
             entry = server.log[index]
-            groups.setdefault((entry.term, entry.command), []).append(server)
+            is_lost = view.commit_record.is_lost(server.log, index)
+            groups.setdefault((entry.term, entry.command, is_lost), []).append(server)
     return sorted(groups.values(), key=lambda group: -group[0].log[index].term)
 
 
@@ -95,6 +96,8 @@ def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: 
 def _fate_note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: Fate) -> str:
     if fate is Fate.OPEN:
         return open_note(view, index, holders[0].log[index].term)
+    if fate is Fate.LOST:
+        return "committed, then lost"
     if fate is Fate.SAFE:
         return "safe, can't be lost"
     return loss_text(view, [(server.id, index) for server in holders])
@@ -140,6 +143,8 @@ def end_text(view: ClusterView, server: ServerView) -> str:
     """The text for a row whose log ends far before the last index shown."""
     term, last_index = server.log.end
     end = f"ends at {last_index}, term {term or 'unknown'}" if last_index else "empty"
+    if view.commit_record.lost:  # the most up-to-date log may not be the one to catch up with
+        return end
     lag = _lag_text(server, most_up_to_date(view))
     return f"{end}: {lag}" if lag else end
 

@@ -24,7 +24,8 @@ GAP_PX = 6
 NOTES_EM = 50
 """Where the notes end in a wide picture, so that they stay near their commands."""
 LONGEST_BOLD_VALUE = 30
-STRUCK_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED)
+RED_FATES = (Fate.WILL_BE_OVERWRITTEN, Fate.LOST)
+STRUCK_FATES = (*RED_FATES, Fate.SKIPPED)
 
 
 class LogList:
@@ -148,7 +149,7 @@ class LogList:
     def _texts(self, line: LogLine, gap_text: str, top: float) -> list[Text]:
         """A command and its note. A gap's text takes the place of a note, or else the next row."""
         texts = self._command_texts(line, top)
-        is_lost = line.fate is Fate.WILL_BE_OVERWRITTEN
+        is_lost = line.fate in RED_FATES
         note = self._note_beside(line, texts[-1]) or gap_text
         texts += self._note_texts(note, texts[-1], "bad" if is_lost else "soft")
         if line.note and gap_text:

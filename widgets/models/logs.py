@@ -15,12 +15,15 @@ from msgspec.structs import replace
 from raftcore.explain.fates import Fate, entry_fate, fate_wordings, may_have_lost
 from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView, ServerView
-from raftcore.vocabulary.basic_types import Index, ServerId, Term
+from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import OpenSession, Set
 from raftcore.vocabulary.messages import Entry
-from raftcore.vocabulary.wording import join_with_and
+from raftcore.vocabulary.wording import counted, join_with_and
 from widgets.text.cluster_status import can_commit
+from widgets.text.commands import line_text
+from widgets.text.format import clip
 
+LONGEST_LOST_COMMAND = 40
 RECENT_ENTRIES = 3
 """A skipped entry is described only while it is among the last RECENT_ENTRIES entries."""
 
@@ -153,7 +156,7 @@ def marked_fate(view: ClusterView, server: ServerView, index: Index) -> Fate | N
     that only crashed servers know to be committed is shown as safe.
     """
     fate = entry_fate(view, server.id, index)
-    if fate in (None, Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED):
+    if fate in (None, Fate.WILL_BE_OVERWRITTEN, Fate.SKIPPED, Fate.LOST):
         return fate
     if any(other.alive and other.commit_index >= index for other in view.servers.values()):
         return None
@@ -167,14 +170,14 @@ def marked_fates(view: ClusterView, indexes: Iterable[Index]) -> dict[tuple[Serv
     """The marked fates of all entries at these indexes, in their order, by server and index."""
     marks: dict[tuple[ServerId, Index], Fate] = {}
     for index in indexes:
-        by_term: dict[Term, Fate | None] = {}  # most servers have the same entry
+        by_entry: dict[Entry, Fate | None] = {}  # most servers have the same entry
         for server in view.servers.values():
             if not holds(server.log, index):
                 continue
-            term = server.log.term_at(index)
-            if term not in by_term:
-                by_term[term] = marked_fate(view, server, index)
-            fate = by_term[term]
+            entry = server.log[index]
+            if entry not in by_entry:
+                by_entry[entry] = marked_fate(view, server, index)
+            fate = by_entry[entry]
             if fate:
                 marks[server.id, index] = fate
     return marks
@@ -184,8 +187,10 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, li
     """The fate that matters most among the entries at these indexes, and its `fate_wordings`.
 
     The wordings are alternative sentences about that fate. A skipped entry is mentioned only while
-    it is one of the newest.
+    it is one of the newest. A lost entry is always mentioned, since no log may have it any more.
     """
+    if wordings := lost_wordings(view):
+        return Fate.LOST, wordings
     marks = marked_fates(view, indexes)
     recent = recent_indexes(view)
     for fate in (Fate.WILL_BE_OVERWRITTEN, Fate.OPEN, Fate.SAFE, Fate.SKIPPED):
@@ -198,6 +203,25 @@ def fate_sentence(view: ClusterView, indexes: Sequence[Index]) -> tuple[Fate, li
                 return fate, _overwritten_wordings(view, entries)
             return fate, fate_wordings(view, server, index)
     return None
+
+
+def lost_wordings(view: ClusterView) -> list[str]:
+    """Ever shorter sentences about the committed entries that were lost; none if all are kept."""
+    record = view.commit_record
+    if record.example is None:
+        return []
+    index, entry = record.example
+    opening = f"Lost: {counted(len(record.lost), 'committed entry', 'committed entries')}"
+    name = "".join(line_text(entry.command))
+    separator = ", including" if len(record.lost) > 1 else ","
+    return [f"{opening}{separator} {clip(name, LONGEST_LOST_COMMAND)} (#{index}).", f"{opening}."]
+
+
+def highest_commit(view: ClusterView) -> Index:
+    """The highest index that a server has known to be committed, without lost entries."""
+    if view.commit_record.lost:
+        return view.commit_record.log.last_index
+    return max(server.known_committed for server in view.servers.values())
 
 
 def loss_text(view: ClusterView, entries: Iterable[tuple[ServerId, Index]]) -> str:

@@ -17,7 +17,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Call, Get, KeyCommand
-from widgets.models.logs import first_conflict, holds
+from widgets.models.logs import first_conflict, highest_commit, holds
 
 RECENT_ENTRIES = 100
 """How far back a log is searched for writes, so that the cost of a frame is bounded."""
@@ -43,8 +43,15 @@ class Standing(Struct, frozen=True):
 
 
 def most_advanced(view: ClusterView) -> ServerView:
-    """The running server that has applied the most entries."""
-    return max(view.servers.values(), key=lambda server: (server.alive, server.last_applied))
+    """The running server that has applied the most entries, if possible without a lost one."""
+    return max(
+        view.servers.values(),
+        key=lambda server: (server.alive, not _has_applied_lost(view, server), server.last_applied),
+    )
+
+
+def _has_applied_lost(view: ClusterView, server: ServerView) -> bool:
+    return view.commit_record.is_lost(server.log, server.last_applied)
 
 
 class _Differences:
@@ -184,18 +191,23 @@ class StoreKeys:
         """Set `reference`, and return a key for each store that has diverged from it."""
         running_servers = [server for server in view.servers.values() if server.alive]
         self.reference = most_advanced(view)
-        key_by_diverged_server = self._find_diverged(running_servers)
+        key_by_diverged_server = self._find_diverged(view, running_servers)
         if 2 * len(key_by_diverged_server) > len(running_servers):
             majority = (view.servers[name] for name in key_by_diverged_server)
             self.reference = max(majority, key=lambda server: server.last_applied)
-            key_by_diverged_server = self._find_diverged(running_servers)
+            key_by_diverged_server = self._find_diverged(view, running_servers)
         return key_by_diverged_server
 
-    def _find_diverged(self, running_servers: list[ServerView]) -> dict[ServerId, str]:
+    def _find_diverged(
+        self, view: ClusterView, running_servers: list[ServerView]
+    ) -> dict[ServerId, str]:
         key_by_server = {}
         for server in running_servers:
             keys = self._differences.between(server.id, [self.reference.id])
-            key = _key_not_explained_by_lag(keys, server, self.reference)
+            if _has_applied_lost(view, server) == _has_applied_lost(view, self.reference):
+                key = _key_not_explained_by_lag(keys, server, self.reference)
+            else:
+                key = next(keys, None)
             if key is not None:
                 key_by_server[server.id] = key
         return key_by_server
@@ -267,13 +279,12 @@ class StoreKeys:
 
 
 def _standings(view: ClusterView, diverged_servers: set[ServerId]) -> dict[ServerId, Standing]:
-    def known_index(server: ServerView) -> Index:
-        return max(server.known_committed, server.last_applied)
-
-    furthest_server = max(view.servers.values(), key=known_index)
+    commit_index = highest_commit(view)
+    if not view.commit_record.lost:
+        commit_index = max(commit_index, most_advanced(view).last_applied)
     standings = {}
     for name, server in view.servers.items():
-        behind = known_index(furthest_server) - server.last_applied
+        behind = max(0, commit_index - server.last_applied)
         if not server.alive:
             standings[name] = Standing("crashed")
         elif name in diverged_servers:

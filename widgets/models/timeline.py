@@ -142,6 +142,7 @@ def draw(series: TimelineSeries, violations: Iterable[Violation] = ()) -> Drawin
             role_bar(name, band, y_by_server[name], series.reports_roles) for band in server.bands
         ]
         points += [crash_point(name, band, y_by_server[name]) for band in crashes(server)]
+        points += [wipe_point(name, at_ms, y_by_server[name]) for at_ms in server.wipes_ms]
     bars += [voter_bar(band, voters_top + 1) for band in configurations]
     points += [marker_point(marker, y_by_server[marker.server]) for marker in series.markers]
     for operation in operations:
@@ -254,6 +255,10 @@ def crash_point(server: ServerId, band: Band, middle: float) -> Point:
         middle,
         f"{server} crashed\n{period(band.begin_ms, band.end_ms)}",
     )
+
+
+def wipe_point(server: ServerId, at_ms: float, middle: float) -> Point:
+    return Point("failure", "cross", at_ms, middle, f"{server} down, disk wiped\n{at_ms:,.0f} ms")
 
 
 def marker_point(marker: TimelineMarker, middle: float) -> Point:

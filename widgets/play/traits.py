@@ -16,8 +16,8 @@ from traitlets import All, Bunch, HasTraits, TraitType
 from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.servers import Servers
-from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.errors import ConfigError, ControlError
+from widgets.models.logs import highest_commit
 from widgets.play.pacer import Pacer, start_pacer
 from widgets.play.player import CLOSED, Player
 from widgets.play.schedule import FRAME_INTERVAL_S
@@ -69,10 +69,6 @@ def _go_to(player: Player, at_ms: float) -> None:
     player.seek(partial(player.playhead.go_to, at_ms))
 
 
-def _commit_index(view: ClusterView) -> int:
-    return max(server.known_committed for server in view.servers.values())
-
-
 class PlayerTraits(HasTraits):
     """Traits that follow a run, and control how it plays.
 
@@ -93,7 +89,7 @@ class PlayerTraits(HasTraits):
 
     The column `leader` of `recording.servers_at()` needs no majority, so the two can differ.
     """
-    commit_index = PlayerTrait(lambda player: _commit_index(player.playhead.view))
+    commit_index = PlayerTrait(lambda player: highest_commit(player.playhead.view))
     """The highest commit index of any server at the moment on display. Read-only."""
 
     _player: Player | None

@@ -41,6 +41,8 @@ def _unsettled_spans(view: ClusterView, indexes: range) -> Iterator[range]:
     """The indexes that may have notes, split wherever a log begins or ends."""
     servers = view.servers.values()
     commit_index = max((server.commit_index for server in servers if server.alive), default=0)
+    if view.commit_record.lost:  # then even a committed entry may have a note
+        commit_index = 0
     unsettled_tails = [
         range(min(server.known_committed, commit_index) + 1, server.log.last_index + 1)
         for server in servers

@@ -1,0 +1,143 @@
+"""A committed write that disks have forgotten is lost in the tables and in the views."""
+
+from random import Random
+
+import pytest
+
+from raftcore import Cluster, Config, Recording
+from raftcore.checks import Fate, entry_fate
+from widgets.models.commit_lanes import server_periods
+from widgets.models.series import series_of
+from widgets.models.stores import StoreKeys
+from widgets.views.log.log_grid import log_state
+from widgets.views.log.log_svg import log_svg
+
+
+def wipe(cluster: Cluster, *names: str) -> None:
+    cluster.crash(*names)
+    cluster.run_for(100)
+    for name in names:
+        cluster.wipe(name)
+    cluster.restart(*names)
+
+
+def keys_with(cluster: Cluster, status: str) -> set[str]:
+    entries = cluster.recording.entries
+    return set(entries.loc[entries["took_effect"] & (entries["status"] == status), "key"])
+
+
+def conditions(cluster: Cluster) -> set[str]:
+    keys = StoreKeys()
+    keys.follow(cluster.view)
+    return {standing.condition for standing in keys.standings.values()}
+
+
+def test_a_no_op_that_replaces_a_lost_write_has_no_effect(tmp_path):
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("city", "Oslo")
+    for name in cluster.server_ids:
+        cluster.set_disk(name, loses_writes=True)
+    cluster.client().set("city", "Rome")
+    cluster.crash(*cluster.server_ids)
+    cluster.restart(*cluster.server_ids)
+    assert keys_with(cluster, "lost") == {"city"}, "before anything replaces it"
+    assert "Rome" in log_state(cluster.view)["fate_wordings"][0]
+    assert cluster.client("C2").get("city") == "Oslo"
+
+    entries = cluster.recording.entries
+    assert not entries.query("operation == 'no-op'")["took_effect"].any()
+    (lost,) = entries.query("status == 'lost'").itertuples()
+    assert (lost.value, lost.overwritten_by) == ("Rome", "no-op")
+    cluster.recording.save(tmp_path / "run.parquet")
+    assert Recording.load(tmp_path / "run.parquet").entries.equals(entries)
+
+
+@pytest.mark.parametrize("compacts", [False, True])
+def test_writes_are_lost_although_the_old_leader_has_them(compacts: bool):
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("old", 1)
+    cluster.run_for(200)
+    leader = cluster.leader
+    wiped, behind = cluster.followers
+    cluster.crash(behind)
+    for key in "abc":
+        cluster.client().set(key, 1)
+    cluster.crash(leader)
+    wipe(cluster, wiped)
+    cluster.restart(behind)
+    cluster.run_until(lambda: cluster.view.servers[behind].log.end[0] > 1)
+    assert set(cluster.recording.entries["status"]) == {"committed", "pending"}
+    cluster.run_for(1_000)
+    assert keys_with(cluster, "lost") == set("abc")
+    assert entry_fate(cluster.view, leader, cluster.servers[leader].last_index) is Fate.LOST
+    notes = log_state(cluster.view)["notes"]
+    assert {(*note["holders"], note["fate"]) for note in notes} == {(leader, "lost")}
+    assert conditions(cluster) == {"crashed", "current"}
+    periods = server_periods(series_of(cluster), 0, cluster.now_ms)[wiped]
+    assert any("wiped" in period["labels"][0] for period in periods)
+
+    if compacts:
+        for _ in range(4):
+            cluster.client("C2").set("new", 1)
+        cluster.take_snapshot(behind)
+        cluster.run_for(100)
+    cluster.restart(leader)
+    cluster.run_for(1_000)
+    assert keys_with(cluster, "lost") == set("abc")
+    copies = cluster.recording.log.query("key == 'a'").set_index("server")["removed_by"]
+    assert dict(copies) == {wiped: "new disk", leader: "snapshot" if compacts else "conflict"}
+    assert log_state(cluster.view)["fate"] == "lost"
+
+
+def test_entries_with_the_same_index_and_term_are_told_apart():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("city", "Oslo")
+    cluster.run_for(200)
+    wipe(cluster, *cluster.server_ids)
+    assert "Oslo" in log_svg(cluster.view)
+    cluster.time_out("S2")
+    cluster.client("C2").set("city", "Oslo")
+    entries = cluster.recording.entries
+    assert set(entries["term"]) == {1}
+    assert list(entries["status"]) == ["lost"] * 3 + ["committed"] * 3
+    assert entries["commit_latency_ms"].max() < 100
+
+
+@pytest.mark.parametrize("seed", range(1, 7))
+def test_a_write_is_lost_exactly_if_the_leaders_store_lacks_it(seed: int):
+    random = Random(seed)
+    config = Config(snapshot_every=random.choice([0, 4]))
+    cluster = Cluster(size=3, seed=seed, config=config, checks=False)
+    for turn in range(5):
+        names = random.sample(cluster.server_ids, 3)
+        victims = names[: random.randint(1, 3)]
+        lies = random.random() < 0.5
+        for name in names:
+            cluster.set_disk(name, loses_writes=lies and name in victims)
+        cluster.isolate(random.choice(names))
+        for number in range(random.randint(1, 4)):
+            cluster.submit(f"SET k{turn}{number} 1", client=f"C{turn + 1}")
+        cluster.run_for(1_200)
+        cluster.heal()
+        cluster.run_for(random.choice([0, 400]))
+        assert_agrees_with_the_leader(cluster)
+        for name in names:
+            if cluster.servers[name].alive:
+                cluster.crash(name)
+        if not lies:
+            for name in victims:
+                cluster.wipe(name)
+        cluster.restart(*names)
+
+
+def assert_agrees_with_the_leader(cluster: Cluster) -> None:
+    if cluster.leader is None:
+        return
+    leader = cluster.view.servers[cluster.leader]
+    if leader.last_applied < leader.log.last_index:
+        return
+    assert keys_with(cluster, "committed") == set(leader.encoded_store)
+    entries = cluster.recording.entries
+    assert set(entries.loc[entries["took_effect"], "operation"]) <= {"set"}
+    if keys_with(cluster, "lost"):
+        assert log_state(cluster.view)["fate"] == "lost"

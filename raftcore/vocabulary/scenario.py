@@ -343,8 +343,9 @@ def check_scenario(scenario: Scenario) -> tuple[Action, ...]:
     servers = {f"S{number}" for number in range(1, scenario.size + 1)}
     previous_ms = 0.0
     actions = []
-    # The quantiles are left out, since each SetConfig would check these long lists again.
+    # Quantiles and regions are left out, since each SetConfig would check these long lists again.
     config = replace(scenario.config, delay_quantiles=(), reply_delays_ms=(), late_replies_ms=())
+    config = replace(config, regions=(), round_trips_ms=())
     for number, raw_action in enumerate(scenario.actions, 1):
         try:
             action = check_action(raw_action)

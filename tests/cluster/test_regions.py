@@ -18,10 +18,12 @@ from raftcore import (
     ConditionNotReached,
     Config,
     ConfigError,
+    ControlError,
     Recording,
     Scenario,
     UnknownOutcomeError,
 )
+from raftcore.course.predictions.bank.recorded_runs import latency
 from raftcore.explain import why_no_leader, why_pending
 from raftcore.fuzz import hunt
 from raftcore.study import under_load
@@ -210,6 +212,11 @@ def test_a_workload_gets_enough_clients_for_the_distances():
 
 def test_a_hunt_uses_the_listed_servers_and_does_not_blame_distance():
     assert hunt(config=PATIENT.replace(**PLACES), seeds=6, cores=1, on_progress=str) is None
+
+
+def test_a_question_that_quotes_the_delay_refuses_regions():
+    with pytest.raises(ControlError, match="regions"):
+        latency(led_by_s1())
 
 
 def advised_timers(text: str) -> dict[str, Any]:

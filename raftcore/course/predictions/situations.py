@@ -51,6 +51,13 @@ def require_latest_leader(run: Cluster) -> ServerView:
     return leader
 
 
+def delay_range_ms(run: Cluster) -> tuple[float, float]:
+    """The shortest and the longest delay. Raises UnsuitableRun if they depend on regions."""
+    if run.config.round_trips_ms:
+        raise UnsuitableRun("this question needs a cluster without regions")
+    return run.config.delay_ms
+
+
 def require_no_leader(run: Cluster) -> None:
     """Raise UnsuitableRun if there is a leader, or if too few servers are running to elect one."""
     if run.leader is not None:

@@ -192,7 +192,10 @@ def _submitted(action: actions.Submit, context: EventContext) -> Narration:
 
 
 def _timing_changed(action: actions.SetConfig, context: EventContext) -> Narration:
-    return Narration(f"From now on: {timing_text(action)}. §5.6")
+    text = f"From now on: {timing_text(action)}."
+    if action.delay_ms and context.after.config.round_trips_ms:
+        text += " Between regions, the distance is added."
+    return Narration(f"{text} §5.6")
 
 
 def _timers_set(action: actions.SetTimers, context: EventContext) -> Narration:

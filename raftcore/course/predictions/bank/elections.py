@@ -16,6 +16,7 @@ from raftcore.course.predictions.situations import (
     UnsuitableRun,
     campaigning,
     crash_some,
+    delay_range_ms,
     elect_next,
     require_no_leader,
     running,
@@ -77,7 +78,7 @@ def next_candidates(run: Cluster) -> Answer:
     """All do, one after the other, or always only the first."""
     require_no_leader(run)
     names = running(run.view)
-    shortest_ms, longest_ms = run.config.delay_ms
+    shortest_ms, longest_ms = delay_range_ms(run)
     if len(names) < 2:
         raise UnsuitableRun("this question needs at least two running servers")
     facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."

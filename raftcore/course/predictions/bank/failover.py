@@ -19,6 +19,7 @@ from raftcore.course.predictions.situations import (
     SETTLED_MS,
     UnsuitableRun,
     campaigning,
+    delay_range_ms,
     elect_next,
     free_client,
     leader_of,
@@ -108,7 +109,7 @@ def next_term(run: Cluster) -> Answer:
 def outage(run: Cluster) -> Answer:
     """The next leader takes over as soon as the first election timer runs out."""
     require_no_leader(run)
-    shortest_ms, longest_ms = run.config.delay_ms
+    shortest_ms, longest_ms = delay_range_ms(run)
     facts = f"{timers_text(run.view)} A message takes {shortest_ms:g} to {longest_ms:g} ms."
     start_position = len(run.trace)
     start_ms = run.now_ms
@@ -253,7 +254,7 @@ def accepting(run: Cluster) -> Answer:
         trial = run.fork()
         start_position = len(run.trace)
         trial.submit(command, client=free_client(trial.view), through=name)
-        trial.run_for(2 * trial.config.delay_ms[1])
+        trial.run_for(2 * delay_range_ms(trial)[1])
         appends = [
             event for event in trial.trace[start_position:] if isinstance(event, EntriesAppended)
         ]

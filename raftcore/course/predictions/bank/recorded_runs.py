@@ -19,6 +19,7 @@ from raftcore.course.predictions.situations import (
     UnsuitableRun,
     commit_command,
     crash_some,
+    delay_range_ms,
     free_client,
     leader_of,
     require_no_leader,
@@ -42,7 +43,7 @@ def constant_delay(seed: int) -> Cluster:
 def latency(run: Cluster) -> Answer:
     """A command takes as long as one message, or as one request and its answer."""
     leader_of(run)
-    delay_ms, longest_ms = run.config.delay_ms
+    delay_ms, longest_ms = delay_range_ms(run)
     if delay_ms != longest_ms:
         raise UnsuitableRun(
             "this question needs a cluster with a constant delay: Config(delay_ms=(10, 10))"
@@ -95,7 +96,7 @@ def messages_of_command(run: Cluster) -> Answer:
         raise UnsuitableRun("this question needs a cluster in which all servers are running")
     start_position = len(run.trace)
     commit = commit_command(run)
-    run.run_for(3 * run.config.delay_ms[1])
+    run.run_for(3 * delay_range_ms(run)[1])
     sends = [event for event in run.trace[start_position:] if isinstance(event, MessageSent)]
     index = commit[1] if commit else 0
     requests = [

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import UnsuitableRun, leader_of
+from raftcore.course.predictions.situations import UnsuitableRun, delay_range_ms, leader_of
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConditionNotReached
@@ -110,7 +110,7 @@ def best_timeout(run: Cluster) -> Answer:
         reason=f"The median time to elect a leader, in {RUNS} runs: {medians}. §9.3",
         facts=(
             f"A cluster of {len(run.server_ids)} servers starts. "
-            f"A message takes {run.config.delay_ms[0]:g} to {run.config.delay_ms[1]:g} ms."
+            f"A message takes {delay_range_ms(run)[0]:g} to {delay_range_ms(run)[1]:g} ms."
         ),
     )
 
@@ -133,7 +133,7 @@ def far_apart(seed: int) -> Cluster:
 @question("Will a majority follow a leader three seconds from now?", lab=12, start=far_apart)
 def wide_area(run: Cluster) -> Answer:
     """Raft works with any timeouts, only more slowly."""
-    delay_ms = run.config.delay_ms[1]
+    delay_ms = delay_range_ms(run)[1]
     timeout_ms = run.config.election_timeout_ms
     run.run_for(3_000)
     has_leader = run.leader is not None

@@ -54,6 +54,8 @@ def is_running(server: ServerView) -> bool:
 
 def why_stopped(server: ServerView) -> str:
     """Why a server does nothing, as a predicate; "" if it runs."""
+    if server.wiped:
+        return "is down with a wiped disk"
     if server.halted:
         return "has halted after a disk error"
     if not server.alive:

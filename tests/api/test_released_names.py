@@ -1,12 +1,12 @@
 """The stable names, parameters, columns and commands of the latest release still work.
 
-If they have changed, they may warn. Run this file at each release, to record them.
+If they have changed, they may warn. Run this file to record new ones, which makes them stable.
 """
 
 import inspect
 import re
 import warnings
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import redirect_stdout, suppress
 from inspect import Parameter, Signature
 from io import StringIO
@@ -248,12 +248,33 @@ def test_no_released_option_is_gone() -> None:
         assert set(options) <= set(options_of(command))
 
 
+RECORDS = {
+    NAMES: name_lines,
+    PARAMETERS: parameter_lines,
+    COLUMNS: column_lines,
+    COMMANDS: command_lines,
+}
+
+
+def parts(lines: Iterable[str]) -> set[tuple[str, str]]:
+    """Each owner in these lines with each of its members, parameters, columns or options."""
+    pairs = set()
+    for line in lines:
+        owner, _, rest = line.partition(" ")
+        pairs |= {(owner, part) for part in re.findall(r"[\w-]+", rest)}
+    return pairs
+
+
+@pytest.mark.parametrize("file", RECORDS, ids=lambda file: file.stem)
+def test_nothing_becomes_stable_unnoticed(file: Path) -> None:
+    new_parts = parts(RECORDS[file]()) - parts(released(file))
+    assert not new_parts, "list these as provisional in stability.md, or run this file"
+
+
 def record(file: Path, lines: Iterator[str]) -> None:
     file.write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
 
 
 if __name__ == "__main__":
-    record(NAMES, name_lines())
-    record(PARAMETERS, parameter_lines())
-    record(COLUMNS, column_lines())
-    record(COMMANDS, command_lines())
+    for path, current_lines in RECORDS.items():
+        record(path, current_lines())

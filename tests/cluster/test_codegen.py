@@ -71,6 +71,9 @@ def everything_done() -> Cluster:
     cluster.run_for(300)
     cluster.stop_nemesis()
     cluster.stop_workload()
+    spare = cluster.create_server()
+    cluster.crash(spare)
+    cluster.wipe(spare)
     return cluster
 
 

@@ -42,6 +42,7 @@ FACTS: list[tuple[act.Action, str]] = [
     (act.SetClockRate(0, "S1", 1.25), "S1 .*125 %"),
     (act.SetDisk(0, "S1", 30, True, 500, True, True), "30 ms.*can't sync.*500.*lose.*can't be"),
     (act.SetDisk(0, "S1", 0, False, None, False, False), " 0 ms.*can sync.*no .*keeps.*can be"),
+    (act.Wipe(0, "S1"), "disk .*S1"),
     (act.FlipBit(0, "S1"), "bit .*S1"),
     (act.SwapRules(0, ()), "all servers .*own rules"),
     (act.SwapRules(0, (CustomRule(None, "answer_read", "a:b", True),), "S1"), "S1 .*answer_read"),

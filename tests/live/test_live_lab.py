@@ -50,6 +50,8 @@ def test_a_lab_drives_a_live_cluster_and_shows_its_past(cluster: LiveCluster):
         handle_command(player, {"type": "GoToEnd"})
         handle_command(player, {"type": "TimeOut", "server": first})
         assert "needs a simulated cluster" in lab.notice
+        with pytest.raises(ControlError, match="simulated"):
+            cluster.wipe(first)
         for impossible in ("ForkRun", "Undo"):
             handle_command(player, {"type": impossible})
             assert "can't be repeated" in lab.notice

@@ -258,6 +258,7 @@ def test_a_node_may_save_a_snapshot_of_what_it_has_applied():
         lambda cluster: cluster.transfer_leadership(a_follower(cluster)),
         lambda cluster: cluster.set_config(heartbeat_ms=20),
         lambda cluster: cluster.swap_rules(Rules()),
+        lambda cluster: cluster.wipe("S1"),
     ],
 )
 def test_what_only_the_built_in_raft_can_do_is_refused_and_the_run_goes_on(act):

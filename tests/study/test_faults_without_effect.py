@@ -26,6 +26,11 @@ def halt(cluster: Cluster, leader: str, bystander: str) -> None:
     cluster.restart(bystander)
 
 
+def wipe(cluster: Cluster, leader: str, bystander: str) -> None:
+    cluster.crash(bystander)
+    cluster.wipe(bystander)
+
+
 def pause_for_no_time(cluster: Cluster, leader: str, bystander: str) -> None:
     cluster.pause(leader)
     cluster.resume(leader)
@@ -49,6 +54,7 @@ CHANGES: dict[str, Change] = {
     "clock": lambda cluster, _, bystander: cluster.set_clock_rate(bystander, 0.2),
     "disk": lambda cluster, leader, _: cluster.set_disk(leader, capacity_bytes=10**9),
     "bit flip": lambda cluster, leader, _: cluster.flip_bit(leader),
+    "wipe": wipe,
     "partition": lambda cluster, _, bystander: cluster.partition({bystander}),
     "isolate": lambda cluster, _, bystander: cluster.isolate(bystander),
     "cut": on_link(up=False),

@@ -63,6 +63,7 @@ SOUND: tuple[act.Action, ...] = (
         loses_writes=True,
         reads_fail=True,
     ),
+    act.Wipe(0.0, "S1"),
     act.FlipBit(0.0, "S1"),
     act.StartNemesis(0.0),
     act.StartWorkload(0.0),

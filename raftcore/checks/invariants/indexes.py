@@ -139,9 +139,11 @@ class MonotonicMatch(Invariant):
     @on(ev.Restarted)
     def restarted(self, position: int, event: ev.Restarted) -> None:
         last_index = event.kept_index + len(event.entries)
+        # The leader may not have received the last acknowledgement of a wiped server yet.
+        is_wiped = self.servers[event.server].wiped_at != NO_POSITION
         for leader, matches in self.match_index.items():
             match_index, _ = matches.get(event.server, _NO_MATCH)
-            if match_index > last_index:
+            if is_wiped or match_index > last_index:
                 self.lost_entries.add((leader, event.server))
 
     @on(ev.ConfigurationChanged)

@@ -15,8 +15,8 @@ from raftcore.consensus.log import Log
 from raftcore.consensus.state import NodeState
 from raftcore.trace.trace import Trace
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.actions import FlipBit, SetDisk
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, LEADER
+from raftcore.vocabulary.disk_state import DiskState
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import AppendEntries, Entry, Message, RequestVoteReply
@@ -204,21 +204,19 @@ CASES: dict[str, tuple[list[tuple[str, tuple[str, ...]]], Act]] = {
     ),
     "a message after a bit has flipped": (
         [],
-        acts(
-            lambda servers: servers.emit(ev.Acted, FlipBit(NOW_MS, "S2")), sends_in_unsaved_term()
-        ),
+        acts(lambda servers: servers.emit(ev.DiskDamaged, "S2", "bit 0"), sends_in_unsaved_term()),
     ),
     "a message while the disk lies": (
         [],
         acts(
-            lambda servers: servers.emit(ev.Acted, SetDisk(NOW_MS, "S2", loses_writes=True)),
+            lambda servers: servers.emit(ev.DiskChanged, "S2", DiskState(loses_writes=True)),
             sends_in_unsaved_term(),
         ),
     ),
     "a message while the disk is slow": (
         [(DURABLE_TERM, ("S2",))],
         acts(
-            lambda servers: servers.emit(ev.Acted, SetDisk(NOW_MS, "S2", sync_ms=9.0)),
+            lambda servers: servers.emit(ev.DiskChanged, "S2", DiskState(sync_ms=9.0)),
             sends_in_unsaved_term(),
         ),
     ),

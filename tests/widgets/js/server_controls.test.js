@@ -69,6 +69,13 @@ test("a menu offers only what is possible now", () => {
   assert.ok(offered(["S1", "S2"]).includes("partition"));
 });
 
+test("only the crashed servers of a selection are wiped, and only with the built-in Raft", () => {
+  const wipe = control("wipe");
+  assert.deepEqual(wipe.commands(SERVERS, { servers: SERVERS }), [{ type: "Wipe", server: "S3" }]);
+  assert.notEqual(wipe.refuses([SERVERS[0]], { servers: SERVERS }), "");
+  assert.notEqual(wipe.refuses([SERVERS[2]], { servers: [running("S1", { node: "Etcd" })] }), "");
+});
+
 test("a menu offers only what its challenge allows", () => {
   assert.deepEqual(offered(["S1", "S2"], ["Isolate", "Partition", "Heal"]), [
     "isolate",

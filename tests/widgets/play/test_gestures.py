@@ -106,6 +106,7 @@ CALLS: dict[str, Callable[[Cluster], object]] = {
     "take_snapshot": lambda cluster: cluster.take_snapshot("S1"),
     "time_out": lambda cluster: cluster.time_out("S2"),
     "transfer_leadership": lambda cluster: cluster.transfer_leadership("S2"),
+    "wipe": lambda cluster: cluster.wipe("S6"),
     "append": lambda cluster: cluster.client().append("x", "2"),
     "call": lambda cluster: cluster.client().call("touch"),
     "cas": lambda cluster: cluster.client().cas("empty", None, 1),

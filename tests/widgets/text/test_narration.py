@@ -48,6 +48,7 @@ BY_ACTIONS = (
     ev.MessageRescheduled,
     ev.DiskChanged,
     ev.DiskDamaged,
+    ev.Wiped,
     ev.ClockRateChanged,
     ev.Paused,
     ev.Resumed,
@@ -109,6 +110,9 @@ def faults() -> Cluster:
         lambda: cluster.flip_bit("S3"),
         lambda: cluster.crash("S3", power_loss=False),
         lambda: cluster.restart("S3"),
+        lambda: cluster.crash("S2"),
+        lambda: cluster.wipe("S2"),
+        lambda: cluster.restart("S2"),
     )
     for act in acts:
         act()

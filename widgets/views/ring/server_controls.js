@@ -318,6 +318,14 @@ const DISK = [
     type: "FlipBit",
     commands: (selected) => selected.map(({ id }) => ({ type: "FlipBit", server: id })),
   },
+  {
+    name: "wipe",
+    type: "Wipe",
+    ...forEachServer(
+      (server, state) => refusesForOtherRaft(state) || (server.alive ? REFUSALS.running : ""),
+      ({ id }) => ({ type: "Wipe", server: id }),
+    ),
+  },
 ];
 
 /** The controls behind "More". */

@@ -14,6 +14,8 @@ from raftcore.recording.table_schemas import ELECTIONS, LEADERSHIPS, PRE_VOTES, 
 from raftcore.trace.leaderships import LEADERSHIP_EVENTS, Leadership, LeadershipTracker
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import CANDIDATE, LEADER, Index, ServerId, Term
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.regions import region_of
 
 # ---- elections
 
@@ -153,13 +155,14 @@ def _outcome(event: Any, term: Term) -> str:
 # ---- leaderships
 
 
-def leaderships_frame(rows: EventRows) -> pd.DataFrame:
+def leaderships_frame(rows: EventRows, config: Config) -> pd.DataFrame:
     commits = _Commits(rows)
     leaderships = []
     for leadership in _find_leaderships(rows):
         row = asdict(leadership)
         row["to_ms"] = leadership.to_ms if leadership.to_ms < inf else None
         row["commit_index"] = commits.during(leadership)
+        row["leader_region"] = region_of(config, leadership.leader)
         leaderships.append(row)
     table = intervals_to_frame(LEADERSHIPS, leaderships, "from_ms", "to_ms", rows.now_ms)
     # A leader is stale from the moment at which any later term has a leader.

@@ -16,10 +16,12 @@ from raftcore.statemachine.entry_fields import changes_column, entry_fields
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, ServerId
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.regions import region_of
 
 
 def entries_frame(
-    rows: EventRows, log: pd.DataFrame, last_view: Callable[[], ClusterView]
+    rows: EventRows, log: pd.DataFrame, config: Config, last_view: Callable[[], ClusterView]
 ) -> pd.DataFrame:
     """One row for each entry of the table `log`, in the order of their first copies.
 
@@ -36,7 +38,9 @@ def entries_frame(
     )
     table = copies.head(1).reset_index(drop=True)
     table[summary.columns] = summary.reset_index(drop=True)
-    table["leader"] = _leaders(table, rows)
+    leaders = _leaders(table, rows)
+    table["leader"] = leaders
+    table["leader_region"] = [region_of(config, leader) if leader else None for leader in leaders]
     table["commit_latency_ms"] = table["committed_at_ms"] - table["proposed_at_ms"]
     table["is_lost_commit"] = table.index.isin(_lost_commits(table, last_view))
     table = _with_status(table, rows.now_ms)

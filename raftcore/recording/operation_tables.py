@@ -5,29 +5,36 @@ from typing import Any
 import pandas as pd
 
 from raftcore.recording.event_rows import EventRows
+from raftcore.recording.message_tables import ends_of
 from raftcore.recording.table_schemas import OPERATIONS, intervals_to_frame
 from raftcore.statemachine.command_text import format_command
 from raftcore.statemachine.entry_fields import Decode, command_columns
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import ClientId
+from raftcore.vocabulary.basic_types import ClientId, ServerId
 from raftcore.vocabulary.commands import OUTCOMES, Call, Get
+from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.regions import region_of
 
 _COMMAND_IDENTITY = ["client", "sequence_num", "operation", "key", "command"]
 """The columns by which an operation is matched with its log entries."""
 
 
-def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
+def operations_frame(rows: EventRows, entries: pd.DataFrame, config: Config) -> pd.DataFrame:
     """One row for each client command, in the order in which they were submitted."""
     row_by_command: dict[tuple[ClientId, int], dict[str, Any]] = {}
-    for _, event in rows.events(ev.Queued, ev.Invoked, ev.Completed):
+    answering_servers = _answering_servers(rows) if config.regions else {}
+    for position, event in rows.events(ev.Queued, ev.Invoked, ev.Completed):
         key = event.client, event.sequence_num
         if key not in row_by_command:
             row_by_command[key] = _new_row(event, rows.decode)
+            row_by_command[key]["client_region"] = region_of(config, event.client)
         row = row_by_command[key]
         if type(event) is ev.Invoked:
             row |= {"called_at_ms": event.at_ms, "outcome": "pending"}
         elif type(event) is ev.Completed:
             row |= _outcome_fields(event, row["submitted_at_ms"], rows.decode)
+        if position in answering_servers:
+            row["server_region"] = region_of(config, answering_servers[position])
     table = intervals_to_frame(
         OPERATIONS, list(row_by_command.values()), "submitted_at_ms", "returned_at_ms", rows.now_ms
     )
@@ -45,6 +52,20 @@ def operations_frame(rows: EventRows, entries: pd.DataFrame) -> pd.DataFrame:
         took_effect=effects["took_effect"].eq(True),
         changes=effects["changes"].astype(object).where(effects["changes"].notna(), None),
     )
+
+
+def _answering_servers(rows: EventRows) -> dict[int, ServerId]:
+    """The server that answered each command, by the position of its Completed event.
+
+    A client completes a command as soon as the answer arrives, so that is the latest delivery.
+    """
+    sent_positions = rows.where(ev.MessageSent)
+    sender_codes = pd.Series(rows.codes("source")[sent_positions], ends_of(rows, sent_positions))
+    answers = [position for position, event in rows.events(ev.Completed) if event.ok is not None]
+    deliveries = rows.where(ev.MessageDelivered)
+    latest_deliveries = deliveries[deliveries.searchsorted(answers) - 1]
+    servers = [rows.words("source")[code] for code in sender_codes.loc[latest_deliveries]]
+    return dict(zip(answers, servers, strict=True))
 
 
 def _without_read_modes(table: pd.DataFrame) -> pd.DataFrame:

@@ -408,19 +408,23 @@ class Recording(RunHandle):
 
     def _build(self, name: str, rows: EventRows) -> dict[str, pd.DataFrame]:
         """Build this table, and any other that comes from the same pass over the events."""
+        config = self._run.scenario.config
         builders: dict[str, Callable[[EventRows], pd.DataFrame | dict[str, pd.DataFrame]]] = {
             "events": events_frame,
             "messages": messages_frame,
-            "servers": servers_frame,
+            "servers": lambda rows: servers_frame(rows, config),
             "stores": stores_frame,
             "entries": lambda rows: entries_frame(
-                rows, self._frame("log").exact, lambda: self._run.trace.view_after(len(rows))
+                rows,
+                self._frame("log").exact,
+                config,
+                lambda: self._run.trace.view_after(len(rows)),
             ),
             "log": log_frames,
-            "operations": lambda rows: operations_frame(rows, self._frame("entries").exact),
+            "operations": lambda rows: operations_frame(rows, self._frame("entries").exact, config),
             "pre_votes": pre_votes_frame,
             "elections": elections_frame,
-            "leaderships": leaderships_frame,
+            "leaderships": lambda rows: leaderships_frame(rows, config),
             "faults": lambda rows: fault_frames(rows, self._run.scenario),
             "outages": lambda rows: fault_frames(rows, self._run.scenario),
             "removals": log_frames,

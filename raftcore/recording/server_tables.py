@@ -21,13 +21,16 @@ from raftcore.recording.table_schemas import (
     SERVERS,
     CategoryValues,
     NullableIntegers,
+    encode_categories,
     interval_columns,
     rows_to_frame,
     to_frame,
 )
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import FOLLOWER, LEADER, Role, ServerId
+from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.regions import region_of
 
 ROLES = (*(role.value for role in Role), "down")
 
@@ -154,7 +157,7 @@ class _Changes:
         self.changed[order] = has_changed
 
 
-def servers_frame(rows: EventRows) -> pd.DataFrame:
+def servers_frame(rows: EventRows, config: Config) -> pd.DataFrame:
     """The table of servers: a row for each interval in which a server's state stays the same."""
     changes = _Changes(rows)
     # Events share these columns (COLUMN_OF in event_columns.py). For example, `index` is the first
@@ -215,10 +218,10 @@ def servers_frame(rows: EventRows) -> pd.DataFrame:
         if not event.kept:
             changes.set([position], last_index=snapshot_index)
     changes.fill()
-    return _intervals_frame(rows, changes)
+    return _intervals_frame(rows, changes, config)
 
 
-def _intervals_frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
+def _intervals_frame(rows: EventRows, changes: _Changes, config: Config) -> pd.DataFrame:
     """Turn the changes into intervals, each of which ends at its server's next change."""
     changed_rows = np.flatnonzero(changes.changed)
     positions = changes.positions[changed_rows]
@@ -247,6 +250,8 @@ def _intervals_frame(rows: EventRows, changes: _Changes) -> pd.DataFrame:
     columns["last_applied"] = NullableIntegers(columns["last_applied"], columns["alive"])
     columns["last_index"] = NullableIntegers(columns["last_index"], reports_state)
     columns["server"] = CategoryValues(changes.servers[shown_rows], rows.words("server"))
+    regions = encode_categories([region_of(config, name) for name in rows.words("server")])
+    columns["region"] = CategoryValues(regions.codes[changes.servers[shown_rows]], regions.words)
     columns |= interval_columns(rows.numbers("at_ms")[positions], to_ms[has_duration], rows.now_ms)
     return to_frame(SERVERS, columns)
 

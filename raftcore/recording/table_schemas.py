@@ -169,6 +169,7 @@ SERVERS: Columns = {
         TIME, "when the server entered this state, which lasts until the server's next row"
     ),
     "server": Column(TEXT, "the server"),
+    "region": Column(TEXT, "its region, if there are regions"),
     "alive": Column(BOOLEAN, "False from a crash or halt to the restart"),
     "paused": Column(BOOLEAN, "True while it was paused"),
     "role": category("follower, candidate, leader, or down", {*_values([Role]), "down"}),
@@ -243,6 +244,7 @@ ENTRIES: Columns = {
     **{name: LOG[name] for name in ("index", "term", *COMMAND, "command", "configuration")},
     **{name: LOG[name] for name in ("client", "sequence_num", "proposed_at_ms")},
     "leader": Column(TEXT, "the leader of its term"),
+    "leader_region": Column(TEXT, "the leader's region, if there are regions"),
     "committed_at_ms": Column(TIME, "when the first server committed it"),
     "commit_latency_ms": Column(
         TIME, "from its creation to its commit; none unless it was committed"
@@ -310,6 +312,8 @@ OPERATIONS: Columns = {
         TIME,
         "from submission to the answer, including the wait at the client; none without an answer",
     ),
+    "client_region": Column(TEXT, "the client's region, if there are regions"),
+    "server_region": Column(TEXT, "the region of the server that answered, normally the leader"),
     "from_ms": Column(TIME, "the same as submitted_at_ms"),
     "to_ms": Column(TIME, "the same as returned_at_ms"),
     **INTERVAL,
@@ -377,6 +381,7 @@ PRE_VOTES: Columns = {
 
 LEADERSHIPS: Columns = {
     "leader": Column(TEXT, "the leader"),
+    "leader_region": ENTRIES["leader_region"],
     "term": Column(COUNT, "its term"),
     "from_ms": Column(TIME, "when it was elected"),
     "to_ms": Column(

@@ -247,7 +247,7 @@ def timing_text(timing: Config | actions.SetConfig) -> str:
     if timing.heartbeat_ms is not UNSET:
         parts.append(f"a heartbeat every {timing.heartbeat_ms:g} ms")
     if timing.delay_ms is not UNSET:
-        parts.append(f"messages take {span(timing.delay_ms)}")
+        parts.append(f"links delay messages by {span(timing.delay_ms)}")
     if timing.loss is not UNSET:
         parts.append(f"{timing.loss * 100:g} % of messages lost")
     return ", ".join(parts)

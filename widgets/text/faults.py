@@ -9,7 +9,7 @@ from widgets.text.format import span
 CUT = "cut"
 
 
-def link_fault_texts(link: Link, healthy: Link) -> list[str]:
+def link_fault_texts(link: Link, healthy: Link, has_regions: bool = False) -> list[str]:
     """How one direction of a link differs from a healthy one, such as ["cut", "10 % lost"]."""
     faults = [] if link.up else [CUT]
     for share, healthy_share, word in (
@@ -20,7 +20,8 @@ def link_fault_texts(link: Link, healthy: Link) -> list[str]:
         if share != healthy_share:
             faults.append(f"{share * 100:g} % {word}")
     if link.delay_ms != healthy.delay_ms:
-        faults.append(span(link.delay_ms))
+        delay = span(link.delay_ms)
+        faults.append(f"{delay} + distance" if has_regions else delay)
     return faults
 
 

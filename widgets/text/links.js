@@ -32,7 +32,7 @@ export const SHAPES = {
   },
   slow: {
     label: "Slow server",
-    about: "Messages from and to this server take ten times as long as usual.",
+    about: "This server's links get ten times the usual latency and jitter.",
   },
   flapping: {
     label: "Flapping link",
@@ -47,6 +47,7 @@ export const LINKS = {
   legend: "Rows send, columns receive.",
   signs: { up: "·", cut: "/", faulty: "~" },
   timing: "Timing",
+  distance: "Distance adds to a link's delay.",
   shapesTitle: "Shapes",
   open: "Click to change it.",
   shapes: "shapes of the network",
@@ -60,7 +61,7 @@ export const LINKS = {
 
 export const DIALS = {
   group: "timing of the whole cluster",
-  latency: { label: "latency", about: "The shortest time that a message takes on any link." },
+  latency: { label: "latency", about: "The shortest delay of each link, apart from any distance." },
   jitter: { label: "jitter", about: "How much longer than that it may take, at random." },
   loss: { label: "loss", about: "Share of messages that each link loses." },
   timeout: {

@@ -59,6 +59,7 @@ export const SHAPES = {
 
 /** The note for each kind of membership. A voter needs none. */
 export const PLACES = { voter: "", learner: "learner", outsider: "not a member" };
+const AFTER_FIRST_HYPHEN = /(?<=^[^-]+-)/;
 const PROGRESS_NOTES = {
   probe: " (probing)",
   replicate: "",
@@ -83,10 +84,34 @@ function serverNotes(server) {
 
 /**
  * Alternative wordings of the note beside a server, from longest to shortest. Each wording is a
- * list of lines. There are no wordings if nothing about the server is unusual.
+ * list of lines. What is unusual about the server matters more than its region.
  * @param {ServerState} server @param {boolean} [canWin] @returns {string[][]}
  */
 export function noteWordings(server, canWin) {
+  const wordings = conditionWordings(server, canWin);
+  if (!server.region) return wordings;
+  const region = [server.region];
+  if (wordings.length === 0) return [region, server.region.split(AFTER_FIRST_HYPHEN)];
+  return wordings.flatMap((lines) => [joinLabels([region, lines]), lines]);
+}
+
+/**
+ * The servers of each region, such as "eu: S1 S2".
+ * @param {ServerState[]} servers
+ */
+export function regionTexts(servers) {
+  const regions = new Set(servers.flatMap(({ region }) => region ?? []));
+  return [...regions].map((region) => {
+    const members = servers.filter((server) => server.region === region);
+    return `${region}: ${members.map(({ id }) => id).join(" ")}`;
+  });
+}
+
+/**
+ * The wordings of what is unusual about a server, if anything is.
+ * @param {ServerState} server @param {boolean} [canWin] @returns {string[][]}
+ */
+function conditionWordings(server, canWin) {
   const kind = voteKind(server);
   const tally = server.tally && `${server.tally} ${kind}`;
   const lines = [
@@ -144,7 +169,8 @@ export function serverText(server) {
 
 /** @param {ServerState} server */
 export function conditionText(server) {
-  return [...conditions(server), ...serverNotes(server)].join(", ");
+  const location = server.region ? [`in ${server.region}`] : [];
+  return [...conditions(server), ...serverNotes(server), ...location].join(", ");
 }
 
 /** @param {ServerState} server */

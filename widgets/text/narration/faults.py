@@ -135,7 +135,10 @@ def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
             f"The link from {action.source} to {action.target} stays as it is. §5.5",
             (action.source, action.target),
         )
-    faults = ", ".join(link_fault_texts(changes[-1].link, context.after.config.healthy_link))
+    config = context.after.config
+    faults = ", ".join(
+        link_fault_texts(changes[-1].link, config.healthy_link, bool(config.regions))
+    )
     if faults == CUT:
         state = "is cut"
     elif faults:

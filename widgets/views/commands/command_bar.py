@@ -3,15 +3,19 @@
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Literal
 
+from raftcore._support.natural_order import natural_sort_key
 from raftcore.statemachine.command_text import parse_command
 from raftcore.statemachine.display_text import value_text, whole_command_text
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
+from raftcore.vocabulary.actions import client_names
+from raftcore.vocabulary.basic_types import ClientId, is_client_name
 from raftcore.vocabulary.commands import VERBS, Call, ReadMode
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.messages import ClientRequest
 from raftcore.vocabulary.public import public_class
+from raftcore.vocabulary.regions import region_of
 from raftcore.vocabulary.wording import join_with_and
 from widgets.assets import read_assets
 from widgets.jupyter.boxes import LayoutLike
@@ -75,7 +79,7 @@ class CommandBar(View):
             "servers": [target_state(server, leader) for server in view.servers.values()],
             "leader": leader.id if leader else None,
             "sides": sides(view),
-            "splits": splits(view),
+            "splits": [*splits(view), *region_splits(view)],
             "can_heal": any(link != healthy_link for link in view.links.values()),
             "clients": list(CLIENTS),
             "verbs": [*custom_verbs, *VERBS],
@@ -134,6 +138,32 @@ def splits(view: ClusterView) -> list[SplitState]:
         split_state(view, f"{label} in the minority", [subject, *other_voters][:size]),
         split_state(view, f"{label} in the majority", other_voters[:size]),
     ]
+
+
+def region_splits(view: ClusterView) -> Iterator[SplitState]:
+    """The partitions that cut off one region with its clients.
+
+    Both sides name their clients, because a client in no group would reach every server.
+    """
+    if not view.config.regions:
+        return
+    names = [*view.servers, *known_clients(view)]
+    regions = {name: region_of(view.config, name) for name in names}
+    for region, _ in view.config.regions:
+        inside = [name for name in names if regions[name] == region]
+        outside = [name for name in names if regions[name] != region]
+        if inside and outside:
+            yield {"label": f"Cut off {region}", "groups": [inside, outside]}
+
+
+def known_clients(view: ClusterView) -> list[ClientId]:
+    """The clients of this bar, the regions and the workload, and those with a recent command."""
+    clients = {*CLIENTS, *view.pending, *(result.client for result in view.completed)}
+    for _, names in view.config.regions:
+        clients.update(filter(is_client_name, names))
+    if view.workload:
+        clients.update(client_names(view.workload))
+    return sorted(clients, key=natural_sort_key)
 
 
 def split_state(view: ClusterView, label: str, minority: list[str]) -> SplitState:

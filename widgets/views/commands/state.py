@@ -2,7 +2,7 @@
 
 from typing import Literal, TypedDict
 
-from raftcore.vocabulary.basic_types import ClientId, ServerId
+from raftcore.vocabulary.basic_types import Address, ClientId, ServerId
 
 
 class TargetState(TypedDict):
@@ -16,7 +16,7 @@ class SplitState(TypedDict):
     """A partition that the menu offers."""
 
     label: str
-    groups: list[list[ServerId]]
+    groups: list[list[Address]]
 
 
 class ExampleState(TypedDict):

@@ -33,7 +33,15 @@ class LinksPanel {
     // This selects the server that a shape is built around. Its value "" stands for the leader.
     this.server = html("select", { "aria-label": LINKS.server, title: LINKS.server });
     this.shapes = this.makeShapes();
-    const matrix = html("section", {}, this.matrix.node, makeLegend(), this.numbers.node);
+    this.distances = html("p", { class: "rl-soft rl-distances" });
+    const matrix = html(
+      "section",
+      {},
+      this.matrix.node,
+      makeLegend(),
+      this.numbers.node,
+      this.distances,
+    );
     const timing = html("section", {}, html("h4", {}, LINKS.timing), this.dials.node);
     root.classList.add("rl-list-panel");
     root.append(html("div", { class: "rl-list-body" }, matrix, this.shapes, timing));
@@ -111,6 +119,10 @@ class LinksPanel {
     this.matrix.update(state.servers, links, this.openDirection);
     this.numbers.update(this.openDirection ? links.get(this.openDirection) : undefined);
     this.dials.update(state.timing);
+    setAttributes(this.distances, {
+      text: [LINKS.distance, ...state.distances].join("\n"),
+      hidden: state.distances.length === 0,
+    });
     setAttributes(this.shapes, { hidden: state.servers.length < 2 });
     reconcile(
       this.server,

@@ -31,9 +31,11 @@ class LinksState(TypedDict):
         leader: The latest leader.
         links: The faulty directions.
         timing: The cluster's settings.
+        distances: The one-way delay between each two regions, as text.
     """
 
     servers: list[ServerId]
     leader: ServerId | None
     links: list[LinkState]
     timing: TimingState
+    distances: list[str]

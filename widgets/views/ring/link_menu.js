@@ -3,6 +3,7 @@
 
 import { button, html, setAttributes } from "../../js/nodes.js";
 import { LINK_MENU } from "../../text/controls.js";
+import { LINKS } from "../../text/links.js";
 import { makeLinkNumbers, sendChange } from "../links/link_numbers.js";
 
 /** @import { Send } from "../../js/runtime.js" */
@@ -48,15 +49,19 @@ export function makeLinkMenu(send, close) {
     html("td"),
     ...directions.map(({ toggle }) => html("td", {}, toggle)),
   );
+  const distance = html("div", { class: "rl-soft" }, LINKS.distance);
   const node = html(
     "div",
     { class: "rl-wide" },
     html("div", { class: "rl-row rl-buttons" }, cut, restore),
     html("table", {}, names, toggles, ...rows),
+    distance,
   );
 
-  /** @param {LinkPair} pair */
-  function update({ there, back }) {
+  /** @param {LinkPair} pair @param {ServerState[]} servers */
+  function update({ there, back }, servers) {
+    const [one, other] = servers.filter(({ id }) => id === there.source || id === there.target);
+    setAttributes(distance, { hidden: one.region === other.region });
     links = [there, back];
     setAttributes(cut, { hidden: links.every((link) => !link.up) });
     setAttributes(restore, { hidden: links.every((link) => link.up) });

@@ -1,8 +1,8 @@
 // The notes beside the servers. Each gets the longest wording for which there is room; the server's
 // tip and menu have the full text.
 
-import { reconcile, setAttributes, svg } from "../../js/nodes.js";
-import { noteWordings } from "../../text/ring.js";
+import { html, reconcile, setAttributes, setHidden, svg } from "../../js/nodes.js";
+import { noteWordings, regionTexts } from "../../text/ring.js";
 import { round, textWidth } from "./geometry.js";
 import { freeBoxBeside, middleOf } from "./layout.js";
 
@@ -47,6 +47,22 @@ export function notesOf({ servers, chances }) {
     id: server.id,
     wordings: noteWordings(isMixed ? server : { ...server, node: "" }, canWin.get(server.id)),
   }));
+}
+
+/**
+ * Lists the regions below the ring, since a crowded ring has no room for every note.
+ * @param {HTMLElement} node @param {ServerState[]} servers
+ */
+export function updateRegions(node, servers) {
+  const texts = regionTexts(servers);
+  setHidden(node, texts.length === 0);
+  reconcile(
+    node,
+    texts,
+    (text) => text,
+    () => html("span"),
+    (item, text) => setAttributes(item, { text }),
+  );
 }
 
 /** @param {Element} layer @param {ReturnType<typeof placeNotes>} notes */

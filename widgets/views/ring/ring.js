@@ -13,7 +13,7 @@ import { ringLayout } from "./layout.js";
 import { makeLegend } from "./legend.js";
 import { makeLine, makeLinkTarget, pairsOf, updateLine, updateLinkTarget } from "./links.js";
 import { updateQuorums, updateTransfers } from "./membership.js";
-import { notesOf, placeNotes, updateNotes } from "./notes.js";
+import { notesOf, placeNotes, updateNotes, updateRegions } from "./notes.js";
 import { Routes } from "./routes.js";
 import { Selection } from "./selection.js";
 import { SelectionMenu } from "./selection_menu.js";
@@ -115,7 +115,13 @@ class Ring {
       this.arcs.node,
       html("div", { class: "rl-corners" }, this.legend.opener, this.legend.panel),
     );
-    root.append(box, this.quorums);
+    this.regions = html("div", {
+      class: "rl-regions",
+      role: "group",
+      "aria-label": "regions",
+      hidden: true,
+    });
+    root.append(box, this.regions, this.quorums);
     this.menu = new SelectionMenu(root, send, this.selection);
     this.tip = new Tip(root);
     this.listen();
@@ -163,6 +169,7 @@ class Ring {
     this.root.classList.toggle("rl-many", state.servers.length > MANY_SERVERS);
     const hasJumped = this.clock.absorb(state, performance.now());
     this.traffic.absorb(state, hasJumped);
+    updateRegions(this.regions, state.servers);
     updateQuorums(this.quorums, state.membership);
     this.legend.update(state);
     this.refresh();

@@ -199,16 +199,19 @@ def links(view: ClusterView) -> list[LinkState]:
         for source, target in view.links
         if source in view.servers and target in view.servers
     )
-    link_states = (link_state(*ends, view.links[ends], healthy_link) for ends in server_pairs)
+    has_regions = bool(view.config.regions)
+    link_states = (
+        link_state(*ends, view.links[ends], healthy_link, has_regions) for ends in server_pairs
+    )
     return [link for link in link_states if link]
 
 
 @lru_cache(maxsize=1024)  # links seldom change, and nine servers have 72 directions
 def link_state(
-    source: ServerId, target: ServerId, link: Link, healthy_link: Link
+    source: ServerId, target: ServerId, link: Link, healthy_link: Link, has_regions: bool
 ) -> LinkState | None:
     """One direction of a link; None for a healthy one."""
-    faults = link_fault_texts(link, healthy_link)
+    faults = link_fault_texts(link, healthy_link, has_regions)
     if not faults:
         return None
     return {

@@ -14,6 +14,7 @@ from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.link_state import Link
 from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.regions import region_of
 from widgets.palette import term_colour, term_tint
 from widgets.text.cluster_status import chances, lacks_majority
 from widgets.text.quorums import current_quorums
@@ -54,6 +55,7 @@ def ring_svg(view: ClusterView) -> str:
         disc(view, server, seats[server.id], configuration, is_mixed, can_win.get(server.id))
         for server in view.servers.values()
     ]
+    tags = [region_tag(region_of(view.config, name), seat) for name, seat in seats.items()]
     # A joint configuration has two groups of voters, and any other has one.
     names = ("Old configuration", "New configuration") if configuration.is_joint else ("Voters",)
     quorums = [f"{name}: {group.text(verb)}" for name, group in zip(names, groups, strict=False)]
@@ -62,7 +64,7 @@ def ring_svg(view: ClusterView) -> str:
         for row, line in enumerate(reversed(quorums))
     ]
     moment = text(8, RING_HEIGHT - 7, f"{view.at_ms:,.0f} ms", fill=SOFT, anchor="start")
-    return picture(400, RING_HEIGHT, *lines, *dividers, *discs, *flights, *captions, moment)
+    return picture(400, RING_HEIGHT, *lines, *dividers, *discs, *tags, *flights, *captions, moment)
 
 
 def angles_of(groups: list[list[ServerId]]) -> dict[ServerId, float]:
@@ -184,6 +186,17 @@ def half_link(link: Link, healthy_link: Link, start: Point, end: Point) -> str:
     colour = BAD if is_lossy else "#c9d0d8"
     width = 2.5 if link.delay_ms[1] > healthy_link.delay_ms[1] else 1
     return stroke(start, between(start, end, 0.5), stroke=colour, stroke_width=width)
+
+
+def region_tag(region: str | None, seat: Point) -> str:
+    """A server's region, across the lower edge of its disc."""
+    if region is None:
+        return ""
+    x, y = seat
+    half_width = 2.6 * len(region)
+    ends = (x - half_width, y + 27), (x + half_width, y + 27)
+    background = stroke(*ends, stroke=PANEL, stroke_width=14, stroke_linecap="round")
+    return background + text(x, y + 31, region, size=11)
 
 
 def disc(

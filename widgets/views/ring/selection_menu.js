@@ -78,7 +78,7 @@ export class SelectionMenu {
     const anchor =
       pair && this.root.querySelector(`.link-target[data-link="${CSS.escape(pair.name)}"]`);
     if (!anchor) return null;
-    this.link.update(pair);
+    this.link.update(pair, state.servers);
     return {
       title: `${pair.there.source} – ${pair.there.target}`,
       content: this.link.node,

@@ -6,6 +6,7 @@ from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.extension_messages import PreVoteReply
 from raftcore.vocabulary.membership import Configuration
 from raftcore.vocabulary.messages import RequestVoteReply
+from raftcore.vocabulary.regions import region_of
 from widgets.text.cluster_status import lacks_majority
 from widgets.text.faults import disk_fault_texts
 from widgets.text.labels import role_name
@@ -42,6 +43,7 @@ def server_state(
     return {
         "id": server.id,
         "node": server.node,
+        "region": region_of(view.config, server.id),
         "alive": server.alive,
         "paused": server.paused,
         "halted": server.halted,

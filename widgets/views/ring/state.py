@@ -60,6 +60,7 @@ class ServerState(TypedDict):
 
     id: ServerId
     node: str
+    region: str | None
     alive: bool
     paused: bool
     halted: str

@@ -8,7 +8,7 @@ from helpers.needs import needs_pysyncobj
 from helpers.paths import ROOT
 from solutions.plain_raft import PlainRaft
 
-from raftcore import Cluster
+from raftcore import Cluster, UnknownOutcomeError
 from raftcore._support.lab_files import LABS
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.course.challenges.catalogue import BY_LAB
@@ -102,6 +102,18 @@ def test_data_page_examples_run(tmp_path, monkeypatch):
         exec(example, names)
     assert names["run"].now_ms == names["plot"].data["at_ms"].max() == 2_000
     assert (tmp_path / "run.html").is_file()
+
+
+def test_the_example_of_regions_is_true():
+    page = (ROOT / "docs" / "use" / "studies.md").read_text(encoding="utf-8")
+    (example,) = (code for code in examples(page) if "round_trips_ms" in code)
+    names = {"Cluster": Cluster}
+    exec(example, names)
+    expected_ms = {("us", "us"): 6, ("us", "eu"): 76, ("eu", "us"): 146, ("eu", "eu"): 76}
+    assert names["latency"].median().to_dict() == pytest.approx(expected_ms)
+    assert names["cluster"].client("C1").set("city", "Bern")
+    with pytest.raises(UnknownOutcomeError):
+        names["cluster"].client("C2").set("city", "Riga")
 
 
 @pytest.mark.slow

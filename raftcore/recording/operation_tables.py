@@ -64,7 +64,7 @@ def _answering_servers(rows: EventRows) -> dict[int, ServerId]:
     answers = [position for position, event in rows.events(ev.Completed) if event.ok is not None]
     deliveries = rows.where(ev.MessageDelivered)
     latest_deliveries = deliveries[deliveries.searchsorted(answers) - 1]
-    servers = [rows.words("source")[code] for code in sender_codes.loc[latest_deliveries]]
+    servers = [rows.words("source")[int(code)] for code in sender_codes.loc[latest_deliveries]]
     return dict(zip(answers, servers, strict=True))
 
 

@@ -169,7 +169,6 @@ SERVERS: Columns = {
         TIME, "when the server entered this state, which lasts until the server's next row"
     ),
     "server": Column(TEXT, "the server"),
-    "region": Column(TEXT, "its region, if there are regions"),
     "alive": Column(BOOLEAN, "False from a crash or halt to the restart"),
     "paused": Column(BOOLEAN, "True while it was paused"),
     "role": category("follower, candidate, leader, or down", {*_values([Role]), "down"}),
@@ -188,6 +187,7 @@ SERVERS: Columns = {
         "True if it is a voter or a learner in the configuration of the latest leader; a removed "
         "server may not know that it was removed",
     ),
+    "region": Column(TEXT, "its region, if there are regions"),
     "to_ms": Column(TIME, "when the server left this state"),
     **INTERVAL,
 }

@@ -1,6 +1,6 @@
 """Places servers and clients in regions, and gives the distances between them.
 
-Distance is not a fault, so it is no part of a `Link`. The transport adds it to the link's delay.
+Distance is not a fault, so a `Link` does not hold it. The transport adds it to the delay.
 """
 
 from collections.abc import Callable, Mapping

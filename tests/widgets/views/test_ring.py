@@ -359,7 +359,7 @@ def test_each_control_is_explained_with_its_source():
     code = Path("widgets/text/controls.js").read_text(encoding="utf-8")
     sentences = re.findall(r'about:\s+"([^"]+)"', re.sub(r'" \+\s+"', "", code))
 
-    assert len(sentences) == len(set(sentences)) == 34
+    assert len(sentences) == len(set(sentences)) == 35
     assert [one for one in sentences if not re.search(r"\((§|.*thesis \d|Figure 2)", one)] == []
 
 

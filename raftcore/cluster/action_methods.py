@@ -387,19 +387,21 @@ class ActionMethods(ABC):
         """Flip one bit of the data on the server's disk. The scenario's seed decides which one."""
         self._act_now(actions.FlipBit(0.0, plain_name(server)))
 
-    def wipe(self, server: "AnyServer") -> None:
+    def wipe(self, *servers: "AnyServer") -> None:
         """Empty a crashed server's disk: its term, vote, log and snapshot. This is provisional.
 
         `restart` then brings it back under its old name, with the run's first membership. That is
         reported as a violation, and can lose committed writes, because Raft assumes stable storage
         (thesis 3.8). The safe way is `remove_server`, and then `add_server` for a new one. It needs
         a leader: a cluster that has lost its majority can't be forced into a new membership.
+        To reuse the removed server's name, and so its region, call `create_server` with that name.
 
         Args:
-            server: A server that is down. Faults from `set_disk` stay.
+            *servers: Servers that are down. Faults from `set_disk` stay.
 
         Raises:
-            ControlError: The server is running, or the cluster runs another Raft.
-            ServerNotFound: The name is not in this cluster.
+            ControlError: A server is running, or the cluster runs another Raft. None is wiped.
+            ServerNotFound: A name is not in this cluster.
         """
-        self._act_now(actions.Wipe(0.0, plain_name(server)))
+        check_server_arguments("wipe", servers)
+        self._act_on_servers([actions.Wipe(0.0, plain_name(server)) for server in servers])

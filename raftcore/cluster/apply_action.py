@@ -44,6 +44,7 @@ from raftcore.vocabulary.events import (
     Wiped,
 )
 from raftcore.vocabulary.link_state import Link
+from raftcore.vocabulary.regions import region_of
 from raftcore.vocabulary.scenario import MAX_SERVERS
 
 Handler = Callable[[SimWorld, Any], SubmittedCommand | None]
@@ -51,7 +52,7 @@ Handler = Callable[[SimWorld, Any], SubmittedCommand | None]
 HANDLERS: dict[type, Handler] = {**MESSAGE_HANDLERS}
 """The function that applies each type of action."""
 
-ProcessAction = act.Crash | act.Restart | act.Pause | act.Resume
+ProcessAction = act.Crash | act.Restart | act.Pause | act.Resume | act.Wipe
 
 
 def applies(kind: type) -> Callable[[Handler], Handler]:
@@ -74,6 +75,13 @@ def apply_action(world: SimWorld, action: act.Action) -> SubmittedCommand | None
 
 def check_process_action(world: SimWorld, action: ProcessAction) -> Server:
     """The action's server. Raises ControlError if its state does not allow the action."""
+    if isinstance(action, act.Wipe):
+        server = world.server(action.server)
+        # The checks of another Raft would take the lost data for a mistake in its code.
+        world.require_built_in("have a disk wiped")
+        if server.alive:
+            raise ControlError(f"{server.id} has not crashed; crash it before you wipe its disk")
+        return server
     if isinstance(action, act.Restart):
         server = world.server(action.server)
         if server.alive:
@@ -210,6 +218,32 @@ def apply_partition(world: SimWorld, action: act.Partition) -> None:
     world.outsiders.clear()
     for outsider in group_of.keys() - largest_group(groups, servers):
         world.outsiders.add(outsider, servers - group_of[outsider])
+    world.partition = action
+    world.region_cuts = []
+    _keep_clients_with_regions(world)
+
+
+def _keep_clients_with_regions(world: SimWorld) -> None:
+    for name in sorted(world.clients):
+        if world.clients[name].submitted:  # `apply_submit` places the others
+            _keep_with_region(world, name)
+
+
+def _keep_with_region(world: SimWorld, client: ClientId) -> None:
+    """Cut a client that the partition omits off from the servers that its region can't reach."""
+    if world.partition is None or not world.config.regions:
+        return
+    placed_names = set(world.server_ids).union(*world.partition.groups)
+    region = region_of(world.config, client)
+    neighbours = {name for name in placed_names if region_of(world.config, name) == region}
+    if client in placed_names or not neighbours:
+        return
+    for server in world.server_ids:
+        if any(name == server or world.network.link(name, server).up for name in neighbours):
+            continue
+        for ends in ((client, server), (server, client)):
+            _connect_or_cut(world, *ends, up=False)
+            world.region_cuts.append(ends)
 
 
 @applies(act.Isolate)
@@ -228,6 +262,7 @@ def apply_heal(world: SimWorld, action: act.Heal) -> None:
     for source, target in world.network.changed_links():
         _set_link(world, source, target, world.network.healthy)
     world.outsiders.clear()
+    world.partition = None
 
 
 @applies(act.SetConfig)
@@ -260,7 +295,10 @@ def apply_submit(world: SimWorld, action: act.Submit) -> SubmittedCommand:
     if action.through is not None:
         world.server(action.through)  # raises if there is no such server
     world.emit_action(action)
-    return world.client(action.client).submit(action.command, action.through)
+    client = world.client(action.client)
+    if not client.submitted:
+        _keep_with_region(world, client.id)
+    return client.submit(action.command, action.through)
 
 
 @applies(act.SwapRules)
@@ -340,6 +378,7 @@ def apply_create_server(world: SimWorld, action: act.CreateServer) -> None:
             _connect_or_cut(world, name, outsider, up=False)
             _connect_or_cut(world, outsider, name, up=False)
             world.outsiders.add(outsider, [name])
+        _keep_clients_with_regions(world)
 
 
 @applies(act.ChangeMembership)
@@ -421,11 +460,7 @@ def apply_flip_bit(world: SimWorld, action: act.FlipBit) -> None:
 
 @applies(act.Wipe)
 def apply_wipe(world: SimWorld, action: act.Wipe) -> None:
-    server = world.server(action.server)
-    # The checks of another Raft would take the lost data for a mistake in its code.
-    world.require_built_in("have a disk wiped")
-    if server.alive:
-        raise ControlError(f"{server.id} has not crashed; crash it first, and then wipe its disk")
+    server = check_process_action(world, action)
     world.emit_action(action)
     world.disks[server.id].wipe()
     if world.emit:

@@ -16,7 +16,6 @@ at a time, puts their actions in order. Only one of them advances the clock (`ow
 """
 
 import re
-import sys
 import warnings
 import weakref
 from collections.abc import Callable, Collection, Coroutine, Iterable, Iterator, Mapping, Sequence
@@ -36,7 +35,6 @@ from raftcore._support.arguments import takes_no_arguments, takes_one_argument
 from raftcore._support.console import unattended
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import short_repr, summary
-from raftcore._support.source_lines import is_user_code
 from raftcore.checks.monitor import check_trace
 from raftcore.checks.violation import Violation
 from raftcore.cluster.action_methods import ActionMethods
@@ -54,7 +52,7 @@ from raftcore.cluster.simulation import Simulation, scenario_requests
 from raftcore.cluster.workload import clients_needed
 from raftcore.cluster.world import SimWorld, Totals
 from raftcore.consensus.rule_table import Rules
-from raftcore.explain.short_timers import warn_of_short_timers
+from raftcore.explain.short_timers import timer_note
 from raftcore.statemachine.command_text import parse_action
 from raftcore.trace.handle import RunHandle, fixed_run, require_same_run
 from raftcore.trace.trace import Trace
@@ -202,10 +200,9 @@ class Cluster(ActionMethods, RunHandle):
         self._simulation = Simulation(scenario, rulebook, new_trace(trace, scenario), checks)
         """The only reference to the run, which `switch_run` replaces."""
         self._simulation.relations.clusters = [weakref.ref(self)]
-        # Replays and hunts create many clusters, which must not repeat the warning. The caller is
-        # above the wrappers of `takes_settings` and `public_class`.
-        if config.regions and is_user_code(sys._getframe(3).f_code.co_filename):  # noqa: SLF001
-            warn_of_short_timers(config, wrappers=2)
+        if note := timer_note(config):
+            # The user's line is above the wrappers of `takes_settings` and `public_class`.
+            warnings.warn(note.strip(), stacklevel=4)
 
     def _fixed(self) -> "Cluster":
         return _fixed_cluster(self._simulation)
@@ -844,7 +841,8 @@ class Cluster(ActionMethods, RunHandle):
 
         Args:
             *groups: Names of servers and clients. The servers that you omit form one more group.
-                The clients that you omit can reach every server.
+                The clients that you omit can reach every server, or with regions, every server
+                that their region can reach.
 
         Raises:
             ServerNotFound: A name is not in this cluster.

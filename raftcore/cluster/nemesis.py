@@ -136,7 +136,8 @@ class Nemesis:
     def _reconnect(self, minority: list[ServerId]) -> None:
         # The majority includes the servers that were created during the partition.
         majority = [name for name in self._world.server_ids if name not in minority]
-        self._restore("up", False, dict.fromkeys(_between(minority, majority), True))
+        cuts = [*_between(minority, majority), *self._world.region_cuts]
+        self._restore("up", False, dict.fromkeys(cuts, True))
 
     def _restore(
         self, field: str, faulty_value: object, original_values: dict[Direction, Any]

@@ -1,6 +1,5 @@
 """Says which timers are too short for the distances between regions, and what to raise them to."""
 
-import warnings
 from math import ceil
 
 from raftcore.explain.timing import broadcast_ms, client_round_trip_ms, timing_problem
@@ -20,12 +19,6 @@ def timer_note(config: Config) -> str:
         " Some timers are too short for these regions, where a write may take "
         f"{_write_ms(config):,.0f} ms. Start the cluster with {keywords}."
     )
-
-
-def warn_of_short_timers(config: Config, wrappers: int = 1) -> None:
-    """Show any `timer_note` at the call of a public function that has this many wrappers."""
-    if note := timer_note(config):
-        warnings.warn(note.strip(), stacklevel=3 + wrappers)
 
 
 def _longer_timers(config: Config) -> dict[str, object]:

@@ -15,7 +15,6 @@ from raftcore.checks.invariants.commands import DeterministicCommands
 from raftcore.checks.liveness.convergence import ANSWERED, UNCHECKED_WITH_BANDWIDTH
 from raftcore.checks.violation import RuleFailure
 from raftcore.cluster.cluster import AnyRules, repeat_run
-from raftcore.explain.short_timers import warn_of_short_timers
 from raftcore.fuzz.application import (
     TERMINATION,
     checked_commands,
@@ -177,8 +176,6 @@ def hunt(
     workers = count_cores(cores)
     exclusions = Exclusions.of(ignore, min_size, custom_names)
     _check_choices(wanted, size, exclusions, custom_names)
-    if isinstance(config, Config):
-        warn_of_short_timers(config)
     setup_commands = checked_commands("setup", setup, rulebook)
     # Note the variables outside the client programs, to warn later if the runs changed them.
     state_before = outside_state(rulebook.programs.values())

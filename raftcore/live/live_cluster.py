@@ -315,9 +315,10 @@ class LiveCluster(LiveRun):
                 process.send_signal(signal.SIGCONT)
             self._send_link_states(server)
 
-    def wipe(self, server: "AnyServer") -> None:
+    def wipe(self, *servers: "AnyServer") -> None:
         """Raise ControlError, since only a simulated cluster can wipe a disk."""
-        self.act_now(act.Wipe(0.0, plain_name(server)))
+        for server in servers:
+            self.act_now(act.Wipe(0.0, plain_name(server)))
 
     def act_now(self, action: act.Action) -> None:
         """Take an action, as a lab does. A crash is always a `kill -9`, without the loss of power.

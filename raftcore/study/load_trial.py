@@ -9,7 +9,6 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import AnyRules, Cluster, simulation_of
 from raftcore.cluster.warm_up import WARM_UP_MS
 from raftcore.cluster.workload import key_name, with_clients
-from raftcore.explain.short_timers import warn_of_short_timers
 from raftcore.user_code.rulebook import AnyNode
 from raftcore.vocabulary.actions import StartWorkload, client_names
 from raftcore.vocabulary.basic_types import ClientId
@@ -78,7 +77,6 @@ def under_load(
     """
     settings = PRODUCTION.replace(**config)
     cluster = Cluster(size, seed, settings, rules, trace=trace, node=node)
-    warn_of_short_timers(settings)
     check_positive(run_ms=run_ms, commands_per_s=commands_per_s)
     workload = StartWorkload(0.0, read_share=read_share)
     if not check_bool("always_busy", always_busy):

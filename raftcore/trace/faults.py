@@ -19,8 +19,8 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Address, ServerId
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.disk_state import DiskState
+from raftcore.vocabulary.fault_types import SERVER_FAULTS
 from raftcore.vocabulary.link_state import Link
-from raftcore.vocabulary.server_faults import SERVER_FAULTS
 
 Part: TypeAlias = tuple[str, ...]
 """A part of the cluster that a fault can affect.
@@ -102,6 +102,7 @@ class FaultTracker:
 
     __slots__ = (
         "_at_ms",
+        "_is_link_action",
         "_new_faults",
         "_new_server",
         "_position",
@@ -117,6 +118,8 @@ class FaultTracker:
         self._position = 0
         self._at_ms = 0.0
         self._new_faults: list[Fault] = []
+        self._is_link_action = False
+        """Whether the latest action is a SetLink."""
         self._new_server: ServerId | None = None
         """The server that the latest action has created, if any."""
 
@@ -130,6 +133,7 @@ class FaultTracker:
         self._new_faults = []
         if isinstance(event, ev.Acted):
             self._new_server = None
+            self._is_link_action = isinstance(event.action, act.SetLink)
         match event:
             case ev.Acted(action=act.Partition() as partition):
                 self._partition(all_groups(partition, self._servers))
@@ -190,6 +194,8 @@ class FaultTracker:
         ends = event.source, event.target
         if self._new_server in ends and not event.link.up:
             self._extend_splits(*ends)
+        if self.config.regions and not event.link.up and not self._is_link_action:
+            self._extend_partition(("up", *ends))
         # A link that a partition or an isolation has cut already has its fault.
         if event.link.up:
             self._repair(("up", *ends))
@@ -230,6 +236,12 @@ class FaultTracker:
         part = ("up", source, target)
         for fault in list(chain(*self.active.values())):
             if fault.outsiders & {source, target} and part not in fault.parts:
+                self._affect(fault, {part}, fault.names)
+
+    def _extend_partition(self, part: Part) -> None:
+        """Add the link of a client that was cut off with its region."""
+        for fault in list(chain(*self.active.values())):
+            if fault.kind == "partition" and part not in self.active:
                 self._affect(fault, {part}, fault.names)
 
     def _set_fault(

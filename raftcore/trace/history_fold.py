@@ -20,9 +20,9 @@ from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import SwapRules
 from raftcore.vocabulary.basic_types import ClientId, Index, Term
 from raftcore.vocabulary.commands import OpenSession
+from raftcore.vocabulary.fault_types import SERVER_FAULTS, breaks_assumptions
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.quorum import majority, quorum_index
-from raftcore.vocabulary.server_faults import SERVER_FAULTS, breaks_assumptions
 
 HistoryFold = Callable[[EntryHistory, ClusterView, Any], EntryHistory | None]
 

@@ -390,21 +390,7 @@ class Partition(TimedAction, frozen=True, tag=True):
         return all(map(is_client_name, self.groups[0]))
 
     def _listed_groups(self) -> str:
-        return " | ".join(map(group_text, self.groups))
-
-
-def group_text(group: tuple[Address, ...], max_clients: int = 5) -> str:
-    """One side of a partition. Its clients are counted if there are too many to list.
-
-    >>> group_text(("C1", "C2", "S1"), max_clients=1)
-    'S1 and 2 clients'
-    """
-    servers = [name for name in group if not is_client_name(name)]
-    client_count = len(group) - len(servers)
-    if client_count <= max_clients:
-        return " ".join(group)
-    clients = f"{client_count} clients"
-    return f"{' '.join(servers)} and {clients}" if servers else clients
+        return " | ".join(" ".join(group) for group in self.groups)
 
 
 def describe_partition(

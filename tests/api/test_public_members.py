@@ -18,6 +18,8 @@ from raftcore.vocabulary.public import public_members
 
 OTHER_WORDS = {
     "ClientOperation": {"value"},
+    "Cluster": {"regions"},
+    "Config": {"heal"},
     "LiveClient": {"client_limit_ms"},
     "LiveCluster": {"with"},
     "LivePlot": {"followers", "leader", "now_ms", "servers", "view"},

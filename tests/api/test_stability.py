@@ -25,6 +25,7 @@ from solutions.exercises import sources
 from raftcore import Cluster
 from raftcore._support.lab_files import LABS
 from raftcore.course import EXERCISES
+from raftcore.recording.table_schemas import TABLES
 
 pytestmark = needs_posix("raftcore.live")
 
@@ -47,8 +48,8 @@ def test_each_part_on_the_page_exists():
     objects = {short_name(path): stable_object(path) for path in stable_members()}
     recording = Cluster(size=1).recording
     objects["Cluster.start_workload"] = Cluster.start_workload
-    objects["Recording.outages"] = recording.outages
-    objects["Recording.faults"] = recording.faults
+    objects |= {f"Recording.{name}": getattr(recording, name) for name in TABLES}
+    objects["Recording.servers_at"] = recording.servers_at()
     objects["Recording.parameters"] = pd.DataFrame([recording.parameters])
     for owner, parts in (PROVISIONAL_PARTS | STABLE_RULE_PARTS).items():
         for part in parts:

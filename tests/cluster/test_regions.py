@@ -258,7 +258,7 @@ def test_errors_explanations_and_the_lab_give_the_same_advice():
         cluster.client().set("x", 1)
     operation = cluster.submit("SET x 2")
     assert advice in why_pending(cluster.view, operation)
-    assert advice in why_no_leader(cluster.fork().view)
+    assert advice in why_no_leader(cluster.view)
     assert timing_requirement_text(cluster.config) == (advice, True)
 
 

@@ -33,7 +33,7 @@ def test_a_wiped_member_loses_an_acknowledged_write(settings: dict) -> None:
     assert cluster.client("C2").get("old") == 1
     assert cluster.client("C2").get("paid") is None
     first_report = cluster.violations[0].sentence
-    assert first_report == Mentions(f"{wiped} … wiped … stable storage … remove {wiped} … new")
+    assert first_report == Mentions(f"{wiped} … wiped … stable storage … remove … new")
     assert "Leader Completeness" in [violation.property for violation in cluster.violations]
     for violation in cluster.violations:
         assert "wipe" in violation.sentence
@@ -105,7 +105,7 @@ def test_a_refused_wipe_changes_nothing(name: str, error: type[Exception], advic
     cluster.crash("S3")
     before = (cluster.scenario, list(cluster.trace))
     with pytest.raises(error, match=advice):
-        cluster.wipe(name)
+        cluster.wipe("S3", name)
     assert (cluster.scenario, list(cluster.trace)) == before
 
 

@@ -33,8 +33,8 @@ from raftcore.vocabulary.basic_types import LEADER, Index, ServerId, Term
 from raftcore.vocabulary.config import Config
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.extension_messages import InstallSnapshot
+from raftcore.vocabulary.fault_types import SERVER_FAULTS, breaks_assumptions
 from raftcore.vocabulary.messages import AppendEntries
-from raftcore.vocabulary.server_faults import SERVER_FAULTS, breaks_assumptions
 
 
 class CheckedDisk(Protocol):

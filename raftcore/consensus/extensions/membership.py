@@ -23,8 +23,8 @@ MAX_TIMEOUTS_PER_ROUND = 10
 """After this many election timeouts in one round, a new server counts as down or too slow."""
 
 CHANGE_IN_PROGRESS = (
-    "another membership change is in progress, and it can finish only while the leader reaches a "
-    "majority of the voters; restore that majority if it is lost, and let some time pass"
+    "another membership change is in progress, so let some time pass; it can finish only while "
+    "the leader reaches a majority of the voters"
 )
 
 

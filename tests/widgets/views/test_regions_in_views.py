@@ -28,3 +28,28 @@ def test_only_the_clients_of_a_region_that_is_cut_off_get_no_answer(region: str)
     cluster.run_for(8_000)
     answers = cluster.recording.operations.query("outcome == 'ok'")
     assert set(answers["client_region"]) == set(REGIONS) - {region}
+
+
+@pytest.mark.parametrize("is_workload_first", [True, False])
+def test_a_workload_is_cut_off_with_its_region_by_one_fault(is_workload_first: bool):
+    cluster = led_from_us()
+    if is_workload_first:
+        cluster.start_workload(rate=5)
+        cluster.run_for(2_000)
+    cluster.partition(REGIONS["us"])
+    cut_ms = cluster.now_ms
+    cluster.start_workload(rate=5)
+    cluster.run_for(8_000)
+    operations = cluster.recording.operations
+    assert "ok" not in set(operations[operations["submitted_at_ms"] > cut_ms]["outcome"])
+    assert list(cluster.recording.faults["kind"]) == ["partition"]
+    assert list(cluster.fork().trace) == list(cluster.trace)
+
+
+def test_a_nemesis_reconnects_the_clients_that_its_partitions_cut_off():
+    cluster = led_from_us()
+    cluster.start_workload(rate=5)
+    cluster.start_nemesis("partition", every_ms=400)
+    cluster.run_for(4_100)
+    assert list(cluster.recording.faults["kind"]) == ["partition"] * 10
+    assert all(link.up for link in cluster.view.links.values())

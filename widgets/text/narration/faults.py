@@ -103,7 +103,7 @@ def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
         text = actions.describe_partition(action, servers, cut_directions)
         return Narration(f"{_capitalised(text)}. §8")
     other_servers = tuple(name for name in servers if name not in named_endpoints)
-    sides = [actions.group_text(group) for group in (*action.groups, other_servers) if group]
+    sides = [" ".join(group) for group in (*action.groups, other_servers) if group]
     if len(sides) == 1:
         return Narration("All servers can reach each other again. §5.3")
     rule = " Only a majority can elect a leader." if context.after.uses("is_quorum") else ""

@@ -3,13 +3,11 @@
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Literal
 
-from raftcore._support.natural_order import natural_sort_key
 from raftcore.statemachine.command_text import parse_command
 from raftcore.statemachine.display_text import value_text, whole_command_text
 from raftcore.trace.run import Run
 from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
-from raftcore.vocabulary.actions import client_names
-from raftcore.vocabulary.basic_types import ClientId, is_client_name
+from raftcore.vocabulary.basic_types import is_client_name
 from raftcore.vocabulary.commands import VERBS, Call, ReadMode
 from raftcore.vocabulary.errors import CommandError
 from raftcore.vocabulary.events import Completed
@@ -141,29 +139,17 @@ def splits(view: ClusterView) -> list[SplitState]:
 
 
 def region_splits(view: ClusterView) -> Iterator[SplitState]:
-    """The partitions that cut off one region with its clients.
-
-    Both sides name their clients, because a client in no group would reach every server.
-    """
-    if not view.config.regions:
-        return
-    names = [*view.servers, *known_clients(view)]
-    regions = {name: region_of(view.config, name) for name in names}
+    """The partitions that cut off one region. Clients stay with the servers of their region."""
+    regions = {name: region_of(view.config, name) for name in view.servers}
+    for region, names in view.config.regions:
+        if region not in regions.values():
+            clients = filter(is_client_name, (*names, *CLIENTS))
+            regions |= {name: region for name in clients if region_of(view.config, name) == region}
     for region, _ in view.config.regions:
-        inside = [name for name in names if regions[name] == region]
-        outside = [name for name in names if regions[name] != region]
+        inside = [name for name in regions if regions[name] == region]
+        outside = [name for name in regions if regions[name] != region]
         if inside and outside:
             yield {"label": f"Cut off {region}", "groups": [inside, outside]}
-
-
-def known_clients(view: ClusterView) -> list[ClientId]:
-    """The clients of this bar, the regions and the workload, and those with a recent command."""
-    clients = {*CLIENTS, *view.pending, *(result.client for result in view.completed)}
-    for _, names in view.config.regions:
-        clients.update(filter(is_client_name, names))
-    if view.workload:
-        clients.update(client_names(view.workload))
-    return sorted(clients, key=natural_sort_key)
 
 
 def split_state(view: ClusterView, label: str, minority: list[str]) -> SplitState:

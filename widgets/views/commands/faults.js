@@ -90,12 +90,8 @@ export class Faults {
   }
 
   partitionChoices() {
-    const ids = this.state.servers.map(({ id }) => id);
-    // A workload has too many clients to list.
-    const sideText = (/** @type {string[]} */ side) =>
-      side.filter((name) => ids.includes(name)).join(" ") || "clients";
     const splits = this.state.splits.map(({ label, groups }) =>
-      this.choice(label, groups.map(sideText).join(" | "), {
+      this.choice(label, groups.map((side) => side.join(" ")).join(" | "), {
         type: "Partition",
         groups,
       }),

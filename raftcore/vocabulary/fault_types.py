@@ -11,7 +11,7 @@ from msgspec import Struct
 from raftcore.vocabulary import events as ev
 
 
-class ServerFault(Struct, frozen=True):
+class FaultType(Struct, frozen=True):
     """What a kind of fault is.
 
     Attributes:
@@ -29,18 +29,18 @@ class ServerFault(Struct, frozen=True):
     breaks_assumptions: Callable[[Any], bool] = lambda _event: False
 
 
-SERVER_FAULTS: Mapping[type, ServerFault] = {
-    ev.Crashed: ServerFault("crash", "process", lambda event: f"power_loss={event.power_loss}"),
-    ev.Halted: ServerFault("halt", "process", lambda event: event.reason),
-    ev.Paused: ServerFault("pause", "process"),
-    ev.ClockRateChanged: ServerFault("clock", "clock", lambda event: f"rate={event.rate}"),
-    ev.DiskChanged: ServerFault(
+SERVER_FAULTS: Mapping[type, FaultType] = {
+    ev.Crashed: FaultType("crash", "process", lambda event: f"power_loss={event.power_loss}"),
+    ev.Halted: FaultType("halt", "process", lambda event: event.reason),
+    ev.Paused: FaultType("pause", "process"),
+    ev.ClockRateChanged: FaultType("clock", "clock", lambda event: f"rate={event.rate}"),
+    ev.DiskChanged: FaultType(
         "disk", "disk", breaks_assumptions=lambda event: event.disk.loses_writes
     ),
-    ev.DiskDamaged: ServerFault(
+    ev.DiskDamaged: FaultType(
         "bit flip", "data", lambda event: event.what, breaks_assumptions=lambda _event: True
     ),
-    ev.Wiped: ServerFault("wipe", "data", breaks_assumptions=lambda _event: True),
+    ev.Wiped: FaultType("wipe", "data", breaks_assumptions=lambda _event: True),
 }
 """Each kind of fault, by the type of the event that begins it."""
 

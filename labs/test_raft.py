@@ -18,15 +18,15 @@ def cluster(request):
 
 
 def test_election(cluster):
-    leader = cluster.run_until_elected()
-    cluster.run_for(1_000)  # simulated milliseconds
+    leader = cluster.run_until_converged()
+    cluster.run_for(1_000)  # the leader lasts for a simulated second
     leaders = [name for name, server in cluster.servers.items() if server.role == "leader"]
     assert leaders == [leader]
 
 
 def test_replication(cluster):
     assert cluster.client().set("city", "Oslo")
-    cluster.run_for(200)  # followers learn of the commit with the leader's next message
+    cluster.run_until_converged()  # followers learn of the commit with the leader's next message
     for server in cluster.servers.values():
         assert server.kv_store == {"city": "Oslo"}
 
@@ -48,6 +48,6 @@ def test_partition(cluster):
     assert cluster.client("C2").set("city", "Rome")
 
     cluster.heal()
-    cluster.run_for(1_000)
+    cluster.run_until_converged()
     for server in cluster.servers.values():
         assert server.kv_store == {"city": "Rome"}

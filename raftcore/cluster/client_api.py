@@ -38,7 +38,8 @@ class Client(Named):
     answer arrives, and returns the result. Invalid arguments raise `CommandError`.
 
     Without a usable answer in `Config.client_limit_ms`, a method raises `UnknownOutcomeError`,
-    which is a `TimeoutError`. A write may then have taken effect, or may still.
+    which is a `TimeoutError`. A write may then have taken effect, or may still. A note on the error
+    gives the cause, unless the cluster has `trace=False`.
 
     Examples:
         >>> from raftcore import Cluster
@@ -189,5 +190,5 @@ class Client(Named):
     def _finish(self, simulation: Simulation, operation: SubmittedCommand) -> Completed:
         answer = simulation.finish(operation)
         require_same_run(simulation, self._current_simulation())
-        require_outcome(answer, simulation.delay_note)
+        require_outcome(answer, simulation.explain_unknown_outcome)
         return answer

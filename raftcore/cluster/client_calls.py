@@ -92,11 +92,11 @@ def result_of(answer: Completed, default: object = None) -> Any:
     return value_or_default(answer.value, default)
 
 
-def require_outcome(answer: Completed, explain: Callable[[], str]) -> None:
+def require_outcome(answer: Completed, explain: Callable[[Completed], str]) -> None:
     """Raise UnknownOutcomeError as `result_of` does, with any explanation as a note."""
     if answer.ok is None:
         error = _unknown_outcome(answer)
-        if note := explain():
+        if note := explain(answer):
             error.add_note(note.strip())
         raise error
 

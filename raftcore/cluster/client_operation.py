@@ -101,7 +101,7 @@ class ClientOperation:
             )
         answer = simulation.finish(state)
         require_same_run(simulation, self._current_simulation())
-        require_outcome(answer, simulation.delay_note)
+        require_outcome(answer, simulation.explain_unknown_outcome)
         return result_of(answer)
 
     # ---- from the client

@@ -489,6 +489,9 @@ class Cluster(ActionMethods, RunHandle):
     def followers(self) -> tuple[ServerId, ...]:
         """The names of the running servers in the follower role, even if paused or cut off.
 
+        Right after `run_until_elected`, a rival may still be a candidate, and so be missing here.
+        `run_until_converged` waits for it.
+
         If a Raft reports only whether it leads, these are the running servers that don't.
         """
         with self._lock:
@@ -769,7 +772,9 @@ class Cluster(ActionMethods, RunHandle):
     def run_until_elected(self, limit_ms: float = 60_000) -> ServerId:
         """Run until the cluster has a new leader that a majority follows. This needs no trace.
 
-        If there is a `leader` already, this waits for the leader of a later term.
+        If there is a `leader` already, this waits for the leader of a later term. A rival may
+        still be a candidate afterwards, and so be missing from `followers`. To wait for all
+        servers, use `run_until_converged`.
 
         Args:
             limit_ms: How long to wait, in simulated milliseconds.
@@ -785,10 +790,46 @@ class Cluster(ActionMethods, RunHandle):
             >>> cluster.run_until_elected() == cluster.leader
             True
         """
+        return self._wait_for_leader(Simulation.run_until_elected, limit_ms)
+
+    def run_until_converged(self, limit_ms: float = 60_000) -> ServerId:
+        """Run until every running member follows one leader and has applied its whole log.
+
+        Learners count, and so do members that are paused or cut off. Crashed and removed servers
+        don't. A membership change must have ended. This method is provisional.
+
+        If all this holds already, no time passes, even if the leader has just been cut off or a
+        command is on its way to it. So wait for a submitted command's `result()` first. If a Raft
+        hides its log, only the entries that a server has applied count.
+
+        Args:
+            limit_ms: How long to wait, in simulated milliseconds.
+
+        Returns:
+            The leader's name.
+
+        Raises:
+            ConditionNotReached: The cluster has not converged within `limit_ms`, as under a busy
+                workload. The message says who is behind and why.
+            ControlError: The cluster has `trace=False`.
+
+        Examples:
+            >>> cluster = Cluster(size=3)
+            >>> cluster.client().set("city", "Oslo")
+            True
+            >>> leader = cluster.run_until_converged()
+            >>> [server.kv_store["city"] for server in cluster.servers.values()]
+            ['Oslo', 'Oslo', 'Oslo']
+        """
+        return self._wait_for_leader(Simulation.run_until_converged, limit_ms)
+
+    def _wait_for_leader(
+        self, wait: Callable[[Simulation, float], ServerId], limit_ms: float
+    ) -> ServerId:
         simulation = self._simulation
         with simulation.own_clock():
             try:
-                leader = simulation.run_until_elected(check_time("wait for", limit_ms))
+                leader = wait(simulation, check_time("wait for", limit_ms))
             except ConditionNotReached:
                 require_same_run(simulation, self._simulation)  # Undo may have removed the cause.
                 raise

@@ -31,7 +31,7 @@ class ProgramClient:
     """The argument of a client program, which you pass to `Cluster.start_workload` or `hunt`.
 
     Its methods take, return and raise the same as those of `Client`, but you must await each call
-    before the next one. Other programs run meanwhile.
+    before the next one. Other programs run meanwhile. A timeout has no note about its cause.
 
     Examples:
         >>> from raftcore import Cluster

@@ -36,6 +36,7 @@ from msgspec.structs import replace
 from raftcore._support.interrupts import Uninterrupted
 from raftcore._support.reprs import summary
 from raftcore.checks.causes import Diagnosis
+from raftcore.checks.liveness.lagging_members import converged_leader, describe_lag
 from raftcore.cluster.apply_action import Handler, ProcessAction, apply_action, check_process_action
 from raftcore.cluster.caller_random import CallerRandom
 from raftcore.cluster.client_calls import short_command
@@ -58,6 +59,7 @@ from raftcore.cluster.savepoints import (
 from raftcore.cluster.sim_client import SubmittedCommand
 from raftcore.cluster.workload import read_share
 from raftcore.cluster.world import SimWorld
+from raftcore.explain.pending import why_gave_up
 from raftcore.explain.queues import overload_note
 from raftcore.explain.short_timers import timer_note
 from raftcore.server import Server
@@ -437,6 +439,24 @@ class Simulation:
             raise self._not_reached(failure, limit_ms, advice)
         return elected_leader
 
+    def run_until_converged(self, limit_ms: float) -> ServerId:
+        """Run until the running members have applied a leader's whole log, and return its name."""
+        trace = self.require_trace()
+        until_ms = self._end_of_wait(limit_ms)
+        leader = self._wait_for(lambda: converged_leader(trace.view()), until_ms)
+        if leader:
+            return leader
+        self.run_to(until_ms)
+        view = self.view
+        leader = converged_leader(view)  # another thread may have acted meanwhile
+        if leader:
+            return leader
+        advice = WAIT_ADVICE
+        if self.world.stop_workload:
+            advice = f"A workload can keep followers behind, so call stop_workload(). {advice}"
+        cause = describe_lag(view)
+        raise self._not_reached("the cluster did not converge", limit_ms, advice, cause)
+
     def run_until_won(self, limit_ms: float = 60_000) -> ServerId:
         """Run until a server wins the next election, and return it before the others know.
 
@@ -462,7 +482,7 @@ class Simulation:
         return None
 
     def _not_reached(
-        self, failure: str, limit_ms: float, advice: str = WAIT_ADVICE
+        self, failure: str, limit_ms: float, advice: str = WAIT_ADVICE, cause: str = ""
     ) -> ConditionNotReached:
         world = self.world
         with self.lock:
@@ -477,11 +497,25 @@ class Simulation:
                 "Nothing is left to happen, so more time would change no server; restart or "
                 "resume those that have stopped"
             )
-        return ConditionNotReached(
-            f"{failure} within {precise_time(limit_ms)}; {state}.{self.delay_note()} {advice}"
-        )
+        text = f"{failure} within {precise_time(limit_ms)}; {state}."
+        note = self._delay_note()
+        if note not in cause:
+            text += note
+        return ConditionNotReached(f"{text}\n{cause}\n{advice}" if cause else f"{text} {advice}")
 
-    def delay_note(self) -> str:
+    def explain_unknown_outcome(self, answer: Completed) -> str:
+        """Why a client gave up, from the state at that time; "" if nothing is known."""
+        trace = self._trace
+        if trace is None:
+            return self._delay_note()
+        with self.lock:
+            position = trace.position_before(answer.at_ms)
+            while trace[position] != answer:
+                position += 1
+            view = replace(trace.view_after(position), at_ms=answer.at_ms)
+            return why_gave_up(view, answer.client)
+
+    def _delay_note(self) -> str:
         """Sentences to append to an error about short timers or a long send queue, or ""."""
         note = timer_note(self.world.config)
         if not self.world.config.bandwidth_mbps or self._trace is None:

@@ -13,6 +13,7 @@ from raftcore._support.reprs import short_repr
 from raftcore.explain.commit import why_not_committed
 from raftcore.explain.connectivity import (
     clauses_by_server,
+    has_poor_links,
     majority_needed,
     missing_voters,
     paused_prefix,
@@ -88,6 +89,57 @@ def why_pending(view: ClusterView, operation: SubmittedOperation | OperationView
         f"{operation.client} is not waiting for this operation at {view.at_ms:,.0f} ms; "
         f"waiting clients: {', '.join(view.pending) or 'none'}"
     )
+
+
+def why_gave_up(view: ClusterView, client: ClientId) -> str:
+    """Explain an unknown outcome, given the view just before the client gave up.
+
+    Lasting causes come first, since it is chance where the last request was at that moment.
+    """
+    operation = view.pending[client]
+    match operation.latest:
+        case MessageDelivered(message=ClientReply(is_unknown=True)):
+            return why_refused(operation.latest)
+        case MessageDelivered(message=ClientReply(is_answer=True)) if (
+            not view.config.client_sessions
+        ):
+            return (
+                "A retry failed. Without a session, that may be because an earlier attempt was "
+                "applied. Thesis 6.3"
+            )
+    text = (
+        _leader_obstacle(view, operation)
+        or _no_leader(view, operation)
+        or _read_waits(view, operation)
+        or _entry_waits(view, operation)
+        or _read_before_first_commit(view, operation)
+        or _why_no_answer(view, operation)
+    )
+    for note in (timer_note(view.config), overload_note(view)):
+        if note not in text:
+            text += note
+    return f"Just before {client} gave up: {text}"
+
+
+def _leader_obstacle(view: ClusterView, operation: OperationView) -> str:
+    """Explain that the leader can't reach a majority or the client."""
+    leader = view.leader
+    if leader is None or operation.mode is ReadMode.STALE:
+        return ""
+    server = view.servers[leader]
+    obstacle = _why_round_unanswered(view, server)
+    # A slow or lossy link may still carry enough messages.
+    if obstacle and view.uses("is_quorum") and not has_poor_links(view, [server]):
+        return f"{paused_prefix(server)}{leader} leads, but can't reach a majority{obstacle}. §5.3"
+    if server.paused:
+        return f"A majority follows {leader}, but it is paused."
+    for link in ((operation.client, leader), (leader, operation.client)):
+        if link in view.cut_ms:
+            return (
+                f"A majority follows {leader}, but the link from {link[0]} to {link[1]} has been "
+                f"cut since {view.cut_ms[link]:,.0f} ms. §8"
+            )
+    return ""
 
 
 def _is_undone(operation: SubmittedOperation | OperationView) -> bool:

@@ -92,6 +92,11 @@ def prepare_election(cluster: Cluster):
     return (cluster.run_until_elected,)
 
 
+def prepare_convergence(cluster: Cluster):
+    cluster.crash(cluster.leader)
+    return (cluster.run_until_converged,)
+
+
 def prepare_programs(cluster: Cluster):
     cluster.start_workload(visitor, clients=2)
     return (cluster.run_until_finished,)
@@ -107,6 +112,7 @@ CALLS = {
         cluster.run_until,
         lambda: cluster.client().call("count", "x") == 3,
     ),
+    "run_until_converged": prepare_convergence,
     "run_until_elected": prepare_election,
     "run_until_finished": prepare_programs,
     "append": lambda cluster: (cluster.client().append, "x", "a"),

@@ -128,7 +128,14 @@ CLICKS: dict[str, Callable[[Cluster], object]] = {
     "number field": raise_link_loss,
 }
 READING_CALLS = {"as_code", "as_test", "client", "close", "files", "fork", "to_url"}
-WAITING_CALLS = {"run_for", "run_to", "run_until", "run_until_elected", "run_until_finished"}
+WAITING_CALLS = {
+    "run_for",
+    "run_to",
+    "run_until",
+    "run_until_converged",
+    "run_until_elected",
+    "run_until_finished",
+}
 
 
 def test_every_public_call_that_acts_is_listed():

@@ -1,6 +1,7 @@
 """The command `raft-lab open`, which updates the user's copy of the labs and opens the tour."""
 
 import argparse
+import asyncio
 import json
 import os
 import shlex
@@ -136,6 +137,19 @@ def _run_jupyterlab(root: Path, notebook: Path, options: list[str]) -> None:
         if not (server.identity_provider.token and server.identity_provider.token_generated):
             server.io_loop.add_callback(sys.stderr.write, f"\n    {server.display_url}\n\n")
         server.start()
+        server.io_loop.run_sync(server.http_server.close_all_connections)
+        server.io_loop.run_sync(_end_requests)
+
+
+async def _end_requests() -> None:
+    """End the unfinished requests. Their threads of AnyIO would keep Python from exiting."""
+    tasks = asyncio.all_tasks() - {asyncio.current_task()}
+    # Tornado would report each cancelled request as an error.
+    asyncio.get_running_loop().set_exception_handler(lambda _loop, _context: None)
+    for task in tasks:
+        task.cancel()
+    if tasks:
+        await asyncio.wait(tasks, timeout=5)
 
 
 def _setting(option: str) -> str:

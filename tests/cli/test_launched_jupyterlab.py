@@ -5,7 +5,8 @@ import os
 import re
 import subprocess
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import ExitStack, closing
+from http.client import HTTPConnection
 from pathlib import Path
 from urllib.parse import urlsplit
 from urllib.request import ProxyHandler, build_opener
@@ -81,3 +82,23 @@ def test_a_terminal_finds_them_after_the_users_startup_file(address, home):
         while json.loads(terminal.recv())[0] != "disconnect":
             pass
     assert (home / "found").read_text().splitlines() == [*THOSE_OF_THE_LAB, "startup"]
+
+
+def test_it_exits_although_requests_for_files_are_under_way(tmp_path):
+    env = {"HOME": str(tmp_path), "PATH": os.defpath, "JUPYTER_TOKEN": TOKEN}
+    command = [RAFT_LAB, "--port=0", "--no-browser"]
+    with ExitStack() as stack:
+        process = stack.enter_context(
+            subprocess.Popen(
+                command, cwd=tmp_path, env=env, stderr=subprocess.PIPE, encoding="utf-8"
+            )
+        )
+        stack.callback(process.kill)
+        url = next(filter(None, (re.search(r"http://127\S+", it) for it in process.stderr)))[0]
+        wait_until_listening(url)
+        for method, path in [("GET", "contents/labs")] * 6 + [("POST", "shutdown")]:
+            connection = stack.enter_context(closing(HTTPConnection(urlsplit(url).netloc)))
+            connection.request(method, f"/api/{path}?token={TOKEN}")
+        _, errors = process.communicate(timeout=120)
+    assert process.returncode == 0
+    assert "Traceback" not in errors, errors

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from browser.lab_page import button, opened, server
+from browser.lab_page import LIMIT_MS, button, opened, server
 
 LAB = """from raftcore import Cluster
 from widgets import Lab
@@ -35,6 +35,15 @@ MOVE_INTO_FRAME = """() => {
         home.append(frame.querySelector(".rl-lab"));
         frame.remove();
     };
+}"""
+RECORD_HOLDS = """() => {
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function (data) {
+        const text = typeof data === "string" ? data : new TextDecoder().decode(data);
+        if (text.includes("HoldIntroduction")) window.isHeld = !/is_held\\W+false/.test(text);
+        send.call(this, data);
+    };
+    window.stopRecording = () => { WebSocket.prototype.send = send };
 }"""
 
 
@@ -85,3 +94,18 @@ def test_the_lab_follows_a_dark_theme(frame: Locator):
     expect(ring).to_have_css("color", "rgb(255, 255, 255)")
     for wrapper in frame.locator(".cell-output-ipywidget-background").all():
         expect(wrapper).to_have_css("background-color", "rgba(0, 0, 0, 0)")
+
+
+def test_the_introduction_waits_until_the_lab_is_in_view(notebook: Page):
+    code = "from raftcore import Cluster\nfrom widgets import Lab\n"
+    page = opened(notebook, code + "Lab(Cluster(seed=2), introduction=True)")
+    page.locator("[data-story=introduction]").wait_for(timeout=LIMIT_MS)
+    page.set_viewport_size({"width": 1366, "height": 657})
+    page.evaluate(RECORD_HOLDS)
+    page.evaluate(MOVE_INTO_FRAME)
+    try:
+        page.wait_for_function("window.isHeld === true", timeout=LIMIT_MS)
+        page.locator("#frame").evaluate("(frame) => { frame.style.paddingTop = 0 }")
+        page.wait_for_function("window.isHeld === false", timeout=LIMIT_MS)
+    finally:
+        page.evaluate("stopRecording(); leaveFrame()")

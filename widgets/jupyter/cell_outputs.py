@@ -4,6 +4,7 @@ An output is registered at a *place*, such as a cell, for an *owner*, such as on
 cell. A new owner closes what the previous one left at that place.
 """
 
+from collections import Counter
 from collections.abc import Callable
 from inspect import currentframe
 from traceback import walk_stack
@@ -23,6 +24,12 @@ class Closable(Protocol):
 
 _outputs: dict[object, tuple[object, list[Closable]]] = {}
 """For each place, its latest owner and that owner's outputs."""
+
+_interact_ids: dict[str, str] = {}
+"""The id that each `interact` has as a cell, by the id of its model."""
+
+_interact_counts: Counter[str | None] = Counter()
+"""How many of those ids each execution has given out."""
 
 
 def register_output(output: Closable, place: object, owner: object) -> None:
@@ -63,11 +70,19 @@ def has_kernel() -> bool:
 def current_execution() -> tuple[str | None, str | None]:
     """The ids of the running cell and of this execution; None if the front end does not send them.
 
-    The output of `interact` counts as a cell, since each call replaces it too.
+    The output of `interact` counts as a cell, since each call replaces it too. Its id is its
+    position in the real cell, so it stays the same when that cell runs again.
     """
     message = _current_message()
-    cell = _current_interact() or front_ends.cell_id(message)
-    return cell, message.get("header", {}).get("msg_id")
+    cell = front_ends.cell_id(message)
+    execution = message.get("header", {}).get("msg_id")
+    model_id = _current_interact()
+    if model_id is None:
+        return cell, execution
+    if model_id not in _interact_ids:
+        _interact_counts[execution] += 1
+        _interact_ids[model_id] = f"{cell or model_id}/{_interact_counts[execution]}"
+    return _interact_ids[model_id], execution
 
 
 def is_in_editor() -> bool:

@@ -42,6 +42,8 @@ class Introduction:
         self._cluster = cluster
         self._action_count = len(simulation_of(cluster).requested_actions)
         self.story = StoryProgress("Introduction", steps, "introduction")
+        self.is_held = False
+        """While this is set, no time passes before the last step."""
 
     @property
     def _next_step(self) -> Step | None:
@@ -75,6 +77,8 @@ class Introduction:
     def advance(self, span_ms: float) -> None:
         """Let this simulated time pass, but no more than up to the next step."""
         next_step = self._next_step
+        if self.is_held and next_step is not None:
+            return
         if next_step is None or self._cluster.now_ms + span_ms < next_step.at_ms:
             self._playhead.advance(span_ms)
             return

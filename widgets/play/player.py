@@ -270,6 +270,12 @@ class Player:
                 self._introduction = Introduction(self.playhead, self.cluster, steps)
                 self.speed = self._introduction.speed
 
+    def hold_introduction(self, is_held: bool) -> None:
+        """Make the introduction wait, or let it continue."""
+        with self._lock:
+            if self._introduction:
+                self._introduction.is_held = is_held
+
     def end_introduction(self) -> None:
         """Give the user control, at the default speed."""
         if self._introduction:

@@ -28,6 +28,13 @@ NO_KERNEL_TEXT = (
 )
 """Shown in place of a widget if its output is collapsed, or if there is no kernel."""
 
+RESTART_ADVICE = (
+    '<p class="rl-static" hidden>This is a still picture. If running the cell again gives no live '
+    "view, restart the kernel, and run the cells again.</p>"
+    "<style>.output_container p.rl-static {display: block}</style>"
+)
+"""Visible only in VS Code, which can keep a reopened notebook's kernel but lose its widgets."""
+
 
 class StaticOutput(FrameObserver):
     """An SVG that is updated from the latest frame, wherever it was displayed.
@@ -47,6 +54,7 @@ class StaticOutput(FrameObserver):
         """The number of the heartbeat that last updated the picture."""
         self._svg = ""
         """The picture that the notebook has now."""
+        self._advice = RESTART_ADVICE if cell_outputs.is_in_editor() else ""
 
     def display(self, view: ClusterView) -> None:
         """Display the picture in the running cell."""
@@ -55,7 +63,9 @@ class StaticOutput(FrameObserver):
         cell_outputs.call_after_cells(_flush_paused_players)
 
     def _bundle(self, view: ClusterView) -> dict[str, str]:
-        return output_data(self._svg, f"{self._name} at {view.at_ms:,.0f} ms")
+        bundle = output_data(self._svg, f"{self._name} at {view.at_ms:,.0f} ms")
+        bundle["text/html"] = self._advice + bundle["text/html"]
+        return bundle
 
     def show(self, frame: Frame) -> None:
         """Draw this frame with the next heartbeat."""

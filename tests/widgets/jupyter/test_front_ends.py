@@ -127,3 +127,23 @@ button.on_click(lambda _: labs.append(Lab(Cluster(), playing=False).dock()))"""
     [button] = (key for key, state in states.items() if state["_model_name"] == "ButtonModel")
     [widget] = displayed_widgets(notebook.tell(button, {"event": "click"}))
     assert "rl-lab" in widget["_dom_classes"]
+
+
+@pytest.mark.parametrize("front_end", ["Notebook 7"])
+def test_running_a_cell_again_closes_the_lab_of_each_interact(notebook: Notebook) -> None:
+    code = """from ipywidgets import interactive
+def show(size):
+    labs.append(Lab(Cluster(size=size), playing=False))
+controls = [interactive(show, size=[1, 3]) for _ in range(2)]"""
+    notebook.run(code, "interact")
+    notebook.run("controls[0].children[0].value = 3")
+    notebook.run("assert [lab.is_closed for lab in labs] == [True, False, False]")
+    notebook.run(code, "interact")
+    notebook.run("assert [lab.is_closed for lab in labs] == [True, True, True, False, False]")
+
+
+@pytest.mark.parametrize("front_end", ["VS Code", "Notebook 7"])
+def test_the_picture_advises_a_restart_in_vs_code(notebook: Notebook, front_end: str) -> None:
+    contents = notebook.run("labs.append(Lab(Cluster(), playing=False)); labs[0]", "lab")
+    picture = next(content for content in contents if content.get("transient"))
+    assert ("restart the kernel" in picture["data"]["text/html"]) == (front_end == "VS Code")

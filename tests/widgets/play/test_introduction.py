@@ -161,3 +161,14 @@ def test_it_needs_a_new_cluster():
     cluster.run_for(1)
     with pytest.raises(ConfigError, match="introduction=True needs a new cluster"):
         Lab(cluster, introduction=True)
+
+
+def test_it_waits_while_it_is_out_of_view(player: Player):
+    start_ms = player.cluster.now_ms
+    player.hold_introduction(True)
+    player.advance(10)
+    assert player.cluster.now_ms == start_ms
+    player.hold_introduction(False)
+    player.advance(10)
+    assert player.cluster.now_ms > start_ms
+    assert caption(player)

@@ -1,6 +1,7 @@
 """The command bar: the partitions on offer, who sends a command to whom, and the requests."""
 
 import re
+from contextlib import closing
 
 import pytest
 from helpers.mentions import Mentions
@@ -13,7 +14,8 @@ from raftcore.vocabulary.commands import Get, ReadMode, Set
 from raftcore.vocabulary.events import MessageSent
 from widgets.example_stories import raft_in_five_minutes
 from widgets.play.commands import SubmitText
-from widgets.play.frame import Frame
+from widgets.play.frame import Frame, LabState
+from widgets.play.player import Player
 from widgets.play.run_adapter import ClusterAdapter
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.commands.state import CommandBarState
@@ -21,7 +23,7 @@ from widgets.views.ring.clients import client_states
 
 
 def state_of(cluster: Cluster) -> CommandBarState:
-    return CommandBar().view_state(Frame(view=cluster.view))
+    return CommandBar().view_state(Frame(view=cluster.view, lab=LabState(playing=True)))
 
 
 def line_of(cluster: Cluster) -> str:
@@ -170,3 +172,19 @@ def test_a_stale_read_names_the_follower_that_answered():
     cluster.submit("GET x STALE", through=cluster.followers[0])
     cluster.run_for(200)
     assert re.findall(r"S\d", line_of(cluster)) == [cluster.followers[0]]
+
+
+def test_a_request_that_waits_in_a_paused_lab_says_so():
+    cluster = Cluster(seed=2)
+    with closing(CommandBar(cluster)) as bar:
+        player = Player.of(cluster)
+        player.execute(SubmitText("C1", "SET x 1"), player.playhead.main)
+        player.publish()
+        assert "paused" in bar.state["request"]["outcome"]
+        assert "paused" not in line_of(cluster)
+        cluster.run_for(2_000)
+        for at_ms, status in ((2_000, "ok"), (1, "waiting")):
+            player.playhead.go_to(at_ms)
+            player.publish()
+            assert bar.state["request"]["status"] == status
+            assert "paused" not in bar.state["request"]["outcome"]

@@ -16,6 +16,9 @@ import { STORY } from "../../text/views.js";
 
 const SWIPE_PX = 50;
 
+/** The share of the lab that must be in view for an introduction to play in VS Code. */
+const MIN_VISIBLE_SHARE = 0.4;
+
 /** How many steps each key moves. Presentation remotes send PageDown and PageUp. */
 const MOVES = new Map([
   ["ArrowRight", 1],
@@ -72,6 +75,9 @@ class Caption {
     );
     this.listenerController = new AbortController();
     this.listen({ capture: true, signal: this.listenerController.signal });
+    this.sightObserver = new IntersectionObserver((entries) => this.holdIntroduction(entries), {
+      threshold: MIN_VISIBLE_SHARE,
+    });
     // The first state may arrive before the view has been placed in its lab.
     this.observer = new ResizeObserver(() => requestAnimationFrame(() => this.updateLab()));
     this.observer.observe(root);
@@ -201,6 +207,16 @@ class Caption {
     const parts = mode === "story" ? steps[index].show.join(" ") : null;
     setAttributes(lab, { "data-story": mode || null, "data-shows": parts });
     this.highlight();
+    // In VS Code, a lab opens below its cell, which may be at the window's edge.
+    if (mode === "introduction" && lab.closest(".output_container"))
+      this.sightObserver.observe(lab);
+    else this.sightObserver.disconnect();
+  }
+
+  /** @param {IntersectionObserverEntry[]} entries */
+  holdIntroduction(entries) {
+    for (const { intersectionRatio } of entries)
+      this.send({ type: "HoldIntroduction", is_held: intersectionRatio < MIN_VISIBLE_SHARE });
   }
 
   highlight() {
@@ -216,6 +232,7 @@ class Caption {
   stop() {
     this.listenerController.abort();
     this.observer.disconnect();
+    this.sightObserver.disconnect();
     this.leavePane();
   }
 }

@@ -5,6 +5,7 @@ A story is a guided tour of a run. Each of its steps shows one moment of the run
 
 from raftcore.vocabulary.times import is_same_time
 from widgets.assets import read_assets
+from widgets.play.commands import UiCommand
 from widgets.play.frame import Frame
 from widgets.play.story_steps import StoryProgress
 from widgets.views.base import View
@@ -24,6 +25,14 @@ class Caption(View):
         if frame.lab.story is None:
             return {"title": "", "steps": [], "mode": "", "index": 0, "arrived": False}
         return caption_state(frame.lab.story, arrived=has_arrived(frame))
+
+    def handle_locally(self, command: UiCommand) -> bool:
+        """Hold the introduction while the lab is out of view. Any other command would end it."""
+        if command["type"] != "HoldIntroduction":
+            return False
+        if self._player is not None:
+            self._player.hold_introduction(bool(command.get("is_held")))
+        return True
 
 
 def has_arrived(frame: Frame) -> bool:

@@ -72,6 +72,7 @@ class CommandBar(View):
         waiting_clients = [
             request.client for request in requests if isinstance(request, OperationView)
         ]
+        is_paused = frame.can_continue and not (frame.lab.playing or frame.past or frame.is_live)
         return {
             "available_commands": self._available_commands,
             "servers": [target_state(server, leader) for server in view.servers.values()],
@@ -83,7 +84,7 @@ class CommandBar(View):
             "verbs": [*custom_verbs, *VERBS],
             "usages": list(summaries),
             "examples": examples(view, summaries),
-            "request": request_state(view, requests[-1]) if requests else None,
+            "request": request_state(view, requests[-1], is_paused=is_paused) if requests else None,
             "waiting_client": waiting_clients[-1] if waiting_clients else None,
             "mistake": self._mistake,
             "mistake_count": self._mistake_count,
@@ -195,7 +196,9 @@ def changed_at_ms(request: OperationView | Completed) -> float:
     return request.at_ms if isinstance(request, Completed) else request.invoked_at_ms
 
 
-def request_state(view: ClusterView, request: OperationView | Completed) -> RequestState:
+def request_state(
+    view: ClusterView, request: OperationView | Completed, *, is_paused: bool = False
+) -> RequestState:
     full_text = whole_command_text(request.command)
     status: Literal["waiting", "ok", "not-ok"]
     if isinstance(request, Completed):
@@ -208,6 +211,9 @@ def request_state(view: ClusterView, request: OperationView | Completed) -> Requ
     else:
         status = "waiting"
         outcome, *notes = waiting_phrases(request, view.at_ms)
+        if is_paused:
+            notes.insert(0, outcome)
+            outcome = "the lab is paused"
     return {
         "client": request.client,
         "status": status,

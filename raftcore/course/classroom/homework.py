@@ -21,6 +21,7 @@ from raftcore.course.submissions.outcome import Outcome
 from raftcore.vocabulary.errors import FileError
 
 CAUSES = "Another release of the lab can cause this (see its changelog), and so can an edited file."
+ASK_TEACHER = "Ask your teacher whether you both use the same release of the lab."
 NO_DIGEST = (
     "Wrong answers saved by 1.0.0 don't record their run. Check them if the changelog says that "
     "their question has changed."
@@ -64,14 +65,16 @@ def grade_question(files: tuple[Path, ...], question: str, student: str) -> Outc
         return min(outcomes, key=lambda outcome: outcome.grade.points)
     if saved_answers:
         why = f"The answer is for a different situation than the one for the id {student!r}."
-        names = {answer.student for _, answer in saved_answers if answer.student}
+        names = {answer.student for _, answer in saved_answers if answer.student.strip()}
         # The student may have mistyped their id, so show the teacher what they typed.
         remarks = [
             f"The answer is for a different situation, and names {short_repr(name)}."
             for name in sorted(names)
         ]
-        if student.casefold() in {name.strip().casefold() for name in names}:
-            remarks = [f"The answer has the right id, but is for a different situation. {CAUSES}"]
+        if student_seed(student, question) in {student_seed(name, question) for name in names}:
+            finding = "The answer has the right id, but is for a different situation."
+            why = f"{finding} {ASK_TEACHER}"
+            remarks = [f"{finding} {CAUSES}"]
     else:
         why = f"No {FILE_NAME} has an answer to this question."
         remarks = [
@@ -106,7 +109,8 @@ def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Ou
     attempts = list[Outcome]()
     remarks = list[str]()
     unreadable_files = list[str]()
-    for file in (file for file in files if file.suffix == ".parquet"):
+    recordings = [file for file in files if file.suffix == ".parquet"]
+    for file in recordings:
         try:
             run = Recording.load(file)
         except FileError:
@@ -120,7 +124,13 @@ def grade_challenge(files: tuple[Path, ...], challenge: str, student: str) -> Ou
                 remarks.append(
                     f"{file.name} starts or runs differently from this challenge. {CAUSES}"
                 )
-    why = f"No saved run matches this challenge and the id {student!r}."
+    why = "No saved run matches this challenge."
+    if len(recordings) > len(unreadable_files):
+        # A run has only a seed, which does not tell whether the id or the title was different.
+        why += (
+            f" If you handed one in, it may have been made with an id other than {student!r},"
+            " or with a release of the lab in which the challenge has another title."
+        )
     why += _unreadable_note(unreadable_files)
     no_attempt = Outcome(challenge_grade(challenge, 0, why))
     best = max(attempts, key=lambda attempt: attempt.grade.points, default=no_attempt)

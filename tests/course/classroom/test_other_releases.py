@@ -69,6 +69,24 @@ def test_the_teacher_is_told_of_a_changed_question(tmp_path, change, is_of_1_0_0
     outcome = grade_question((file,), QUESTION, "ada")
     assert outcome.grade.points == 0
     assert outcome.remarks
+    assert "'ada'" not in outcome.grade.first_difference, "the id is right"
+
+
+@pytest.mark.parametrize("typed_id", ["ada", " Ada ", "bob"])
+def test_the_students_page_blames_the_id_only_if_it_is_wrong(tmp_path, monkeypatch, typed_id):
+    file = answer(tmp_path, typed_id)
+    monkeypatch.setitem(QUESTIONS, QUESTION, CHANGES["start"])
+    feedback = grade_question((file,), QUESTION, "ada").grade.first_difference
+    is_wrong_id = typed_id == "bob"
+    assert ("'ada'" in feedback) == is_wrong_id
+    assert ("release" in feedback) != is_wrong_id
+
+
+def test_the_students_page_allows_for_a_renamed_challenge(tmp_path, monkeypatch):
+    monkeypatch.setitem(CHALLENGES, "Old title", CHALLENGES["Two leaders"])
+    file = solve(tmp_path, "ada", "Old title")
+    assert "release" in grade_challenge((file,), "Two leaders", "ada").grade.first_difference
+    assert "release" not in grade_challenge((), "Two leaders", "ada").grade.first_difference
 
 
 @pytest.mark.parametrize("change", CHANGES)

@@ -22,6 +22,7 @@ REFERENCE = "reference"
 """The folder for linked files. Beside a notebook, a copied package would hide the installed one."""
 
 NOT_FOR_STUDENTS = (
+    "docs/README.md",
     "docs/teach/",
     "docs/develop/",
     "docs/decisions/",

@@ -45,6 +45,19 @@ def stated_minutes(lab: str) -> int:
     return 10 if minutes == "ten" else int(minutes)
 
 
+def test_the_index_has_each_lab_with_its_title_a_question_and_its_minutes():
+    rows = first_table((LABS / "README.md").read_text(encoding="utf-8"))
+    for (link, question, minutes), file in zip(
+        rows, sorted(LABS.glob("[0-9]*.ipynb")), strict=True
+    ):
+        lab = file.name[:2]
+        _, introduction = cells_of(lab)[0]
+        title = introduction.splitlines()[0].removeprefix("# ")
+        assert link.strip() == f"{lab} [{title}]({file.name})"
+        assert question.strip().endswith("?")
+        assert int(minutes) == stated_minutes(lab)
+
+
 def test_each_lesson_of_a_plan_has_the_minutes_of_its_labs_and_time_to_spare():
     lessons = [cell for row in first_table(COURSES) for cell in row[1:] if cell.strip()]
     assert len(lessons) == 2 + 4 + 8

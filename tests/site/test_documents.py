@@ -137,7 +137,13 @@ NOT_TEXT = re.compile(
 def test_each_word_of_a_document_or_notebook_is_on_its_page():
     """Sphinx gives a meaning to some plain Markdown, such as "%" at the start of a line."""
     lost = {}
-    for pattern in ("*.md", "docs/**/*.md", "tests/transcripts/*.md", "labs/**/*.ipynb"):
+    for pattern in (
+        "*.md",
+        "docs/**/*.md",
+        "tests/transcripts/*.md",
+        "labs/*.md",
+        "labs/**/*.ipynb",
+    ):
         for source in ROOT.glob(pattern):
             if ".ipynb_checkpoints" in source.parts:
                 continue

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from sphinx.cmd.build import build_main
 
-from tools.site.docs import documents, front, notebooks
+from tools.site.docs import documents, front, navigation, notebooks
 from tools.site.paths import WORK
 
 HERE = Path(__file__).parent
@@ -24,6 +24,7 @@ def build(folder: Path) -> None:
     shutil.rmtree(SOURCES.parent, ignore_errors=True)
     shutil.copytree(HERE / "pages", SOURCES)
     documents.write(SOURCES)
+    navigation.write(SOURCES)
     notebooks.write(SOURCES, HTML)
     documents.write_linked_files(SOURCES)
     options = ["--quiet", "--fail-on-warning", "--conf-dir", str(HERE)]

@@ -8,7 +8,7 @@ from pathlib import Path
 from tools.site.downloads import offer_in
 from tools.site.paths import ROOT
 
-DOCUMENTS = ("*.md", "docs/**/*.md", "tests/transcripts/README.md")
+DOCUMENTS = ("*.md", "docs/**/*.md", "labs/README.md", "tests/transcripts/README.md")
 LANGUAGES = {".py": "python", ".go": "go", ".json": "json", ".toml": "toml", ".yml": "yaml"}
 UNLISTED = "---\norphan: true\nnosearch: true\n---\n"
 

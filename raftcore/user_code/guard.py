@@ -34,9 +34,10 @@ from raftcore.user_code.inferred_events import (
     emit_lost_votes,
     reported_state,
 )
-from raftcore.user_code.state_writes import InvalidWrite, StateWrites
+from raftcore.user_code.state_writes import InvalidWrite, StateWrites, invalid_name
 from raftcore.user_code.type_checks import WrongValue, type_check
 from raftcore.vocabulary.basic_types import LEADER, Address, Index, Role
+from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.extension_messages import InstallSnapshot
 from raftcore.vocabulary.messages import AppendEntries, Message
@@ -117,9 +118,7 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         if write is None:
             write = _write_to_reserved_field(me, last_applied)
         if write:
-            failure = rule_error(f"{rule_title(name, rule)} {write.flaw}", rule)
-            failure.field = write.field
-            raise failure
+            raise _write_error(name, rule, write)
         if me.events is not events or len(events) < event_count:
             flaw = "removed events from me.events; add events with me.emit(event)"
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
@@ -129,10 +128,18 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         if me.outbox is not outbox:  # the rule replaced the list, so check all of it
             outbox_length = 0
         for flaw in _flaws_emitted(me, event_count, outbox_length):  # only the first is reported
+            if write := invalid_name(me):  # the user wrote this field, and its event was inferred
+                raise _write_error(name, rule, write)
             raise rule_error(f"{rule_title(name, rule)} {flaw}", rule)
         return answer
 
     return checked_rule
+
+
+def _write_error(name: str, rule: Callable[..., Any], write: InvalidWrite) -> RuleError:
+    error = rule_error(f"{rule_title(name, rule)} {write.flaw}", rule)
+    error.field = write.field
+    return error
 
 
 def _return_type_check(name: str, rule: Callable[..., Any]) -> Callable[[Any], Any]:

@@ -4,7 +4,7 @@ A flaw is a clause that says what is wrong, or "" if nothing is. `log.changed_fr
 index that the current step has written, or 0 if it has written none.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -13,7 +13,7 @@ from raftcore.consensus.progress import Progress
 from raftcore.consensus.state import STATE_FIELDS, NodeState
 from raftcore.user_code.errors import safe_repr
 from raftcore.user_code.type_checks import WrongField, type_check
-from raftcore.vocabulary.basic_types import Index
+from raftcore.vocabulary.basic_types import Index, is_server_name
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot, is_snapshot_data
 
@@ -113,6 +113,25 @@ class StateWrites:
             return InvalidWrite(LOG_ADVICE, "log")
         flaw = _flaw_of_log(me, self._written_from, received_entries)
         return InvalidWrite(flaw, "log") if flaw else None
+
+
+def invalid_name(me: NodeState) -> InvalidWrite | None:
+    """The first field that should name servers and holds other text, or None."""
+    names_by_field: dict[str, Iterable[str | None]] = {
+        "voted_for": [me.voted_for],
+        "leader_id": [me.leader_id],
+        "votes": sorted(me.votes),
+        "pre_votes": sorted(me.pre_votes),
+    }
+    for field, names in names_by_field.items():
+        for name in names:
+            if name is not None and not is_server_name(name):
+                flaw = (
+                    f"wrote me.{field} = {safe_repr(getattr(me, field))}; "
+                    f"{safe_repr(name)} is not a server's name, such as {me.id!r}"
+                )
+                return InvalidWrite(flaw, field)
+    return None
 
 
 def _flaw_of_field(me: NodeState, name: str, old_value: Any, new_value: Any) -> str:

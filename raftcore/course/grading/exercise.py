@@ -78,6 +78,8 @@ class Criterion(Struct, frozen=True):
             difference elsewhere in its `effects` does not count. Without `effects`, such a
             difference counts for the next case that applies.
         stand_in: Deprecated, and ignored. Clusters run the student's own function.
+        mistaken_calls: If given, gets a solution's effects in all calls, and picks the calls that
+            the solution has mistaken for this case. They count here instead of for their own case.
     """
 
     name: str
@@ -88,6 +90,7 @@ class Criterion(Struct, frozen=True):
     effects: tuple[str, ...] = ()
     aspect: Callable[[RecordedCall, Effects], object] | None = None
     stand_in: Callable[..., Any] | None = None
+    mistaken_calls: Callable[[Mapping[RecordedCall, Effects]], list[RecordedCall]] | None = None
 
     def __post_init__(self) -> None:
         if self.stand_in is not None:

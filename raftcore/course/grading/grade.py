@@ -223,6 +223,12 @@ class Comparison:
         self._differences = {
             call: list(differences(call.expected, actual)) for call, actual in outcomes
         }
+        self._mistaken_cases: dict[RecordedCall, Criterion] = {}
+        """For each call that the solution has mistaken for another case, that case."""
+        for criterion in exercise.criteria:
+            if criterion.mistaken_calls:
+                for call in criterion.mistaken_calls(dict(outcomes)):
+                    self._mistaken_cases[call] = criterion
         for call, actual in outcomes:
             self._count(call, actual)
         self._find_wrong_criteria()
@@ -248,6 +254,7 @@ class Comparison:
             self._record(case, call, actual, "")
             later_criteria = self._exercise.criteria[self._exercise.criteria.index(case) + 1 :]
             case = first_case(later_criteria, call) or case
+        case = self._mistaken_cases.get(call, case)
         if "returned" in wrong_effects and "raised" not in actual:
             if not _differ_only_in_names(call.expected["returned"], actual["returned"]):
                 self._record(case, call, actual, "returned")  # it may explain the other effects
@@ -324,7 +331,7 @@ class Comparison:
                 return criterion
         case = case_of(self._exercise, judged_call.call)
         assert case
-        return case
+        return self._mistaken_cases.get(judged_call.call, case)
 
     def results(self) -> Iterator[Result]:
         """The result of each criterion."""

@@ -113,6 +113,7 @@ MISTAKES = {
     "09": {
         "accepts an earlier term": ["Refuse"],
         "installs old snapshots": ["Answer at once"],
+        "compares with its last entry": ["Answer at once"],
         "accepts a gap": ["Write only"],
         "accepts a chunk twice": ["Write only"],
         "keeps the chunks of another snapshot": ["Start over"],
@@ -451,3 +452,57 @@ def test_applying_a_command_again_is_unsafe_whatever_its_result_was(ok: bool, va
     is_latest = "entry.sequence_num == session.sequence_num"
     has_result = f"session.ok is {ok} and session.value is {value}"
     assert compared("07", (is_new, f"{is_new} or ({is_latest} and {has_result})")).oversteps
+
+
+@pytest.mark.parametrize(
+    "condition",
+    [
+        "index <= me.log.last_index",
+        "index <= me.synced_index",
+        "index <= me.commit_index or me.log.has(index, request.last_included_term)",
+        "request.last_included_term <= me.log.last_term",
+    ],
+)
+def test_taking_a_new_snapshot_for_an_old_one_is_a_mistake_in_step_2(condition: str) -> None:
+    solution = solution_with("09", ("index <= me.commit_index", condition))
+    comparison = Comparison(EXERCISES["09"], solution)
+    (criterion,) = comparison.first_wrong_calls
+    assert criterion.name.startswith("Answer at once")
+    if comparison.unsafe_call:
+        assert comparison.unsafe_call.criterion == criterion
+    assert "committed" in comparison.first_difference
+
+
+@pytest.mark.parametrize(
+    "mistake",
+    [
+        "says too early that it is installed",
+        "only raises the commit index",
+        ("len(received), False", "len(received), request.done"),
+        ("install_snapshot(me, Snapshot", "(me, Snapshot"),
+    ],
+)
+def test_a_false_confirmation_in_a_later_step_is_not_blamed_on_step_2(mistake: Change) -> None:
+    lost = compared("09", mistake).lost
+    assert lost
+    assert named("09", ["Answer at once"]).isdisjoint(lost)
+
+
+@pytest.mark.parametrize(
+    "number, right, wrong, field, criterion",
+    [
+        ("01", "voted_for = request.candidate_id", "voted_for = 'you'", "voted_for", "Remember"),
+        ("02", "{me.id}", "set(me.id)", "votes", "Begin"),
+        ("02", "{me.id}", "{'me.id'}", "votes", "Begin"),
+        ("02", "voted_for = me.id", "voted_for = 'me'", "voted_for", "Begin"),
+        ("03", "votes.add", "votes.update", "votes", "Count"),
+        ("09", "follow(request.leader_id", "follow('leader'", "leader_id", "Follow"),
+    ],
+)
+def test_an_invalid_name_is_reported_with_its_field_and_its_line(
+    number: str, right: str, wrong: str, field: str, criterion: str
+) -> None:
+    lost, _, headline, _ = compared(number, (right, wrong))
+    assert f"me.{field} = " in headline
+    assert wrong in headline
+    assert lost.keys() & named(number, [criterion])

@@ -6,14 +6,18 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 A text such as "left me.role =" names one effect of a call: the value that a field is left with.
 """
 
+from collections.abc import Mapping
+
 from msgspec.structs import replace
 
+from raftcore.consensus.state import NodeState
 from raftcore.course.grading.exercise import (
     PLAIN,
     Criterion,
     Exercise,
     RecordedCall,
 )
+from raftcore.course.grading.solution import STATE_AFTER
 from raftcore.course.grading.variations import (
     after_crash,
     in_one_chunk,
@@ -21,6 +25,7 @@ from raftcore.course.grading.variations import (
     with_old_snapshot,
 )
 from raftcore.user_code.effects import TIMER, Effects
+from raftcore.vocabulary.extension_messages import InstallSnapshot
 
 
 def is_stale(call: RecordedCall) -> bool:
@@ -40,11 +45,15 @@ def has_other_transfer(call: RecordedCall) -> bool:
     return transfer is not None and not transfer.matches(call.request)
 
 
+def received_bytes(me: NodeState, chunk: InstallSnapshot) -> int:
+    """How much of this chunk's snapshot the server has."""
+    transfer = me.incoming_snapshot
+    return len(transfer.data) if transfer and transfer.matches(chunk) else 0
+
+
 def is_out_of_order(call: RecordedCall) -> bool:
     """Whether the server already has this chunk, or lacks one before it."""
-    transfer = call.me.incoming_snapshot
-    received_bytes = len(transfer.data) if transfer and transfer.matches(call.request) else 0
-    return bool(call.request.offset != received_bytes)
+    return bool(call.request.offset != received_bytes(call.me, call.request))
 
 
 def is_finished(call: RecordedCall) -> bool:
@@ -60,10 +69,31 @@ def confirms_first_chunk(call: RecordedCall, effects: Effects) -> bool:
     return bool(reply.installed or reply.offset == len(call.request.data))
 
 
+def answers_at_once(call: RecordedCall, effects: Effects) -> bool:
+    """Whether a solution confirms the snapshot, but stores and installs nothing."""
+    if "raised" in effects or not effects["returned"].installed:
+        return False
+    after = effects[STATE_AFTER]
+    has_stored = received_bytes(after, call.request) > received_bytes(call.me, call.request)
+    return not has_stored and after.snapshot == call.me.snapshot
+
+
+def mistaken_for_old(outcomes: Mapping[RecordedCall, Effects]) -> list[RecordedCall]:
+    """The calls in which a solution treats a snapshot that the server needs as an old one."""
+    calls = [
+        call
+        for call, effects in outcomes.items()
+        if is_current(call) and not is_committed(call) and answers_at_once(call, effects)
+    ]
+    # For the last chunk, or one that is out of order, a mistake in a later step looks the same.
+    is_certain = any(is_unfinished(call) and not is_out_of_order(call) for call in calls)
+    return calls if is_certain else []
+
+
 EARLIER_TERM = "the message is from term {request.term}, but {me.id} is in term {me.current_term}"
 COMMITTED = (
-    "{me.id} has committed up to index {me.commit_index}, so it needs no snapshot that ends at "
-    "index {request.last_included_index}"
+    "the commit index decides whether a snapshot is old: this one ends at index "
+    "{request.last_included_index}, and {me.id} has committed up to index {me.commit_index}"
 )
 OTHER_SNAPSHOT = "the earlier chunks belong to a different snapshot"
 OUT_OF_ORDER = (
@@ -105,7 +135,14 @@ ANSWER_INSTALL_SNAPSHOT = Exercise(
     explained_fields=("installed", "offset", *FOLLOWER_EFFECTS),
     criteria=(
         Criterion("Refuse a leader of an earlier term", EARLIER_TERM, "§5.1", 3, is_stale),
-        Criterion("Answer at once if the snapshot is old", COMMITTED, "this lab", 1, is_committed),
+        Criterion(
+            "Answer at once if the snapshot is old",
+            COMMITTED,
+            "this lab",
+            1,
+            is_committed,
+            mistaken_calls=mistaken_for_old,
+        ),
         Criterion(
             "Write only the chunk that comes next", OUT_OF_ORDER, "this lab", 1, is_out_of_order
         ),

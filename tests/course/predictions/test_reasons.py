@@ -4,6 +4,7 @@ answer that the run has given.
 
 import re
 from collections.abc import Callable
+from typing import Any
 
 import pytest
 from helpers.course_seeds import SEEDS
@@ -185,6 +186,8 @@ def test_the_time_in_the_reason_shows_whether_the_lease_holds(seed: int, right: 
 @pytest.mark.parametrize(
     "text",
     [
+        "Will the next leader have the newest entry of the old one?",
+        "Will another server become the leader?",
         "Can x be lost if all servers lose power now?",
         "Can the old leader still commit its newest entry?",
         "Will the leader keep its term when the network heals?",
@@ -239,3 +242,47 @@ def test_a_question_whose_answer_depends_on_check_quorum_says_whether_it_is_on(t
         cluster.run_for(500)
         facts.add(Prediction(text, cluster).answer.facts)
     assert len(facts) == 2
+
+
+@pytest.mark.parametrize(
+    "text, claim, is_true",
+    [
+        (
+            "Who adds a command to its log if a client asks it?",
+            "replaced",
+            lambda right: len(right) > 1,
+        ),
+        ("How many servers will soon believe that they lead?", "old one", lambda right: right > 1),
+        (
+            "Which group of servers can still commit commands?",
+            "No group",
+            lambda right: "none" in right,
+        ),
+        (
+            "Will the leader keep its term when the network heals?",
+            "steps down",
+            lambda right: right == "no",
+        ),
+    ],
+)
+def test_a_reason_describes_a_situation_only_if_the_run_has_it(
+    text: str, claim: str, is_true: Callable[[Any], bool]
+) -> None:
+    answers = [Prediction(text, seed=seed).answer for seed in range(1, 11)]
+    truths = [is_true(answer.right) for answer in answers]
+    assert set(truths) == {True, False}
+    assert [claim in answer.reason for answer in answers] == truths
+
+
+@pytest.mark.parametrize("check_quorum", [False, True])
+@pytest.mark.parametrize("is_heard", [False, True])
+def test_check_quorum_is_the_reason_if_it_replaces_a_leader_that_is_heard(
+    check_quorum: bool, is_heard: bool
+) -> None:
+    cluster = Cluster(seed=8, config=FIGURE_2, check_quorum=check_quorum)
+    cluster.run_for(400)
+    for follower in cluster.followers:
+        source, target = (follower, "S2") if is_heard else ("S2", follower)
+        cluster.set_link(source, target, up=False)
+    answer = Prediction("Will another server become the leader?", cluster).answer
+    assert ("check quorum" in answer.reason) == (check_quorum and is_heard)

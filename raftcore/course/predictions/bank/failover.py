@@ -186,14 +186,21 @@ def newest_entry(run: Cluster) -> Answer:
         and leader.log.term_at(newest_log.last_index) == newest_log.end[0]
     )
     copies_text = f"It is on {len(holders)} of the {len(running(run.view))} running servers"
+    if has_newest_entry:
+        reason = (
+            f"{leader.id} wins, and a leader keeps all its entries, committed or not. An entry "
+            "that its leader has copied to a majority is in the log of every later leader. §5.4"
+        )
+    else:
+        reason = (
+            f"{leader.id} wins without the entry. That is possible until its leader has copied "
+            "it to a majority. §5.4"
+        )
     return yes_or_no(
         has_newest_entry,
         not_yes=f"{copies_text}, and {leader.id}, which wins, is not one of them.",
         not_no=f"{copies_text}, and {leader.id}, which wins, is one of them.",
-        reason=(
-            "An entry that its leader has copied to a majority is in the log of every later "
-            "leader. With fewer copies, it depends on who wins the election. §5.4"
-        ),
+        reason=reason,
         facts=f"The newest entry has index {newest_log.last_index}. {facts}",
     )
 
@@ -270,11 +277,10 @@ def accepting(run: Cluster) -> Answer:
             )
         else:
             why[name] = f"{name} does not lead. It tells the client which leader it knows."
+    if len(acceptors) > 1:
+        detail = "a leader that lost its majority does not know that it was replaced"
+    else:
+        detail = "the other servers tell the client which leader they know"
     return Several(
-        right=tuple(acceptors),
-        why=why,
-        reason=(
-            "Only leaders accept commands, and a leader that lost its majority does not know that "
-            "it was replaced. §8"
-        ),
+        right=tuple(acceptors), why=why, reason=f"Only leaders accept commands, and {detail}. §8"
     )

@@ -91,12 +91,15 @@ def working_group(run: Cluster) -> Answer:
         why[NONE] = f"No group has {majority(size)} of {size} servers."
     else:
         why[NONE] = f"{right} have a majority, and elect a leader if they have none."
+    if any(len(group) >= majority(size) for group in groups):
+        detail = "There is never more than one"
+    else:
+        detail = "No group is that large"
     return Choice(
         right=right,
         why=why,
         reason=(
-            f"Only a group with a majority, {majority(size)} of {size}, can commit, "
-            "and there is never more than one. §5.3"
+            f"Only a group with a majority, {majority(size)} of {size}, can commit. {detail}. §5.3"
         ),
     )
 
@@ -108,17 +111,22 @@ def leaders_after_split(run: Cluster) -> Answer:
     run.run_for(SETTLED_MS)
     leaders = run.view.leaders
     terms = join_with_and(f"{leader.id} leads term {leader.current_term}" for leader in leaders)
-    mistakes = {
-        0: f"{old.id} still leads: a leader needs no new votes.",
-        1: f"{old.id} does not learn that the other side has elected a leader.",
-        2: "Only a group with a majority can elect a leader.",
-        3: "Only a group with a majority can elect a leader.",
-    }
+    mistakes = dict.fromkeys((1, 2, 3), "Only a group with a majority can elect a leader.")
+    still_leads = any(leader.id == old.id for leader in leaders)
+    if still_leads:
+        mistakes[0] = f"{old.id} still leads: a leader needs no new votes."
+    if len(leaders) > 1:
+        mistakes[1] = f"{old.id} does not learn that the other side has elected a leader."
+        reason = f"{terms}. Each term has at most one leader, but an old one may remain. §5.2"
+    elif still_leads:
+        reason = f"{terms}, and no other server gets the votes of a majority. §5.2"
+    else:
+        reason = f"{old.id} has stepped down, and {terms or 'nobody else leads'}. §5.2"
     return Number(
         right=len(leaders),
         unit="",
         why={wrong: why for wrong, why in mistakes.items() if wrong != len(leaders)},
-        reason=f"{terms}. Each term has at most one leader, but an old one may remain. §5.2",
+        reason=reason,
         facts=f"{old.id} leads term {old.current_term}. {_check_quorum_text(run.view)}",
     )
 
@@ -388,8 +396,10 @@ def disruption(run: Cluster) -> Answer:
         on_timeout = "starts an election at once (no pre-vote)"
     if keeps_term and run.config.pre_vote:
         reason = "With pre-vote, a server that can't win does not start a new term. Thesis 9.6"
-    else:
+    elif keeps_term:
         reason = "A leader keeps its term until it hears of a later one, from any server. §5.1"
+    else:
+        reason = "A leader steps down as soon as it hears of a later term, from any server. §5.1"
     return yes_or_no(
         keeps_term,
         not_yes=(
@@ -423,21 +433,37 @@ def one_way_partition(run: Cluster) -> Answer:
     leader = require_latest_leader(run)
     others = [name for name in running(run.view) if name != leader.id]
     can_send = any((leader.id, name) not in run.view.cut_ms for name in others)
+    is_heard_by_all = all((leader.id, name) not in run.view.cut_ms for name in others)
     run.run_for(SETTLED_MS)
     final_leader = require_latest_leader(run)
     delivery_text = (
         "arrive, but no answer reaches it" if can_send else "are lost, but it can still receive"
     )
+    is_replaced = final_leader.id != leader.id
+    if is_replaced and is_heard_by_all and run.config.check_quorum:
+        reason = (
+            "With check quorum, a leader that does not hear from a majority steps down. Its "
+            "heartbeats end, so the others elect a new one. Thesis 6.2"
+        )
+    elif is_replaced:
+        reason = (
+            "Followers start an election if they do not hear from a leader, whether or not the "
+            "leader hears them. §5.2, thesis 6.2"
+        )
+    elif is_heard_by_all:
+        reason = (
+            "Followers start no election while they hear from a leader, whether or not the "
+            "leader hears them. §5.2, thesis 6.2"
+        )
+    else:
+        reason = "A server takes over only if it gets the votes of a majority. §5.2"
     return yes_or_no(
-        final_leader.id != leader.id,
+        is_replaced,
         not_yes=(
             f"The others still hear from {leader.id}, so their timers never run out, although it "
             "can't commit anything."
         ),
         not_no=f"The others no longer hear from {leader.id}, so a timer runs out.",
-        reason=(
-            "Followers start an election if they do not hear from a leader, whether or not the "
-            "leader hears them. §5.2, thesis 6.2"
-        ),
+        reason=reason,
         facts=f"{leader.id} leads. Its messages {delivery_text}. {_check_quorum_text(run.view)}",
     )

@@ -63,6 +63,18 @@ def test_any_link_between_the_islands_is_enough():
             )
 
 
+@pytest.mark.parametrize(
+    "link", ["S1 S3", "S1 S4", "S2 S3", "S2 S4", "S1 S5", "S2 S5", "S3 S5", "S4 S5"]
+)
+def test_leaders_keep_changing_unless_the_link_leads_to_s5(link: str):
+    cluster = cluster_of(LAB, 2)
+    cluster.mend(*link.split())
+    cluster.run_for(2_000)
+    earlier_leaders = leaders(cluster)
+    cluster.run_for(3_000)
+    assert (leaders(cluster) == earlier_leaders) == ("S5" in link)
+
+
 def test_a_leader_that_hears_nobody_blocks_figure_2_but_not_check_quorum():
     cluster = cluster_of(LAB, 3)
     cluster.run_for(5_000)

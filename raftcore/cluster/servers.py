@@ -275,7 +275,7 @@ class Servers(ReadOnly, Mapping[ServerId, ServerState]):
         columns = {"server": list(servers)}
         for name in STATE:
             columns[name] = [getattr(server, name) for server in servers.values()]
-        return to_frame({name: SERVERS[name] for name in columns}, columns)
+        return to_frame({name: SERVERS[name] for name in SERVERS if name in columns}, columns)
 
     def _by_name(self) -> dict[ServerId, ServerState]:
         """All servers from one view, since a lab's thread may change the run during a loop."""

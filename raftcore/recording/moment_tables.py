@@ -57,4 +57,6 @@ def with_lag(states: pd.DataFrame) -> pd.DataFrame:
     latest_leaders = leaders.drop_duplicates("at_ms", keep="last").set_index("at_ms")
     leader = latest_leaders.reindex(states["at_ms"]).reset_index(drop=True)
     lag = (leader["last_index"] - states["last_index"]).clip(lower=0)
-    return states.assign(leader=leader["server"], lag=lag.where(states["member"]))
+    table = states.assign(leader=leader["server"], lag=lag.where(states["member"]))
+    first_columns = ["at_ms", "server", "role", "term", "lag", "commit_index", "leader"]
+    return table[[*first_columns, *table.columns.drop(first_columns)]]

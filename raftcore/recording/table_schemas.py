@@ -1,6 +1,9 @@
 """The columns of each table, with dtypes and meanings, and the functions that create the tables.
 
 All times are simulated milliseconds since the start of the run.
+
+Each table begins with its answer, since only about six columns fit beside a docked lab. A notebook
+shows the first and last ten columns, so wider tables keep the usually empty ones in between.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -95,12 +98,6 @@ EVENTS: Columns = {
     "at_ms": Column(TIME, "when it happened"),
     "kind": category("its class in raftcore.vocabulary.events", EVENT_TYPES),
     "server": Column(TEXT, "the server at which it happened"),
-    "peer": Column(TEXT, "the other server involved: leader, candidate, voter or follower"),
-    "source": Column(TEXT, "the sender of the message, or the link's source"),
-    "target": Column(
-        TEXT, "the receiver of the message, the link's target, or the next leader of a transfer"
-    ),
-    "client": Column(TEXT, "the client"),
     "what": category(
         (
             "the role, the reason, the read mode, the follower's progress state, "
@@ -112,6 +109,12 @@ EVENTS: Columns = {
     "index": Column(
         COUNT, "a log index: of the entry, of the first of several, or of the last one involved"
     ),
+    "source": Column(TEXT, "the sender of the message, or the link's source"),
+    "target": Column(
+        TEXT, "the receiver of the message, the link's target, or the next leader of a transfer"
+    ),
+    "peer": Column(TEXT, "the other server involved: leader, candidate, voter or follower"),
+    "client": Column(TEXT, "the client"),
     "entries": Column(COUNT, "the number of log entries appended or in the message"),
     "id": Column(COUNT, "the message"),
     "copy_of": Column(
@@ -133,11 +136,11 @@ EVENTS: Columns = {
 }
 
 MESSAGES: Columns = {
-    "id": Column(COUNT, "the message"),
     "sent_at_ms": Column(TIME, "when it was sent"),
     "source": Column(TEXT, "the server or client that sent it"),
     "target": Column(TEXT, "the receiver"),
     "kind": category("its class, such as AppendEntries", MESSAGE_KINDS),
+    "outcome": category("delivered, dropped, or in flight when the recording ends", MESSAGE_ENDS),
     "term": Column(
         COUNT, "the sender's term, or the term of the election; none for a client's message"
     ),
@@ -152,13 +155,13 @@ MESSAGES: Columns = {
     "answer": category(
         "accepted or refused, for an AppendEntriesReply; none for other messages", APPEND_ANSWERS
     ),
+    "reason": category("why it was dropped", _values([Reason])),
+    "flight_ms": Column(TIME, "from sending to delivery; none unless it was delivered"),
+    "id": Column(COUNT, "the message"),
     "size_bytes": Column(COUNT, "its size, as MessagePack"),
-    "outcome": category("delivered, dropped, or in flight when the recording ends", MESSAGE_ENDS),
     "from_ms": Column(TIME, "the same as sent_at_ms"),
     "to_ms": Column(TIME, "when it was delivered or dropped"),
-    "flight_ms": Column(TIME, "from sending to delivery; none unless it was delivered"),
     **INTERVAL,
-    "reason": category("why it was dropped", _values([Reason])),
     "copy_of": Column(COUNT, "the id of the message that the network duplicated"),
     "label": Column(TEXT, "the label of an opaque node's message"),
     "fields": Column(TEXT, "the fields of an opaque node's message, as a JSON object"),
@@ -169,27 +172,27 @@ SERVERS: Columns = {
         TIME, "when the server entered this state, which lasts until the server's next row"
     ),
     "server": Column(TEXT, "the server"),
-    "alive": Column(BOOLEAN, "False from a crash or halt to the restart"),
-    "paused": Column(BOOLEAN, "True while it was paused"),
     "role": category("follower, candidate, leader, or down", {*_values([Role]), "down"}),
     "term": Column(COUNT, "its term"),
     "commit_index": Column(COUNT, "its commit index; none while it is down"),
-    "last_applied": Column(COUNT, "the index of its last applied entry; none while it is down"),
     "last_index": Column(
         COUNT, "the index of its last log entry, including entries in its snapshot"
     ),
+    "last_applied": Column(COUNT, "the index of its last applied entry; none while it is down"),
     "snapshot_index": Column(
         COUNT,
         "the index of the last entry in its snapshot, or 0; its log holds the entries after that",
     ),
+    "alive": Column(BOOLEAN, "False from a crash or halt to the restart"),
+    "paused": Column(BOOLEAN, "True while it was paused"),
     "member": Column(
         BOOLEAN,
         "True if it is a voter or a learner in the configuration of the latest leader; a removed "
         "server may not know that it was removed",
     ),
-    "region": Column(TEXT, "its region, if there are regions"),
     "to_ms": Column(TIME, "when the server left this state"),
     **INTERVAL,
+    "region": Column(TEXT, "its region, if there are regions"),
 }
 
 STORES: Columns = {
@@ -206,27 +209,15 @@ LOG: Columns = {
     "server": Column(TEXT, "the server that appended the entry"),
     "index": Column(COUNT, "its log index"),
     "term": Column(COUNT, "the term of the leader that created it"),
-    **COMMAND,
     "command": Column(
         TEXT, "the command, such as SET x 1; none for no-ops and configurations", is_shared=True
     ),
-    "configuration": Column(
-        TEXT,
-        (
-            "the voters; after | the new voters of a joint configuration, after + the learners, "
-            "after > voters that become learners"
-        ),
-    ),
-    "client": Column(TEXT, "the client that sent the command"),
-    "sequence_num": Column(
-        COUNT, "the sequence number of the command; negative if the entry opens a session"
-    ),
+    "committed_at_ms": Column(TIME, "when this server's commit index first reached it"),
+    "applied_at_ms": Column(TIME, "when this server's state machine first applied it"),
+    "appended_at_ms": Column(TIME, "when this server appended it"),
     "proposed_at_ms": Column(
         TIME, "when the leader created it; none if the run does not show that"
     ),
-    "appended_at_ms": Column(TIME, "when this server appended it"),
-    "committed_at_ms": Column(TIME, "when this server's commit index first reached it"),
-    "applied_at_ms": Column(TIME, "when this server's state machine first applied it"),
     "removed_at_ms": Column(
         TIME,
         (
@@ -238,30 +229,39 @@ LOG: Columns = {
         "the reason: conflict, crash, snapshot or new disk, as in run.removals",
         ("conflict", "crash", "snapshot", "new disk"),
     ),
+    "client": Column(TEXT, "the client that sent the command"),
+    "sequence_num": Column(
+        COUNT, "the sequence number of the command; negative if the entry opens a session"
+    ),
+    **COMMAND,
+    "configuration": Column(
+        TEXT,
+        (
+            "the voters; after | the new voters of a joint configuration, after + the learners, "
+            "after > voters that become learners"
+        ),
+    ),
 }
 
 ENTRIES: Columns = {
-    **{name: LOG[name] for name in ("index", "term", *COMMAND, "command", "configuration")},
-    **{name: LOG[name] for name in ("client", "sequence_num", "proposed_at_ms")},
-    "leader": Column(TEXT, "the leader of its term"),
-    "leader_region": Column(TEXT, "the leader's region, if there are regions"),
-    "committed_at_ms": Column(TIME, "when the first server committed it"),
-    "commit_latency_ms": Column(
-        TIME, "from its creation to its commit; none unless it was committed"
-    ),
+    "index": LOG["index"],
+    "term": LOG["term"],
+    "command": LOG["command"],
     "status": category(
         "committed, overwritten (another entry was committed at its index, or replaced its last "
         "copy), lost (with the crash or the disk of each server that had it, or after its "
         "commit), or pending",
         ("committed", "overwritten", "lost", "pending"),
     ),
+    "commit_latency_ms": Column(
+        TIME, "from its creation to its commit; none unless it was committed"
+    ),
+    "leader": Column(TEXT, "the leader of its term"),
     "overwritten_by": Column(
         TEXT,
         "the command, no-op or configuration that was committed at its index, if there is one yet",
     ),
-    "overwritten_by_term": Column(COUNT, "the term of that entry"),
-    "repeated": Column(BOOLEAN, "True for a retry that the state machine recognised and skipped"),
-    "took_effect": Column(BOOLEAN, "True if it has written to the store, even if lost later"),
+    **COMMAND,
     "result": Column(
         VALUE, "the answer or refusal of a custom command, on the first server that applied it"
     ),
@@ -270,6 +270,15 @@ ENTRIES: Columns = {
         "the keys that a custom command changed on the first server that applied it, as a dict "
         "with their new values; None for a key that was removed or set to None",
     ),
+    "configuration": LOG["configuration"],
+    "overwritten_by_term": Column(COUNT, "the term of overwritten_by"),
+    "leader_region": Column(TEXT, "the leader's region, if there are regions"),
+    "client": LOG["client"],
+    "sequence_num": LOG["sequence_num"],
+    "proposed_at_ms": LOG["proposed_at_ms"],
+    "committed_at_ms": Column(TIME, "when the first server committed it"),
+    "repeated": Column(BOOLEAN, "True for a retry that the state machine recognised and skipped"),
+    "took_effect": Column(BOOLEAN, "True if it has written to the store, even if lost later"),
     "from_ms": Column(TIME, "when it was created, or else first appended"),
     "to_ms": Column(TIME, "when it was committed, or else overwritten or lost"),
     **INTERVAL,
@@ -277,16 +286,7 @@ ENTRIES: Columns = {
 
 OPERATIONS: Columns = {
     "client": Column(TEXT, "the client"),
-    "sequence_num": Column(COUNT, "the sequence number of the client's command"),
-    **COMMAND,
     "command": Column(TEXT, "the whole command, such as SET x 1", is_shared=True),
-    "submitted_at_ms": Column(TIME, "when the client was given the command"),
-    "called_at_ms": Column(
-        TIME,
-        "when the client began it, after its earlier commands had ended; linearizability is "
-        "judged from this time",
-    ),
-    "returned_at_ms": Column(TIME, "when the client received the outcome, or gave up"),
     "outcome": category(
         (
             "ok, failed (refused by the state machine), unknown (no usable answer), "
@@ -299,21 +299,30 @@ OPERATIONS: Columns = {
         "the value in the answer: what a get read, an append made or a failed cas found, or the "
         "answer or refusal of a custom command",
     ),
+    "latency_ms": Column(
+        TIME,
+        "from submission to the answer, including the wait at the client; none without an answer",
+    ),
+    "submitted_at_ms": Column(TIME, "when the client was given the command"),
     "took_effect": Column(
         BOOLEAN, "True if it has written to the store, whether or not its client knows that"
     ),
+    **COMMAND,
     "changes": ENTRIES["changes"],
+    "client_region": Column(TEXT, "the client's region, if there are regions"),
+    "server_region": Column(TEXT, "the region of the server that answered, normally the leader"),
+    "sequence_num": Column(COUNT, "the sequence number of the client's command"),
+    "called_at_ms": Column(
+        TIME,
+        "when the client began it, after its earlier commands had ended; linearizability is "
+        "judged from this time",
+    ),
+    "returned_at_ms": Column(TIME, "when the client received the outcome, or gave up"),
     "index": Column(COUNT, "the index of its first committed entry, if there is one"),
     "read_index": Column(COUNT, "the last applied index that a get saw"),
     "attempts": Column(
         COUNT, "how often the client sent the command, not counting requests that open a session"
     ),
-    "latency_ms": Column(
-        TIME,
-        "from submission to the answer, including the wait at the client; none without an answer",
-    ),
-    "client_region": Column(TEXT, "the client's region, if there are regions"),
-    "server_region": Column(TEXT, "the region of the server that answered, normally the leader"),
     "from_ms": Column(TIME, "the same as submitted_at_ms"),
     "to_ms": Column(TIME, "the same as returned_at_ms"),
     **INTERVAL,
@@ -322,16 +331,16 @@ OPERATIONS: Columns = {
 ELECTIONS: Columns = {
     "term": Column(COUNT, "the term of the election"),
     "from_ms": Column(TIME, "when the first candidate asked for votes"),
+    "winner": Column(TEXT, "the elected leader"),
     "candidates": Column(TEXT, "the candidates, in chronological order"),
     "votes": Column(COUNT, "the most votes that one candidate has counted, including its own"),
-    "winner": Column(TEXT, "the elected leader"),
+    **INTERVAL,
+    "split": Column(BOOLEAN, "True if it ended with several candidates and no leader"),
     "won_at_ms": Column(TIME, "when it was elected"),
     "to_ms": Column(
         TIME,
         "when it was won; without a winner, when a later election began or no candidate was left",
     ),
-    **INTERVAL,
-    "split": Column(BOOLEAN, "True if it ended with several candidates and no leader"),
 }
 
 CAUSES = (
@@ -364,31 +373,25 @@ PRE_VOTE_OUTCOMES = (
 )
 
 PRE_VOTES: Columns = {
+    "from_ms": Column(TIME, "when it asked"),
     "server": Column(TEXT, "the server that asked for pre-votes"),
     "term": Column(COUNT, "the term of the election that it wants to start"),
-    "from_ms": Column(TIME, "when it asked"),
-    "granted": Column(COUNT, "the number of pre-votes received, including its own"),
-    "denied": Column(COUNT, "the number of servers that refused before the round ended"),
     "outcome": category(
         "stood for election, asked again, withdrew, heard a leader, won the previous election, "
         "later term, crashed, halted, "
         "or running when the recording ends",
         PRE_VOTE_OUTCOMES,
     ),
+    "granted": Column(COUNT, "the number of pre-votes received, including its own"),
+    "denied": Column(COUNT, "the number of servers that refused before the round ended"),
     "to_ms": Column(TIME, "when the round ended"),
     **INTERVAL,
 }
 
 LEADERSHIPS: Columns = {
     "leader": Column(TEXT, "the leader"),
-    "leader_region": ENTRIES["leader_region"],
     "term": Column(COUNT, "its term"),
     "from_ms": Column(TIME, "when it was elected"),
-    "to_ms": Column(
-        TIME, "when it stopped being leader; none if it still leads when the recording ends"
-    ),
-    **INTERVAL,
-    "stale_ms": Column(TIME, "the part of the duration after a leader of a later term was elected"),
     "ended_by": category(
         (
             "later term, stepped down (within its term, as by check-quorum), crashed, halted, "
@@ -396,7 +399,13 @@ LEADERSHIPS: Columns = {
         ),
         ("later term", "stepped down", "crashed", "halted", "leads"),
     ),
+    **INTERVAL,
+    "to_ms": Column(
+        TIME, "when it stopped being leader; none if it still leads when the recording ends"
+    ),
+    "stale_ms": Column(TIME, "the part of the duration after a leader of a later term was elected"),
     "commit_index": Column(COUNT, "its last commit index; none if it committed nothing"),
+    "leader_region": ENTRIES["leader_region"],
 }
 
 REMOVALS: Columns = {
@@ -404,8 +413,6 @@ REMOVALS: Columns = {
         TIME, "when the entries were removed; after a crash, when the server restarted without them"
     ),
     "server": Column(TEXT, "the server that removed them"),
-    "first_index": Column(COUNT, "the index of the first removed entry"),
-    "last_index": Column(COUNT, "the index of the last removed entry"),
     "entries": Column(COUNT, "the number of removed entries"),
     "removed_by": category(
         "conflict: the leader's log has different entries there (§5.3), crash: they were not "
@@ -413,16 +420,14 @@ REMOVALS: Columns = {
         "snapshot has them (§7), new disk: a new server took the name",
         ("conflict", "crash", "snapshot", "compaction", "new disk"),
     ),
+    "first_index": Column(COUNT, "the index of the first removed entry"),
+    "last_index": Column(COUNT, "the index of the last removed entry"),
     "server_term": Column(COUNT, "the term of the server, not that of the entries"),
     "leader": Column(TEXT, "the leader that the server followed"),
 }
 
 OUTAGES: Columns = {
     "from_ms": Column(TIME, "when the outage began"),
-    "to_ms": Column(TIME, "when it ended; none if it is still going on when the recording ends"),
-    **INTERVAL,
-    "leader": Column(TEXT, "the leader before the outage"),
-    "next_leader": Column(TEXT, "the leader after the outage"),
     "cause": category(
         (
             "the start, the leader, a majority (down, in a later term, or receiving a snapshot), "
@@ -430,6 +435,10 @@ OUTAGES: Columns = {
         ),
         CAUSES,
     ),
+    **INTERVAL,
+    "leader": Column(TEXT, "the leader before the outage"),
+    "next_leader": Column(TEXT, "the leader after the outage"),
+    "to_ms": Column(TIME, "when it ended; none if it is still going on when the recording ends"),
     "fault": Column(
         COUNT,
         "the fault that caused it, even if it had been repaired; none if no fault did; "
@@ -445,16 +454,16 @@ FAULTS: Columns = {
         "the affected server, both ends of a single link, or the servers outside the largest "
         "group of a partition",
     ),
-    "detail": Column(TEXT, "a partition's initial groups, the changed settings, or the reason"),
-    "hit_leader": Column(BOOLEAN, "True if one of these servers was a leader when it began"),
-    "from_ms": Column(TIME, "when it began"),
-    "to_ms": Column(TIME, "when it was fully repaired or replaced; damage to data ends at once"),
-    **INTERVAL,
     "outage_ms": Column(
         TIME,
         "the total duration of the outages that it caused, also after its repair; 0 if none; "
         "an estimate if faults overlap",
     ),
+    "from_ms": Column(TIME, "when it began"),
+    "to_ms": Column(TIME, "when it was fully repaired or replaced; damage to data ends at once"),
+    **INTERVAL,
+    "hit_leader": Column(BOOLEAN, "True if one of its servers was a leader when it began"),
+    "detail": Column(TEXT, "a partition's initial groups, the changed settings, or the reason"),
     "longest_commit_gap_ms": Column(
         TIME,
         "the longest time without a new commit while it lasted; this includes time in which "

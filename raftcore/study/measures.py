@@ -142,9 +142,9 @@ def client_latency(run: Run) -> Measures:
     is_recent = operations["duration_ms"] <= latencies_ms.max()
     due_count = len(operations[~(is_pending & is_recent)])
     return {
-        "answered_per_s": _ratio(len(latencies_ms), _measured_seconds(run)),
         "unanswered": _ratio(due_count - len(latencies_ms), due_count),
         **_percentiles("latency", latencies_ms),
+        "answered_per_s": _ratio(len(latencies_ms), _measured_seconds(run)),
         "new_terms": _new_terms(run),
     }
 

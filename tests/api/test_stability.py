@@ -29,7 +29,17 @@ from raftcore.recording.table_schemas import TABLES
 
 pytestmark = needs_posix("raftcore.live")
 
-OTHER_ATTRIBUTES = {"add", "extend", "update", "on_click", "scatter", "max", "mark", "parametrize"}
+OTHER_ATTRIBUTES = {
+    "add",
+    "extend",
+    "update",
+    "on_click",
+    "plot",
+    "scatter",
+    "max",
+    "mark",
+    "parametrize",
+}
 """What the examples use of other projects' objects, such as a set or a button."""
 
 ENGINE_SOLUTIONS = {

@@ -117,6 +117,18 @@ def test_the_example_of_regions_is_true():
 
 
 @pytest.mark.slow
+def test_independent_crashes_favour_a_larger_cluster():
+    page = (ROOT / "docs" / "use" / "studies.md").read_text(encoding="utf-8")
+    (example,) = (code for code in examples(page) if "def crashing" in code)
+    names = {"Cluster": Cluster}
+    exec("from raftcore.study import *\nfrom widgets import figures", names)
+    exec(example, names)
+    shares = names["crashes"].groupby("size")["availability"].mean()
+    # These are the binomial probabilities of a majority. Elections cost a little more.
+    assert shares.to_dict() == pytest.approx({3: 0.844, 7: 0.929}, abs=0.04)
+
+
+@pytest.mark.slow
 @needs_pysyncobj
 def test_studies_page_examples_run(tmp_path, monkeypatch):
     """With fewer runs, and in one process, since each takes a second to start."""

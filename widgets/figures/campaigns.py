@@ -29,7 +29,9 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
     """Plot how a measure of a campaign depends on a parameter.
 
     Numbers are shown as the median and the range of the middle 90 % of the runs. Booleans are shown
-    as the share of True, with its 95 % Wilson interval. Runs without a value are left out.
+    as the share of True, with its 95 % Wilson interval. Runs without a value are left out, and a
+    single number has no range. The axis fits the values; to start it at 0, call
+    `figure.update_yaxes(rangemode="tozero")`.
 
     Args:
         table: A campaign's results, one row per run.
@@ -68,14 +70,19 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
                 y=middle,
                 name=", ".join(map(str, group_values)),
                 mode=mode,
+                cliponaxis=False,
                 marker={"symbol": symbol, "size": 7},
                 error_y={"type": "data", **error_bars},
             )
         )
+    has_repeated_runs = complete_rows.duplicated([x, *group_columns]).any()
     if is_share:
         note = "Share of the runs, with its 95 % confidence interval"
+    elif has_repeated_runs:
+        note = "Median; bars show the range of the middle 90 % of the runs"
     else:
-        note = "Median, and the range of the middle 90 % of the runs"
+        note = "Each point is one run"
+    range_mode = "normal" if _numbers(complete_rows[y]).min() < 0 else "nonnegative"
     return canvas(
         lines,
         f"{y} by {x}",
@@ -84,7 +91,7 @@ def sweep(table: pd.DataFrame, x: str, y: str, by: str | Sequence[str] | None = 
         showlegend=bool(group_columns),
         legend={"title": ", ".join(map(str, group_columns))},
         xaxis={"title": x, "showgrid": False},
-        yaxis={"title": y, "rangemode": "tozero", "tickformat": "~%" if is_share else ""},
+        yaxis={"title": y, "rangemode": range_mode, "tickformat": "~%" if is_share else ""},
     )
 
 
@@ -117,8 +124,10 @@ def _numbers(values: "pd.Series[float]") -> Numbers:
 
 
 def _spread(values: "pd.Series[float]") -> tuple[float, float, float]:
-    """The 5th percentile, the median and the 95th percentile."""
+    """The 5th percentile, the median and the 95th percentile. One run has only a median."""
     low, middle, high = np.percentile(_numbers(values), [5, 50, 95])
+    if len(values) == 1:
+        return np.nan, middle, np.nan
     return low, middle, high
 
 

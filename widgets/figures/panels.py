@@ -242,7 +242,9 @@ class PanelFigure:
         if len(self._panels) == 1:
             return self._panels[0].table(view)
         parts = {panel.name: panel.table(view) for panel in self._panels}
-        return pd.concat(parts, names=["part"]).reset_index("part").reset_index(drop=True)
+        table = pd.concat(parts, names=["part"]).reset_index("part").reset_index(drop=True)
+        first_columns = ["at_ms", "server", "commit_index", "command", "key", "value"]
+        return table[[*first_columns, *table.columns.drop(first_columns)]]
 
     def forget(self) -> None:
         for panel in self._panels:

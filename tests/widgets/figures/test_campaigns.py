@@ -95,3 +95,28 @@ def test_sweep_has_a_line_for_each_combination_of_several_columns():
     assert [line.name for line in figure.data] == ["a, False", "b, False", "a, True", "b, True"]
     assert (list(figure.data[2].x), list(figure.data[2].y)) == ([5], [124])
     assert figure.layout.legend.title.text == "kind, split"
+
+
+@pytest.mark.parametrize(
+    "values, mode",
+    [([0.98, 0.99], "nonnegative"), ([True, True], "nonnegative"), ([-5, -4], "normal")],
+)
+def test_sweep_fits_its_axis_to_the_values(values, mode):
+    table = pd.DataFrame({"size": [3, 5], "measure": values})
+    assert sweep(table, "size", "measure").layout.yaxis.rangemode == mode
+
+
+@pytest.mark.parametrize(
+    "values, by, has_range",
+    [
+        ([1, 2, 3, 4], None, [True, True]),
+        ([1, 2, 3, 4], "kind", [False, False]),
+        ([1, None, 3, None], None, [False, False]),
+        ([1, 1, 3, None], None, [True, False]),
+    ],
+)
+def test_sweep_claims_no_range_for_one_run(values, by, has_range):
+    table = pd.DataFrame({"size": [3, 3, 5, 5], "kind": list("abab"), "measure": values})
+    figure = sweep(table, "size", "measure", by)
+    assert list(np.isfinite(figure.data[0].error_y.array)) == has_range
+    assert ("90 %" in figure.layout.title.subtitle.text) == any(has_range)

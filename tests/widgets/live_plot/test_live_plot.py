@@ -61,6 +61,7 @@ def sent(plot: LivePlot) -> dict:
 def test_by_default_it_shows_logs_stores_and_commit_indexes_and_follows_a_cell(cluster: Cluster):
     plot = LivePlot(cluster)
     write(cluster, "x", "2")
+    assert {"command", "value", "commit_index"} <= set(plot.data.columns[:6])
     parts = dict(list(plot.data.groupby("part")))
     assert list(parts["kv_store"]["value"]) == [2] * 3
     assert list(parts["logs"]["command"])[-1] == "SET x 2"

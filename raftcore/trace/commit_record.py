@@ -58,8 +58,8 @@ class CommitRecord(Struct, frozen=True):
         if index <= shared_index:
             return self
         if shared_index < log.base_index:
-            return self._with_snapshot_of(log)._extended(leader, log, index)
-        return self._truncated(shared_index)._extended(leader, log, index)
+            return self._with_snapshot_of(log).extended(leader, log, index)
+        return self._truncated(shared_index).extended(leader, log, index)
 
     def after_removal(self, logs: Iterable[LogView]) -> "CommitRecord":
         """The record after a server has lost entries, so that only these logs are left."""
@@ -84,7 +84,7 @@ class CommitRecord(Struct, frozen=True):
         abandoned_logs = (self.log, *self.abandoned_logs)[:MAX_ABANDONED_LOGS]
         return CommitRecord(self.log.truncate(last_index), None, lost, example, abandoned_logs)
 
-    def _extended(self, leader: ServerId | None, log: LogView, index: Index) -> "CommitRecord":
+    def extended(self, leader: ServerId | None, log: LogView, index: Index) -> "CommitRecord":
         """Count the further entries of this log, up to the index, as committed."""
         first_index = self.log.last_index + 1
         entries = log.window(first_index, index)
@@ -103,7 +103,7 @@ class CommitRecord(Struct, frozen=True):
         source = self._source_of_snapshot(log)
         if source is None:
             return CommitRecord(log.truncate(log.base_index))
-        return self._truncated(0)._extended(None, source, log.base_index)
+        return self._truncated(0).extended(None, source, log.base_index)
 
     def _source_of_snapshot(self, log: LogView) -> LogView | None:
         """The abandoned log from which this log's snapshot was made."""

@@ -379,6 +379,13 @@ class ClusterView(Struct, frozen=True, kw_only=True):
         )
 
     @property
+    def highest_commit(self) -> Index:
+        """The highest index that a server has known to be committed, without lost entries."""
+        if self.commit_record.lost:
+            return self.commit_record.log.last_index
+        return max(server.known_committed for server in self.servers.values())
+
+    @property
     def has_nodes(self) -> bool:
         """Whether any server runs a Raft implementation other than the built-in one."""
         return any(server.node for server in self.servers.values())

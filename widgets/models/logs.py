@@ -217,13 +217,6 @@ def lost_wordings(view: ClusterView) -> list[str]:
     return [f"{opening}{separator} {clip(name, LONGEST_LOST_COMMAND)} (#{index}).", f"{opening}."]
 
 
-def highest_commit(view: ClusterView) -> Index:
-    """The highest index that a server has known to be committed, without lost entries."""
-    if view.commit_record.lost:
-        return view.commit_record.log.last_index
-    return max(server.known_committed for server in view.servers.values())
-
-
 def loss_text(view: ClusterView, entries: Iterable[tuple[ServerId, Index]]) -> str:
     """What becomes of conflicting entries: "lost" if a crash may already have erased one."""
     if any(may_have_lost(view.servers[name], index) for name, index in entries):

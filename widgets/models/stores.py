@@ -17,7 +17,7 @@ from raftcore._support.persistent_map import Map
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.commands import Call, Get, KeyCommand
-from widgets.models.logs import first_conflict, highest_commit, holds
+from widgets.models.logs import first_conflict, holds
 
 RECENT_ENTRIES = 100
 """How far back a log is searched for writes, so that the cost of a frame is bounded."""
@@ -279,7 +279,7 @@ class StoreKeys:
 
 
 def _standings(view: ClusterView, diverged_servers: set[ServerId]) -> dict[ServerId, Standing]:
-    commit_index = highest_commit(view)
+    commit_index = view.highest_commit
     if not view.commit_record.lost:
         commit_index = max(commit_index, most_advanced(view).last_applied)
     standings = {}

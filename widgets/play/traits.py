@@ -17,7 +17,6 @@ from raftcore import Cluster
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.servers import Servers
 from raftcore.vocabulary.errors import ConfigError, ControlError
-from widgets.models.logs import highest_commit
 from widgets.play.pacer import Pacer, start_pacer
 from widgets.play.player import CLOSED, Player
 from widgets.play.schedule import FRAME_INTERVAL_S
@@ -89,7 +88,7 @@ class PlayerTraits(HasTraits):
 
     The column `leader` of `recording.servers_at()` needs no majority, so the two can differ.
     """
-    commit_index = PlayerTrait(lambda player: highest_commit(player.playhead.view))
+    commit_index = PlayerTrait(lambda player: player.playhead.view.highest_commit)
     """The highest commit index of any server at the moment on display. Read-only."""
 
     _player: Player | None

@@ -155,10 +155,10 @@ def test_each_message_has_its_end(seed: int) -> None:
                     sent.copy_of or None,
                 )
             )
-    assert (
-        plain(run_of(seed).recording.messages.drop(columns=["size_bytes", "label", "fields"]))
-        == expected
-    )
+    columns = ["id", "sent_at_ms", "source", "target", "kind", "term", "entries", "prev_log_index"]
+    columns += ["answer", "outcome", "from_ms", "to_ms", "flight_ms", "duration_ms", "open"]
+    columns += ["reason", "copy_of"]
+    assert plain(run_of(seed).recording.messages[columns]) == expected
 
 
 def test_messages_show_how_next_index_backs_up() -> None:
@@ -209,7 +209,9 @@ def test_servers_equal_the_views(seed: int) -> None:
     table = cluster.recording.servers
     # a change of `member` alone, which the leader decides, begins a row too
     is_new = table["member"] != table.groupby("server")["member"].shift()
-    rows = plain(table.loc[:, :"snapshot_index"])
+    columns = ["from_ms", "server", "alive", "paused", "role", "term", "commit_index"]
+    columns += ["last_applied", "last_index", "snapshot_index"]
+    rows = plain(table[columns])
     own = [row for row, new in zip(rows, is_new, strict=True) if not new or row[:2] in expected]
     assert sorted(own) == sorted(expected.values())
 
@@ -355,10 +357,12 @@ def test_operations_equal_the_client_events(seed: int) -> None:
                     ),
                 )
             )
-    table = run_of(seed).recording.operations.loc[:, :"latency_ms"]
+    table = run_of(seed).recording.operations
     of_calls = ["function", "arguments", "changes"]
     assert table[of_calls].isna().all(axis=None)
-    assert plain(table.drop(columns=["index", "read_index", "took_effect", *of_calls])) == expected
+    columns = ["client", "sequence_num", "operation", "key", "value", "command", "submitted_at_ms"]
+    columns += ["called_at_ms", "returned_at_ms", "outcome", "result", "attempts", "latency_ms"]
+    assert plain(table[columns]) == expected
 
 
 @pytest.mark.parametrize("sessions", [True, False])

@@ -346,7 +346,8 @@ class DelayMessage(MessageAction, frozen=True, tag=True):
 class Partition(TimedAction, frozen=True, tag=True):
     """Split the network: only members of the same group can communicate.
 
-    Servers in no group form a group of their own. Clients in no group reach every server.
+    Servers in no group form a group of their own. Clients in no group reach every server, or with
+    regions, every server that their region can reach.
     """
 
     groups: tuple[tuple[Address, ...], ...]

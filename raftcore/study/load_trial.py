@@ -59,7 +59,7 @@ def under_load(
         always_busy: Instead of keeping a rate, each client sends its next command as soon as it has
             an answer. With enough clients, this measures the highest throughput.
         value_bytes: Written values are padded to this size. They have about 10 bytes without it.
-            If there are reads, each key first gets a value of this size.
+            With reads and limited bandwidth, each key first gets a value of this size.
         read_share: The fraction of commands that are reads, from 0 to 1.
         trace: False is faster, and enough for the measure `throughput`.
         **config: Any options of Config. The others are those of `PRODUCTION`.
@@ -92,7 +92,7 @@ def under_load(
         workload = replace(workload, value_bytes=value_bytes)
     workload = with_clients(workload, clients, settings, len(cluster.server_ids))
     simulation_of(cluster).run_until_won()
-    if workload.value_bytes and workload.read_share:
+    if settings.bandwidth_mbps and workload.value_bytes and workload.read_share:
         _fill_keys(cluster, workload, workload.value_bytes)
     _connect(cluster, client_names(workload))
     simulation_of(cluster).act_now(workload)

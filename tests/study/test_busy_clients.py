@@ -40,9 +40,16 @@ def test_reads_of_large_values_are_limited_by_the_bandwidth(reads):
 
 @pytest.mark.parametrize("read_share", [0.5, 1])
 def test_every_key_has_a_value_for_the_reads(read_share):
-    cluster = under_load(1, size=3, run_ms=1, read_share=read_share, value_bytes=300)
+    cluster = under_load(
+        1, size=3, run_ms=1, read_share=read_share, value_bytes=300, bandwidth_mbps=10
+    )
     store = cluster.servers[cluster.leader].kv_store
     assert [len(store[key]) for key in store if key != "warm-up"] == [300] * 10
+
+
+def test_without_a_limit_no_key_is_written_in_advance_as_in_1_1():
+    cluster = under_load(1, size=3, run_ms=1, read_share=1, value_bytes=300)
+    assert list(cluster.servers[cluster.leader].kv_store) == ["warm-up"]
 
 
 def test_a_value_that_cannot_be_written_in_time_causes_a_warning():

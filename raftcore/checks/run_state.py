@@ -200,8 +200,11 @@ class RunState:
 
     def insert_appended(self, position: int, event: ev.EntriesAppended) -> None:
         index = event.first_index - 1
-        parent = self.servers[event.server].node_at(index) or self._placeholder(index)
-        self._insert(position, event, parent)
+        server = self.servers[event.server]
+        # A leader that lacks committed entries may overwrite some that a snapshot covers.
+        is_in_snapshot = index < server.base.index
+        parent = server.base.ancestor_at(index) if is_in_snapshot else server.node_at(index)
+        self._insert(position, event, parent or self._placeholder(index))
 
     def insert_initial(self, position: int, event: ev.Started) -> None:
         """Insert the entries with which a server starts the run."""

@@ -14,6 +14,7 @@ from raftcore._support.reprs import summary
 from raftcore.consensus import hooks
 from raftcore.consensus.election import refuse_vote
 from raftcore.consensus.extensions.reads import confirm_rounds
+from raftcore.consensus.lost_entries import describe_loss
 from raftcore.consensus.node_io import DeadlineReached, ProposalBatch, Ready, Saved, Stimulus
 from raftcore.consensus.ready_builder import ReadyBuilder
 from raftcore.consensus.rule_table import Rules
@@ -81,7 +82,13 @@ class RaftNode:
         """Process one stimulus at `now_ms`, and return what the server must do."""
         self.state.now_ms = now_ms
         self.state.quorum_rule = self.rules.is_quorum
-        self._dispatch(stimulus)
+        try:
+            self._dispatch(stimulus)
+        except IndexError:
+            loss = describe_loss(self.state)
+            if not loss:
+                raise
+            return self._output.build(halt_reason=loss)
         return self._output.build()
 
     def stop(self) -> None:

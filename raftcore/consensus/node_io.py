@@ -68,6 +68,7 @@ class Ready(Struct, gc=False):
         reads: Requests to answer from the state machine.
         events: What happened in this step.
         deadline_ms: When to step with `DeadlineReached`, unless a later Ready changes it.
+        halt_reason: If not empty, the server only emits the events, and then halts.
     """
 
     save: Sequence[Record]
@@ -78,3 +79,4 @@ class Ready(Struct, gc=False):
     reads: Sequence[ClientRequest]
     events: Sequence[Event]
     deadline_ms: float
+    halt_reason: str = ""

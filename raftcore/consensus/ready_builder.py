@@ -3,6 +3,7 @@
 It compares the state with what was last saved, so no rule can forget to save a change.
 """
 
+from raftcore.consensus.lost_entries import describe_loss
 from raftcore.consensus.node_io import Ready
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.events import Committed, EntriesAppended, LogTruncated
@@ -30,7 +31,7 @@ class ReadyBuilder:
         self._saved_version = state.log.version
         self._emitted_commit = state.commit_index
 
-    def build(self) -> Ready:
+    def build(self, halt_reason: str = "") -> Ready:
         """Collect what the rules have changed and sent since the last step."""
         me = self.state
         has_changed = (
@@ -38,6 +39,8 @@ class ReadyBuilder:
             or me.current_term != self._saved_term
             or me.voted_for != self._saved_vote
         )
+        if has_changed and me.log.last_index < me.snapshot_index:
+            halt_reason = describe_loss(me)
         save = self._records_to_save() if has_changed else ()
         apply_from = me.last_applied + 1
         if me.installed_snapshot:  # SnapshotInstalled already reports the new commit index
@@ -53,6 +56,7 @@ class ReadyBuilder:
             me.reads,
             me.events,
             me.deadline_ms,
+            halt_reason,
         )
         me.outbox = []
         me.reads = []

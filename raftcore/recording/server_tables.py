@@ -248,7 +248,9 @@ def _intervals_frame(rows: EventRows, changes: _Changes, config: Config) -> pd.D
         columns["commit_index"], columns["alive"] & reports_state
     )
     columns["last_applied"] = NullableIntegers(columns["last_applied"], columns["alive"])
-    columns["last_index"] = NullableIntegers(columns["last_index"], reports_state)
+    # A truncation does not shorten the snapshot.
+    last_indexes = np.maximum(columns["last_index"], columns["snapshot_index"])
+    columns["last_index"] = NullableIntegers(last_indexes, reports_state)
     columns["server"] = CategoryValues(changes.servers[shown_rows], rows.words("server"))
     regions = encode_categories([region_of(config, name) for name in rows.words("server")])
     columns["region"] = CategoryValues(regions.codes[changes.servers[shown_rows]], regions.words)

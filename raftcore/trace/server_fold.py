@@ -81,7 +81,10 @@ def _pre_vote_changed(
 
 
 def _entries_appended(server: ServerView, event: ev.EntriesAppended) -> ServerView:
-    return replace(server, log=server.log.append(event.entries))
+    # A server keeps spare entries that its snapshot covers, and a leader that lacks committed
+    # entries may overwrite those. The view shows the snapshot in their place.
+    covered_count = max(server.log.base_index + 1 - event.first_index, 0)
+    return replace(server, log=server.log.append(event.entries[covered_count:]))
 
 
 def _log_truncated(server: ServerView, event: ev.LogTruncated) -> ServerView:

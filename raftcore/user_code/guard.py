@@ -18,6 +18,7 @@ from msgspec import Struct
 from msgspec.structs import fields, replace
 
 from raftcore._support.reprs import member_name
+from raftcore.consensus.lost_entries import describe_loss
 from raftcore.consensus.rule_table import Rules, rule_types
 from raftcore.consensus.state import NodeState
 from raftcore.user_code.completion import complete
@@ -98,12 +99,15 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         outbox = me.outbox
         events = me.events
         votes = me.votes
+        earlier_loss = describe_loss(me)
         writes = StateWrites(me)
         try:
             answer = rule(me, *arguments)
         except KeyboardInterrupt:
             raise
-        except BaseException as error:  # noqa: BLE001  a rule may also call sys.exit
+        except BaseException as error:
+            if earlier_loss and isinstance(error, IndexError):
+                raise  # A right rule needs the missing entries too, so the server halts.
             failure = raised_error(rule_title(name, rule), error)
         finally:
             writes.stop()

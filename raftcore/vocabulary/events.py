@@ -418,8 +418,12 @@ class Crashed(ServerEvent, frozen=True, gc=False, tag=True):
     power_loss: bool = True
 
 
+LOG_TOO_SHORT = "its log is too short"
+"""How the reason of a Halted event begins if the server lacks entries that it relies on."""
+
+
 class Halted(ServerEvent, frozen=True, gc=False, tag=True):
-    """The server stopped on its own, or did not start, because it can't trust its disk.
+    """The server stopped on its own, or did not start, because it can't trust its disk or its log.
 
     reason: a sentence that explains why.
     """

@@ -25,7 +25,8 @@ def describe_loss(me: NodeState) -> str:
             f"{commit_index}. A restart rebuilds its store without the missing entries"
         )
     for follower, progress in me.progress.items():
-        if last_index < progress.match_index:
+        # An acknowledgement raises both indexes. If only matchIndex is too high, a rule is wrong.
+        if last_index < progress.match_index < progress.next_index:
             return (
                 f"{LOG_TOO_SHORT}: it ends at index {last_index}, but its matchIndex for "
                 f"{follower} is {progress.match_index}"

@@ -41,7 +41,7 @@ from raftcore.vocabulary.basic_types import LEADER, Address, Index, Role
 from raftcore.vocabulary.errors import RuleError
 from raftcore.vocabulary.events import AnyEvent
 from raftcore.vocabulary.extension_messages import InstallSnapshot
-from raftcore.vocabulary.messages import AppendEntries, Message
+from raftcore.vocabulary.messages import AppendEntries, AppendEntriesReply, Message
 
 
 def guarded(rules: Rules) -> Rules:
@@ -99,14 +99,14 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         outbox = me.outbox
         events = me.events
         votes = me.votes
-        earlier_loss = describe_loss(me)
+        lacked_entries = _lacks_entries(me, arguments)
         writes = StateWrites(me)
         try:
             answer = rule(me, *arguments)
         except KeyboardInterrupt:
             raise
         except BaseException as error:
-            if earlier_loss and isinstance(error, IndexError):
+            if lacked_entries and isinstance(error, IndexError):
                 raise  # A right rule needs the missing entries too, so the server halts.
             failure = raised_error(rule_title(name, rule), error)
         finally:
@@ -121,6 +121,8 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         write = writes.first_invalid(me, received_entries)
         if write is None:
             write = _write_to_reserved_field(me, last_applied)
+        if write and write.field == "progress" and lacked_entries:
+            raise IndexError(write.flaw)  # The log is at fault, so the server halts.
         if write:
             raise _write_error(name, rule, write)
         if me.events is not events or len(events) < event_count:
@@ -138,6 +140,15 @@ def _guard_state_rule(name: str, rule: Callable[..., Any]) -> Callable[..., Any]
         return answer
 
     return checked_rule
+
+
+def _lacks_entries(me: NodeState, arguments: tuple[Any, ...]) -> bool:
+    """Whether the log ends before an index in the state or in the reply that a rule is given."""
+    match arguments:
+        case [AppendEntriesReply(term=me.current_term) as reply] if me.role is LEADER:
+            if reply.match_index > me.log.last_index:
+                return True
+    return bool(describe_loss(me))
 
 
 def _write_error(name: str, rule: Callable[..., Any], write: InvalidWrite) -> RuleError:

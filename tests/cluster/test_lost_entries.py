@@ -8,6 +8,7 @@ from helpers.mentions import Mentions
 from helpers.seeds import seeds
 
 from raftcore import Cluster, ConditionNotReached, ControlError, RuleError, Rules
+from raftcore.consensus import replication
 from raftcore.consensus.extensions import reads
 from raftcore.explain import why_no_leader, why_not_committed, why_pending
 from raftcore.explain.fates import fate_text
@@ -54,6 +55,10 @@ def right_answer_read(me, request):
     return reads.answer_read(me, request)
 
 
+def right_handle_reply(me, reply):
+    replication.handle_append_entries_reply(me, reply)
+
+
 def test_it_runs_on_while_it_needs_no_lost_entry() -> None:
     cluster = Cluster(size=3, seed=1)
     server = cluster.servers[truncated_server(cluster)]
@@ -97,8 +102,9 @@ def test_as_a_leader_it_refuses_a_membership_change() -> None:
         cluster.add_server()
 
 
-def test_a_wiped_leader_halts_when_a_follower_acknowledges_entries_that_it_has_lost() -> None:
-    cluster = Cluster(size=3, seed=1)
+@pytest.mark.parametrize("rules", [Rules(), Rules(handle_append_entries_reply=right_handle_reply)])
+def test_a_wiped_leader_halts_when_a_follower_acknowledges_entries_that_it_has_lost(rules) -> None:
+    cluster = Cluster(size=3, seed=1, rules=rules)
     cluster.time_out("S1")
     cluster.run_until_converged()
     cluster.pause("S3")
@@ -113,7 +119,7 @@ def test_a_wiped_leader_halts_when_a_follower_acknowledges_entries_that_it_has_l
     cluster.run_for(100)
     cluster.resume("S3")
     cluster.run_for(200)
-    assert cluster.servers["S1"].halted == Mentions("S3 … 5")
+    assert cluster.servers["S1"].halted == Mentions("index 1 … matchIndex … S3")
 
 
 def test_a_rule_that_reads_past_the_end_of_a_whole_log_is_still_blamed() -> None:
@@ -123,6 +129,21 @@ def test_a_rule_that_reads_past_the_end_of_a_whole_log_is_still_blamed() -> None
 
     with pytest.raises(RuleError, match="IndexError"):
         Cluster(rules=Rules(advance_commit_index=commit_too_far)).run_for(1_000)
+
+
+def test_a_leader_whose_rule_only_deletes_entries_can_be_drawn(caplog) -> None:
+    def delete_log(me, request):
+        me.log.replace_from(1, ())
+
+    cluster = Cluster(size=1, seed=1, rules=Rules(answer_client_request=delete_log))
+    cluster.run_until_converged()
+    cluster.submit("SET city Oslo")
+    cluster.run_for(100)
+    assert cluster.servers["S1"].last_index == 0
+    with Lab(cluster, playing=False) as lab:
+        lab.show(cluster, 0)
+        lab.picture()
+    assert not caplog.records
 
 
 def act_at_random(cluster: Cluster, name: str, random: Random) -> None:

@@ -319,7 +319,7 @@ class NotableEvents(TraceReader[_Savepoint]):
         context = self._context
         match event:
             case events.EntriesAppended(server=server, first_index=index, entries=entries) if (
-                server in context.leaderships.current
+                entries and server in context.leaderships.current
             ):
                 if entries[0].command is None:
                     context.inherited.no_op = index

@@ -1,4 +1,4 @@
-"""Explains what a node (another Raft) or a custom rule does, from the server's state.
+"""Explains refusals, and what a node (another Raft) or a custom rule does, from a server's state.
 
 A "departure" is a step in which a server did not follow one of Raft's rules for making progress (a
 ProgressRule).
@@ -6,6 +6,7 @@ ProgressRule).
 
 from collections.abc import Container, Iterator
 
+from raftcore.explain.refusal import why_refused
 from raftcore.trace.trace import Trace
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
@@ -74,6 +75,19 @@ def recent_departure(view: ClusterView, rules: Container[ProgressRule]) -> str:
     return f" At {latest_departure.at_ms:,.0f} ms, {latest_departure.sentence}."
 
 
+def why_refused_at(trace: Trace, position: int) -> str:
+    """Like `why_refused`, with the compared terms and indexes, which only the trace has."""
+    event = trace[position]
+    if not isinstance(event, VoteDenied | AppendRefused):
+        return why_refused(event)
+    if known_reason(trace.view_after(position), event.reason) is Reason.UNKNOWN:
+        return why_node_refused(trace, position)
+    comparison, _, section = _comparison(trace, position, event).partition(" §")
+    if not section or event.reason is Reason.LEADER_HEARD:  # no known comparison decided it
+        return why_refused(event)
+    return f"{event.server} refused because {comparison} {why_refused(event)}"
+
+
 def why_node_refused(trace: Trace, position: int) -> str:
     """The refusal at this position, with what the node's state shows about it."""
     event = trace[position]
@@ -90,16 +104,20 @@ def why_node_refused(trace: Trace, position: int) -> str:
     for departure in server.departures:
         if (departure.rule, departure.peer, departure.at_ms) == (rule, peer, event.at_ms):
             return f"{departure.sentence}."
-    delivered_messages = _recent_messages(trace, position, peer, server.id)
-    if server.current_term > event.term:
-        reason = (
-            f"it reports term {server.current_term}, and the request has term {event.term}. §5.1"
-        )
-    elif isinstance(event, VoteDenied):
-        reason = _why_vote_refused(server, event, _refused_vote_request(delivered_messages, event))
-    else:
-        reason = _why_entries_refused(server, _refused_append(delivered_messages, event))
+    reason = _comparison(trace, position, event)
     return f"{server.id} refuses {request_text}: {reason or 'it does not report why.'}"
+
+
+def _comparison(trace: Trace, position: int, event: VoteDenied | AppendRefused) -> str:
+    """How the server's state compares with the request that it refused; "" if that is unknown."""
+    server = trace.view_after(position).servers[event.server]
+    if server.current_term > event.term:
+        return f"it reports term {server.current_term}, and the request has term {event.term}. §5.1"
+    if isinstance(event, VoteDenied):
+        messages = _recent_messages(trace, position, event.candidate, server.id)
+        return _why_vote_refused(server, event, _refused_vote_request(messages, event))
+    messages = _recent_messages(trace, position, event.leader, server.id)
+    return _why_entries_refused(server, _refused_append(messages, event))
 
 
 def _recent_messages(

@@ -1,9 +1,13 @@
 """Describes disks, links and clocks that work, but too poorly for the election timeout (§5.6)."""
 
 from raftcore.explain.connectivity import clauses_by_server, is_running
+from raftcore.explain.timing import round_trip_ms
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.regions import distance_ms
+
+USUAL_SYNC_MS = 10.0
+"""A disk that syncs within this time is never called slow."""
 
 
 def slow_parts(view: ClusterView) -> str:
@@ -25,10 +29,13 @@ def slow_parts(view: ClusterView) -> str:
 
 
 def slow_disk(view: ClusterView, server: ServerView) -> str:
-    """A phrase for a server's slow disk; "" if it is not slow."""
-    if server.disk is None or not _is_slow(view, server.disk.sync_ms, view.config.sync_ms):
+    """A phrase for a disk that delays elections, or entries more than the network does, or ""."""
+    sync_ms = server.disk.sync_ms if server.disk else view.config.sync_ms
+    is_syncing = server.reports_log and server.synced_index < server.log.last_index
+    is_bottleneck = is_syncing and sync_ms > max(round_trip_ms(view.config), USUAL_SYNC_MS)
+    if not is_bottleneck and not _is_slow(view, sync_ms, USUAL_SYNC_MS):
         return ""
-    return f"a disk that takes {server.disk.sync_ms:,.0f} ms to sync"
+    return f"a disk that takes {sync_ms:,.0f} ms to sync"
 
 
 def bad_link(view: ClusterView, name: ServerId, peers: list[ServerId]) -> str:

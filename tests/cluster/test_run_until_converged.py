@@ -125,3 +125,79 @@ def test_a_refused_wait_leaves_the_run_usable():
         cluster.run_until_converged()
     assert cluster.now_ms == 0
     assert cluster.run_until_elected()
+
+
+@pytest.mark.parametrize("config", [FIGURE_2, PRODUCTION])
+@pytest.mark.parametrize("is_target_down", [False, True])
+def test_a_transfer_must_succeed_or_be_cancelled(config, is_target_down: bool):
+    cluster = converged_cluster(size=3, config=config)
+    leader, target = cluster.leader, cluster.followers[0]
+    cluster.transfer_leadership(target)
+    if is_target_down:
+        cluster.crash(target)
+        with pytest.raises(ConditionNotReached, match=f"transfer.*{target} has crashed"):
+            cluster.run_until_converged(50)
+    assert cluster.run_until_converged() == (leader if is_target_down else target)
+    assert not cluster.view.servers[cluster.leader].transfer
+
+
+def wipe(cluster: Cluster, name: str) -> None:
+    cluster.crash(name)
+    cluster.wipe(name)
+    cluster.restart(name)
+
+
+def lost_writes(keys: str, takes_snapshot: bool = False) -> Cluster:
+    """Only the old leader, which is isolated, still has these keys."""
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("x", 1)
+    leader = cluster.run_until_converged()
+    wiped, behind = cluster.followers
+    cluster.crash(behind)
+    for key in keys:
+        cluster.client().set(key, 1)
+    if takes_snapshot:
+        cluster.take_snapshot(leader)
+    cluster.isolate(leader)
+    wipe(cluster, wiped)
+    cluster.restart(behind)
+    cluster.run_until_elected()
+    return cluster
+
+
+def two_leaders_in_one_term() -> Cluster:
+    cluster = Cluster(size=3, seed=1)
+    cluster.crash("S3")
+    cluster.time_out("S1")
+    cluster.client().set("x", "A")
+    cluster.run_for(100)
+    cluster.partition(["S1", "C1"], ["S2", "S3", "C2"])
+    wipe(cluster, "S2")
+    cluster.restart("S3")
+    cluster.time_out("S3")
+    cluster.client("C2").set("x", "B")
+    return cluster
+
+
+@pytest.mark.parametrize(
+    "stage",
+    [lambda: lost_writes("a"), lambda: lost_writes("abc", True), two_leaders_in_one_term],
+)
+def test_stores_that_never_agree_are_reported(stage):
+    cluster = stage()
+    cluster.heal()
+    with pytest.raises(ConditionNotReached, match=r"diverged.*wipe") as caught:
+        cluster.run_until_converged(2_000)
+    assert "limit_ms" not in str(caught.value)
+    cluster.run_for(2_000)
+    first, *others = (dict(server.kv_store) for server in cluster.servers.values())
+    assert any(store != first for store in others)
+
+
+def test_a_pending_write_can_make_diverged_stores_equal():
+    cluster = lost_writes("a")
+    cluster.heal()
+    cluster.run_for(500)
+    cluster.submit("SET a 2")
+    cluster.run_until_converged()
+    assert [server.kv_store["a"] for server in cluster.servers.values()] == [2, 2, 2]

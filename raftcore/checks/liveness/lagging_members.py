@@ -4,49 +4,120 @@ It asks for more than the property Convergence, which excuses entries of earlier
 without a no-op can't commit (§5.4.2). A test that reads the stores needs those entries too.
 """
 
+from raftcore._support.reprs import short_repr
 from raftcore.checks.liveness.convergence import check_convergence, why_not_converged
 from raftcore.explain import why_no_leader, why_not_committed
-from raftcore.explain.connectivity import clauses_by_server, paused_prefix, why_unreachable
+from raftcore.explain.connectivity import clauses_by_server, paused_prefix
+from raftcore.explain.wait_causes import with_timeout_causes
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import Index, ServerId
 
 
 def converged_leader(view: ClusterView) -> ServerId | None:
-    """The leader, if every running member follows it and has applied its whole log."""
-    name = view.leader
-    if name is None or check_convergence(view) or _lagging_members(view, view.servers[name]):
+    """The leader, if every running member has applied its whole log and has the same store."""
+    leader = _settled_leader(view)
+    if leader is None:
         return None
-    return name
+    stores = (server.encoded_store for server in _running_members(view, leader))
+    return None if any(map(leader.encoded_store.differing_keys, stores)) else leader.id
+
+
+def is_wait_over(view: ClusterView) -> bool:
+    """Whether the cluster has converged, or nothing is left that could make its stores equal."""
+    if view.pending or view.workload or view.nemesis:
+        return converged_leader(view) is not None
+    return _settled_leader(view) is not None
+
+
+def describe_divergence(view: ClusterView) -> str:
+    """Sentences on the members that have applied something else than the leader, or ""."""
+    if view.leader is None:
+        return ""
+    leader = view.servers[view.leader]
+    differences = {}
+    for server in _running_members(view, leader):
+        if difference := _difference(view, leader, server):
+            differences[server.id] = difference
+    if not differences:
+        return ""
+    if view.commit_record.lost:
+        cause = "Committed entries were lost, which takes a wipe, a faulty disk or a wrong rule"
+    else:
+        cause = "That takes a wipe, a faulty disk, a wrong rule or a non-deterministic command"
+    return (
+        f"{clauses_by_server(differences, differences.__getitem__)}. {cause}. Raft never undoes "
+        "what a server has applied, so waiting does not repair this; see cluster.violations"
+    )
 
 
 def describe_lag(view: ClusterView) -> str:
     """Sentences on who is behind and why, in a view that has no `converged_leader`."""
     if view.leader is None:
-        return f"There is no leader with a majority. {why_no_leader(view)}"
+        text = f"There is no leader with a majority. {why_no_leader(view)}"
+        return with_timeout_causes(view, text, view.configuration.members)
     leader = view.servers[view.leader]
     lags = _lagging_members(view, leader)
-    if not lags:
-        return f"{why_not_converged(view)}."
-    text = f"{clauses_by_server(lags, lambda name: lags[name])}."
-    unreachable = [name for name in lags if why_unreachable(view, leader, name)]
-    if unreachable:
-        obstacles = clauses_by_server(unreachable, lambda name: why_unreachable(view, leader, name))
-        text += f" {obstacles}."
+    awaited = list(lags)
+    sentences = [_describe_members(view, leader, lags)] if lags else []
+    if not lags and (problem := why_not_converged(view)):
+        sentences.append(f"{problem}.")
+    if leader.changes_membership:
+        awaited += leader.configuration.learners
+    if leader.transfer:
+        target = leader.transfer.target
+        awaited.append(target)
+        sentences.append(f"{leader.id} is transferring its leadership to {target} (thesis 3.10).")
+    text = " ".join(sentences)
+    if paused_prefix(leader) not in text:
+        text = paused_prefix(leader) + text
+    return with_timeout_causes(view, text, awaited)
+
+
+def _settled_leader(view: ClusterView) -> ServerView | None:
+    """The leader, if no member is behind it, and no transfer or membership change is under way."""
+    name = view.leader
+    if name is None or check_convergence(view):
+        return None
+    leader = view.servers[name]
+    return None if leader.transfer or _lagging_members(view, leader) else leader
+
+
+def _running_members(view: ClusterView, leader: ServerView) -> list[ServerView]:
+    members = (view.servers[name] for name in leader.configuration.members)
+    return [server for server in members if server.alive]
+
+
+def _difference(view: ClusterView, leader: ServerView, server: ServerView) -> str:
+    """How a member has diverged from the leader, as a phrase to follow its name, or ""."""
+    index = server.last_applied
+    if index > _index_to_apply(view, leader) and server.current_term <= leader.current_term:
+        return f"has applied index {index}, but {leader.id}'s log ends at {leader.log.last_index}"
+    if index == leader.last_applied:
+        keys = server.encoded_store.differing_keys(leader.encoded_store)
+        if keys:
+            return f"has a store that differs from {leader.id}'s at the key {short_repr(min(keys))}"
+    record = view.commit_record
+    if record.is_lost(server.log, index) and not record.is_lost(leader.log, index):
+        return f"has applied an entry at index {index} that {leader.id} does not have"
+    return ""
+
+
+def _describe_members(view: ClusterView, leader: ServerView, lags: dict[ServerId, str]) -> str:
+    """Say how far each member is behind, and why the leader has not committed its whole log."""
+    text = f"{clauses_by_server(lags, lags.__getitem__)}."
     if leader.commit_index < leader.log.last_index:
         return f"{text} {why_not_committed(view, leader.log.last_index, leader.id)}"
     if not leader.reports_log and leader.id in lags:
         text += " A leader commits entries of earlier terms only with one of its own. §5.4.2"
-    return paused_prefix(leader) + text
+    return text
 
 
 def _lagging_members(view: ClusterView, leader: ServerView) -> dict[ServerId, str]:
     """The running members that are behind, each with a phrase to follow its name."""
     last_index = _index_to_apply(view, leader)
     lags = {}
-    for name in leader.configuration.members:
-        server = view.servers[name]
-        if not server.alive:
-            continue
+    for server in _running_members(view, leader):
+        name = server.id
         if not server.follows(leader):
             lags[name] = f"does not follow {leader.id}"
         elif server.last_applied < last_index:

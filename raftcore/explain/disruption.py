@@ -1,0 +1,34 @@
+"""Finds removed servers whose elections depose the leaders of the cluster (thesis 4.2.3)."""
+
+from raftcore.explain.connectivity import is_running, somebody_can_win
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
+
+
+def disruptive_servers(view: ClusterView) -> list[ServerId]:
+    """The removed servers that campaign, if nothing protects the members from their terms."""
+    if view.config.pre_vote or view.config.leader_guard:
+        return []
+    if view.has_nodes or not view.uses("hears_leader", "start_election"):
+        return []
+    members = view.configuration.members
+    outsiders = [server for server in view.servers.values() if server.id not in members]
+    names = [server.id for server in outsiders if _campaigns(server) and _is_heard(view, server)]
+    return names if names and somebody_can_win(view) else []
+
+
+def _campaigns(server: ServerView) -> bool:
+    """Whether it is a candidate, or a voter without a leader, as between two of its elections."""
+    is_voter = server.id in server.configuration.all_voters
+    is_between_elections = server.role is FOLLOWER and is_voter and server.leader is None
+    return is_running(server) and (server.role is CANDIDATE or is_between_elections)
+
+
+def _is_heard(view: ClusterView, server: ServerView) -> bool:
+    """Whether its requests for votes reach a running member."""
+    members = view.configuration.members
+    return any(
+        is_running(view.servers[name]) and (server.id, name) not in view.cut_ms
+        for name in server.configuration.all_voters
+        if name in members
+    )

@@ -1,6 +1,6 @@
 """Finds removed servers whose elections depose the leaders of the cluster (thesis 4.2.3)."""
 
-from raftcore.explain.connectivity import is_running, somebody_can_win
+from raftcore.explain.connectivity import has_enough_support, is_running, somebody_can_win
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
 
@@ -13,8 +13,13 @@ def disruptive_servers(view: ClusterView) -> list[ServerId]:
         return []
     members = view.configuration.members
     outsiders = [server for server in view.servers.values() if server.id not in members]
-    names = [server.id for server in outsiders if _campaigns(server) and _is_heard(view, server)]
+    names = [server.id for server in outsiders if _disrupts(view, server)]
     return names if names and somebody_can_win(view) else []
+
+
+def _disrupts(view: ClusterView, server: ServerView) -> bool:
+    # A server that can win may be needed to commit its own removal (thesis 4.2.2).
+    return _campaigns(server) and _is_heard(view, server) and not has_enough_support(view, server)
 
 
 def _campaigns(server: ServerView) -> bool:

@@ -29,7 +29,7 @@ def with_causes(view: ClusterView, text: str, awaited: Collection[ServerId] = ()
     obstacles = _obstacles(view, awaited)
     unnamed = [name for name in obstacles if not _is_named(text, name, obstacles[name])]
     if unnamed:
-        text += f" {clauses_by_server(unnamed, obstacles.__getitem__)}."
+        text += f" {clauses_by_server(unnamed, obstacles.__getitem__)}. §5.3"
     if not names_bandwidth(text):
         text += _catch_up_note(view, obstacles)
     for note in (_disruption_note(view), timer_note(view.config)):
@@ -104,6 +104,7 @@ def _disruption_note(view: ClusterView) -> str:
     if not names:
         return ""
     return (
-        f" {clause(names, 'has been removed')}, but can still start elections, whose terms depose "
-        "the leader: crash a removed server, or turn on pre_vote or leader_guard (thesis 4.2.3)."
+        f" {clause(names, 'is outside the configuration')}, but can still start elections, whose "
+        "terms depose the leader: crash a removed server, or turn on pre_vote or leader_guard. "
+        "Thesis 4.2.3"
     )

@@ -6,7 +6,7 @@ from helpers.seeds import seeds
 from raftcore import FIGURE_2, PRODUCTION, Cluster, ConditionNotReached, Config, UnknownOutcomeError
 from raftcore.checks import why_pending
 
-DISK, BANDWIDTH, CATCH_UP, REMOVED = CAUSES = "a disk that", "Mbit/s", "catching up", "removed,"
+DISK, BANDWIDTH, CATCH_UP, REMOVED = CAUSES = "a disk that", "Mbit/s", "catching up", "removed"
 VALUE = "x" * 50_000
 
 

@@ -359,6 +359,15 @@ PREDICATES: dict[str, Check] = {
     "<has> received nothing from <S> since <N>": lambda t, s, by, ms: t.cut_since((by, s)) == ms,
     "<has> been unable to reach <S> since <N>": lambda t, s, to, ms: t.cut_since((s, to)) == ms,
     "<has> a disk that takes <N> ms": lambda t, s, ms: t.world.disks[s].state.sync_ms == ms,
+    "<is> catching up": lambda t, s: (
+        s in t.running
+        and any(t.state[s].log.last_index < t.state[name].commit_index for name in t.running)
+    ),
+    "<is> outside the configuration, but can still start elections": lambda t, s: (
+        s in t.running
+        and t.state[s].can_campaign
+        and any(s not in t.state[name].configuration.members for name in t.alive)
+    ),
     "<has> a link that loses <N>%": lambda t, s, loss: any(
         one.loss == loss / 100 for one in t.links(s)
     ),

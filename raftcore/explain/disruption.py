@@ -1,13 +1,14 @@
 """Finds removed servers whose elections depose the leaders of the cluster (thesis 4.2.3)."""
 
 from raftcore.explain.connectivity import has_enough_support, is_running, somebody_can_win
+from raftcore.explain.eligible_leaders import has_disruptive_server
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.basic_types import CANDIDATE, FOLLOWER, ServerId
 
 
 def disruptive_servers(view: ClusterView) -> list[ServerId]:
     """The removed servers that campaign, if nothing protects the members from their terms."""
-    if view.config.pre_vote or view.config.leader_guard:
+    if not has_disruptive_server(view, view.config):
         return []
     if view.has_nodes or not view.uses("hears_leader", "start_election"):
         return []

@@ -76,6 +76,8 @@ def _is_catching_up(view: ClusterView, leader: ServerView, server: ServerView) -
     """Whether a server lacks committed entries that the leader is sending to it."""
     if view.has_nodes or view.replaced_rules or leader.paused:  # it may never get them
         return False
+    if view.commit_record.is_lost(server.log, server.last_applied):  # it may refuse them forever
+        return False
     return server.log.last_index < leader.commit_index
 
 
@@ -105,6 +107,5 @@ def _disruption_note(view: ClusterView) -> str:
         return ""
     return (
         f" {clause(names, 'is outside the configuration')}, but can still start elections, whose "
-        "terms depose the leader: crash a removed server, or turn on pre_vote or leader_guard. "
-        "Thesis 4.2.3"
+        "terms depose the leader: crash a removed server, or turn on pre_vote. Thesis 4.2.3"
     )

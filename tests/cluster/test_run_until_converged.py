@@ -165,6 +165,13 @@ def lost_writes(keys: str, takes_snapshot: bool = False) -> Cluster:
     return cluster
 
 
+def overtaken_snapshot() -> Cluster:
+    cluster = lost_writes("a", takes_snapshot=True)
+    for key in "bcd":
+        cluster.client("C2").set(key, 2)
+    return cluster
+
+
 def two_leaders_in_one_term() -> Cluster:
     cluster = Cluster(size=3, seed=1)
     cluster.crash("S3")
@@ -181,7 +188,12 @@ def two_leaders_in_one_term() -> Cluster:
 
 @pytest.mark.parametrize(
     "stage",
-    [lambda: lost_writes("a"), lambda: lost_writes("abc", True), two_leaders_in_one_term],
+    [
+        lambda: lost_writes("a"),
+        lambda: lost_writes("abc", True),
+        overtaken_snapshot,
+        two_leaders_in_one_term,
+    ],
 )
 def test_stores_that_never_agree_are_reported(stage):
     cluster = stage()

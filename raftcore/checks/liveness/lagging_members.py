@@ -96,6 +96,8 @@ def _difference(view: ClusterView, leader: ServerView, server: ServerView) -> st
         keys = server.encoded_store.differing_keys(leader.encoded_store)
         if keys:
             return f"has a store that differs from {leader.id}'s at the key {short_repr(min(keys))}"
+    if index < leader.log.base_index:  # The leader's snapshot may still replace its store.
+        return ""
     record = view.commit_record
     if record.is_lost(server.log, index) and not record.is_lost(leader.log, index):
         return f"has applied an entry at index {index} that {leader.id} does not have"

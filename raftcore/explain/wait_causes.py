@@ -107,5 +107,5 @@ def _disruption_note(view: ClusterView) -> str:
         return ""
     return (
         f" {clause(names, 'is outside the configuration')}, but can still start elections, whose "
-        "terms depose the leader: crash a removed server, or turn on pre_vote. Thesis 4.2.3"
+        "terms depose the leader: crash a removed server, or turn on pre_vote. §6"
     )

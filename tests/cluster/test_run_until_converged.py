@@ -172,6 +172,15 @@ def overtaken_snapshot() -> Cluster:
     return cluster
 
 
+def snapshot_ahead_of_the_leader() -> Cluster:
+    """After its restart, the old leader has no spare entries to overwrite, so it does not halt."""
+    cluster = lost_writes("abc", takes_snapshot=True)
+    [old_leader] = (server for server in cluster.servers.values() if server.snapshot_index)
+    cluster.crash(old_leader)
+    cluster.restart(old_leader)
+    return cluster
+
+
 def two_leaders_in_one_term() -> Cluster:
     cluster = Cluster(size=3, seed=1)
     cluster.crash("S3")
@@ -190,7 +199,7 @@ def two_leaders_in_one_term() -> Cluster:
     "stage",
     [
         lambda: lost_writes("a"),
-        lambda: lost_writes("abc", True),
+        snapshot_ahead_of_the_leader,
         overtaken_snapshot,
         two_leaders_in_one_term,
     ],

@@ -74,6 +74,8 @@ class RunState:
         new_nodes: The nodes in `event_nodes` that no log had before.
         committed: The entry that was first committed at each index, up to `committed_index`.
         commitments: Who first committed each index, and when. Their terms never decrease.
+        rival_snapshots: The last entry of each snapshot that contradicts `committed`, by index and
+            term. Empty unless committed entries were lost.
         latest_leader_term: The highest term of any leader.
         requests: All commands of clients, by client and sequence number.
         duplicates: Maps the index of a command that was committed again to its first index.
@@ -107,6 +109,7 @@ class RunState:
         "raft_diverged",
         "reference_kv",
         "requests",
+        "rival_snapshots",
         "servers",
         "wiped_servers",
     )
@@ -126,6 +129,7 @@ class RunState:
         self.committed = [self.entry_tree.root]
         self.commitments = [Commitment(0, NO_POSITION, "")]
         self.committed_index: Index = 0
+        self.rival_snapshots: dict[tuple[Index, Term], EntryNode] = {}
         self.latest_leader_term: Term = 0
         self.requests: dict[ClientId, dict[int, Request]] = {}
         self.duplicates: dict[Index, Index] = {}
@@ -216,7 +220,14 @@ class RunState:
             last_kept_node = self.servers[event.server].node_at(event.kept_index)
         else:
             last_kept_node = None
-        self._insert(position, event, last_kept_node or self._snapshot_base(event.snapshot_index))
+        self._insert(position, event, last_kept_node or self._restored_base(event))
+
+    def _restored_base(self, event: ev.Restarted) -> EntryNode:
+        """The last entry of the snapshot from which a server restarts. The event lacks its term."""
+        index = event.snapshot_index
+        if self.rival_snapshots and (node := self.servers[event.server].base.ancestor_at(index)):
+            return self.snapshot_base(index, node.term)
+        return self.snapshot_base(index)
 
     def _insert(
         self,
@@ -234,8 +245,10 @@ class RunState:
                 self.new_nodes.append(node)
             parent = node
 
-    def _snapshot_base(self, index: Index, term: Term = 0) -> EntryNode:
+    def snapshot_base(self, index: Index, term: Term = 0) -> EntryNode:
         """The last entry that a snapshot up to this index covers."""
+        if (index, term) in self.rival_snapshots:
+            return self.rival_snapshots[index, term]
         if index <= self.committed_index:
             return self.committed[index]
         return self._placeholder(index, term)
@@ -342,15 +355,16 @@ class RunState:
     def snapshot_taken(self, position: int, event: ev.SnapshotTaken) -> None:
         server = self.servers[event.server]
         index = event.last_included_index
-        server.compact(
-            server.node_at(index) or self._snapshot_base(index, event.last_included_term)
-        )
+        base = server.node_at(index) or self.snapshot_base(index, event.last_included_term)
+        if index <= self.committed_index and base.term != self.committed[index].term:
+            self.rival_snapshots[index, base.term] = base
+        server.compact(base)
 
     @on(ev.SnapshotInstalled)
     def snapshot_installed(self, position: int, event: ev.SnapshotInstalled) -> None:
         server = self.servers[event.server]
         index = event.last_included_index
-        base = self._snapshot_base(index, event.last_included_term)
+        base = self.snapshot_base(index, event.last_included_term)
         if event.kept:
             server.compact(base)
         else:
@@ -393,7 +407,7 @@ class RunState:
         synced_index = server.synced_index
         server.append(self.event_parent, self.event_nodes)
         if event.snapshot_index > server.base.index:
-            server.compact(self._snapshot_base(event.snapshot_index))
+            server.compact(self.snapshot_base(event.snapshot_index))
         server.term = event.current_term
         server.synced_at = position
         # Unsynced entries that survived the crash still don't count as synced until the next sync.

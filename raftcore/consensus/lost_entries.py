@@ -8,6 +8,8 @@ at once if its log ends inside its snapshot, since that state can't be saved.
 from raftcore.consensus.state import NodeState
 from raftcore.vocabulary.events import LOG_TOO_SHORT
 
+ADVICE = "Its store may differ from the others, so remove this server and add a new one"
+
 
 def describe_loss(me: NodeState) -> str:
     """What the log should reach and does not, as a reason to halt; "" if nothing is missing."""
@@ -15,14 +17,13 @@ def describe_loss(me: NodeState) -> str:
     if last_index < me.snapshot_index:
         return (
             f"{LOG_TOO_SHORT}: it was cut back to index {last_index}, but its snapshot has "
-            f"committed entries up to {me.snapshot_index}. A restart keeps that snapshot, so "
-            "remove this server and add a new one"
+            f"committed entries up to {me.snapshot_index}. {ADVICE}"
         )
     commit_index = max(me.commit_index, me.last_applied)  # a wrong rule may lower the first
     if last_index < commit_index:
         return (
             f"{LOG_TOO_SHORT}: it ends at index {last_index}, but its commit index has reached "
-            f"{commit_index}. A restart rebuilds its store without the missing entries"
+            f"{commit_index}. {ADVICE}"
         )
     for follower, progress in me.progress.items():
         # An acknowledgement raises both indexes. If only matchIndex is too high, a rule is wrong.

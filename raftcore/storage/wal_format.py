@@ -449,6 +449,11 @@ def _apply_record(recovered: Recovered, payload: bytes, record_number: int, gene
         return ""
     base_index = recovered.snapshot.last_included_index if recovered.snapshot else 0
     last_index = base_index + len(recovered.entries)
+    if 0 < record.first_index <= base_index:
+        return (
+            f"the server overwrote committed entry {record.first_index}, which its snapshot "
+            "covers. This happens if a leader lacks that entry, as after a wipe"
+        )
     if not base_index < record.first_index <= last_index + 1:
         return (
             f"its entries should begin at an index from {base_index + 1} to {last_index + 1}, "

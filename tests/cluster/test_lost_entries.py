@@ -146,6 +146,35 @@ def test_a_leader_whose_rule_only_deletes_entries_can_be_drawn(caplog) -> None:
     assert not caplog.records
 
 
+def test_a_log_that_was_overwritten_inside_its_snapshot_is_explained_at_the_restart() -> None:
+    cluster = Cluster(size=3, seed=1)
+    name = lose_writes(cluster, 1, has_snapshot=True)
+    cluster.heal()
+    cluster.run_for(500)
+    cluster.crash(name)
+    cluster.restart(name)
+    assert cluster.servers[name].halted == Mentions("overwrote … 4 … snapshot … wipe")
+
+
+@pytest.mark.parametrize("count", [1, 3, 8])
+def test_replacing_the_old_leader_repairs_the_cluster_and_logs_still_match(count: int) -> None:
+    cluster = Cluster(size=3, seed=1, snapshot_every=2)
+    name = lose_writes(cluster, count, has_snapshot=False)
+    cluster.crash(name)
+    cluster.run_until_converged()
+    cluster.remove_server(name)
+    cluster.run_until_converged()
+    cluster.add_server()
+    for number in range(4):
+        cluster.run_until_converged()
+        follower = cluster.followers[number % 2]
+        cluster.crash(follower)
+        cluster.client("C2").set("visits", number)
+        cluster.restart(follower)
+    cluster.run_until_converged()
+    assert "Log Matching" not in {violation.property for violation in cluster.violations}
+
+
 def act_at_random(cluster: Cluster, name: str, random: Random) -> None:
     actions = [
         cluster.heal,

@@ -135,7 +135,7 @@ def test_renamed_file_is_refused() -> None:
         (
             [COMPACTED[0], LogSuffix(7, (Entry(3),))],
             2,
-            "8 to 10, and begin at 7",
+            "entry 7, which its snapshot",
         ),
         (
             [COMPACTED[0], LogSuffix(11, (Entry(3),))],

@@ -129,7 +129,7 @@ class LogMatching(Invariant):
         if not event.kept or index > self.state.committed_index:
             return None
         log_node = server.node_at(index)
-        committed_node = self.state.committed[index]
+        committed_node = self.state.snapshot_base(index, event.last_included_term)
         if log_node is committed_node:
             return None
         sentence = (

@@ -46,7 +46,8 @@ def describe_divergence(view: ClusterView) -> str:
         cause = "That takes a wipe, a faulty disk, a wrong rule or a non-deterministic command"
     return (
         f"{clauses_by_server(differences, differences.__getitem__)}. {cause}. Raft never undoes "
-        "what a server has applied, so waiting does not repair this; see cluster.violations"
+        "what a server has applied, so waiting does not repair this. Remove each server that "
+        "differs and add a new one; see also cluster.violations"
     )
 
 

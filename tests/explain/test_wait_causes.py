@@ -131,3 +131,13 @@ def test_a_harmless_removed_server_is_not_named(seed: int, cure: str):
     cluster.run_for(350)
     assert REMOVED not in why_pending(cluster.view, operation)
     assert operation.result()
+
+
+@pytest.mark.parametrize("fault", [Cluster.crash, Cluster.pause, Cluster.isolate])
+def test_a_follower_that_no_majority_needs_does_not_hold_up_an_election(fault):
+    cluster = converged(1, Config())
+    follower = cluster.followers[0]
+    fault(cluster, follower)
+    with pytest.raises(ConditionNotReached) as caught:
+        cluster.run_until_elected(1_000)
+    assert follower not in str(caught.value)

@@ -6,6 +6,7 @@ from random import Random
 import pytest
 from helpers.mentions import Mentions
 from helpers.seeds import seeds
+from msgspec.structs import replace
 
 from raftcore import Cluster, ConditionNotReached, ControlError, RuleError, Rules
 from raftcore.consensus import replication
@@ -55,6 +56,10 @@ def right_answer_read(me, request):
     return reads.answer_read(me, request)
 
 
+def right_answer_entries(me, request):
+    return replication.answer_append_entries(me, request)
+
+
 def right_handle_reply(me, reply):
     replication.handle_append_entries_reply(me, reply)
 
@@ -102,7 +107,14 @@ def test_as_a_leader_it_refuses_a_membership_change() -> None:
         cluster.add_server()
 
 
-@pytest.mark.parametrize("rules", [Rules(), Rules(handle_append_entries_reply=right_handle_reply)])
+@pytest.mark.parametrize(
+    "rules",
+    [
+        Rules(),
+        Rules(handle_append_entries_reply=right_handle_reply),
+        Rules(answer_append_entries=right_answer_entries),
+    ],
+)
 def test_a_wiped_leader_halts_when_a_follower_acknowledges_entries_that_it_has_lost(rules) -> None:
     cluster = Cluster(size=3, seed=1, rules=rules)
     cluster.time_out("S1")
@@ -129,6 +141,16 @@ def test_a_rule_that_reads_past_the_end_of_a_whole_log_is_still_blamed() -> None
 
     with pytest.raises(RuleError, match="IndexError"):
         Cluster(rules=Rules(advance_commit_index=commit_too_far)).run_for(1_000)
+
+
+@pytest.mark.parametrize("rules", [Rules(), Rules(handle_append_entries_reply=right_handle_reply)])
+def test_a_rule_that_acknowledges_an_entry_which_nobody_has_is_blamed(rules) -> None:
+    def off_by_one(me, request):
+        reply = replication.answer_append_entries(me, request)
+        return replace(reply, match_index=reply.match_index + 1)
+
+    with pytest.raises(RuleError, match=r"off_by_one.*match_index 2.*index 1.*line"):
+        Cluster(size=3, rules=replace(rules, answer_append_entries=off_by_one)).run_for(1_000)
 
 
 def test_a_leader_whose_rule_only_deletes_entries_can_be_drawn(caplog) -> None:

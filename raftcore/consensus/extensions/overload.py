@@ -120,7 +120,7 @@ def note_ordered_reply(me: NodeState, reply: AppendEntriesReply | InstallSnapsho
 def continue_snapshot(me: NodeState, follower: ServerId) -> None:
     """Repeat the current chunk if it was lost, and otherwise ask whether it has arrived (§7)."""
     progress = me.progress[follower]
-    if progress.ordered_round > progress.chunk_round:
+    if progress.ordered_round > progress.data_round:
         if progress.offset == 0 and me.snapshot:  # Nothing is wasted by taking the latest one.
             switch_to_snapshot(progress, me.snapshot, me.now_ms)
         send_chunk(me, follower)
@@ -167,9 +167,9 @@ def after_refusal(me: NodeState, reply: AppendEntriesReply) -> None:
     progress = me.progress[follower]
     if awaits_first_entries(me, follower):
         # nextIndex can't go lower, so the rule would never repeat the entries if they are lost.
-        if reply.prev_log_index == progress.in_flight[-1] and reply.round > progress.chunk_round:
+        if reply.prev_log_index == progress.in_flight[-1] and reply.round > progress.data_round:
             progress.in_flight.clear()
-            progress.chunk_round = me.leader_state.round
+            progress.data_round = me.leader_state.round
     elif progress.state is PROBE and not progress.in_flight and _is_costly_probe(me, follower):
         # Find where the logs agree with empty messages, to save bandwidth (thesis 3.5).
         index = progress.next_index - 1

@@ -46,10 +46,10 @@ class Monitor:
     """
 
     __slots__ = (
-        "_counts",
         "_dispatch",
         "_handlers",
         "_invariants",
+        "_kept_violations",
         "coverage",
         "position",
         "state",
@@ -63,8 +63,8 @@ class Monitor:
         self.coverage = CoverageTracker(state)
         self.position = 0
         """The number of events so far."""
-        self._counts: dict[str, int] = {}
-        """How often each property was violated."""
+        self._kept_violations: dict[str, tuple[Violation, ...]] = {}
+        """The violations of each property, as their invariant reported them."""
         self._dispatch: dict[type, Handler] = {}
         """For each event type, its only handler, or `_check_all` if it has several."""
         self._invariants: dict[type[Invariant], Invariant] = {}
@@ -151,11 +151,14 @@ class Monitor:
                 self.add_violation(violation)
 
     def add_violation(self, violation: Violation) -> None:
-        """Append a violation, unless there are already enough of its property."""
-        count = self._counts.get(violation.property, 0) + 1
-        self._counts[violation.property] = count
-        if count <= MAX_VIOLATIONS_PER_PROPERTY:
-            self.violations.append(self._with_wipes(violation))
+        """Append a violation, unless it is a repetition or there are enough of its property."""
+        earlier_violations = self._kept_violations.get(violation.property, ())
+        if len(earlier_violations) >= MAX_VIOLATIONS_PER_PROPERTY:
+            return
+        if any(_repeats(violation, earlier) for earlier in earlier_violations):
+            return
+        self._kept_violations[violation.property] = (*earlier_violations, violation)
+        self.violations.append(self._with_wipes(violation))
 
     def _with_wipes(self, violation: Violation) -> Violation:
         """Name earlier wipes, since the servers in the violation may have followed every rule."""
@@ -166,6 +169,14 @@ class Monitor:
             f"{violation.sentence}. Raft's guarantees ended when {names} restarted after a wipe"
         )
         return replace(violation, sentence=sentence)
+
+
+def _repeats(violation: Violation, earlier: Violation) -> bool:
+    """Whether both report one mistake, which shows in each message of a broadcast or a retry."""
+    causes = violation.evidence[:-1]
+    has_same_causes = bool(causes) and causes == earlier.evidence[:-1]
+    is_simultaneous = violation.at_ms == earlier.at_ms
+    return violation.sentence == earlier.sentence and (is_simultaneous or has_same_causes)
 
 
 def _violation_of_step(position: int, step: ev.UnsafeStep) -> Violation:

@@ -94,8 +94,7 @@ class VoteOnce(Invariant):
         self.extra_votes: set[tuple[ServerId, Term, ServerId]] = set()
         """The (voter, term, candidate) of each second vote in a term.
 
-        A second vote is already a violation by the voter, so it is not reported again when the
-        candidate counts it.
+        A second vote is reported once, although it is saved, sent and counted.
         """
 
     @on(RequestVote)
@@ -118,6 +117,8 @@ class VoteOnce(Invariant):
         first_candidate, granted_at = self.vote_of.setdefault(
             (event.source, term), (candidate, position)
         )
+        if (event.source, term, candidate) in self.extra_votes:
+            return None
         if first_candidate != candidate:
             self.extra_votes.add((event.source, term, candidate))
             sentence = (
@@ -144,6 +145,11 @@ class VoteOnce(Invariant):
         self.vote_of = {
             (voter, term): vote
             for (voter, term), vote in self.vote_of.items()
+            if voter != event.server
+        }
+        self.extra_votes = {
+            (voter, term, candidate)
+            for voter, term, candidate in self.extra_votes
             if voter != event.server
         }
 
@@ -178,6 +184,11 @@ class VoteOnce(Invariant):
         keeps_vote = server.synced_vote is None or server.synced_vote == event.voted_for
         if keeps_vote or event.current_term != server.synced_term:
             return None
+        if event.voted_for:
+            extra_vote = (event.server, event.current_term, event.voted_for)
+            if extra_vote in self.extra_votes:
+                return None
+            self.extra_votes.add(extra_vote)
         vote = event.voted_for or "nobody"
         sentence = (
             f"{event.server} saved a vote for {server.synced_vote} and then for {vote} in term "

@@ -15,8 +15,9 @@ from raftcore.recording.value_columns import object_column
 from raftcore.statemachine.entry_fields import changes_column, entry_fields
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events as ev
-from raftcore.vocabulary.basic_types import LEADER, ServerId
+from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
 from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.regions import region_of
 
 
@@ -42,7 +43,7 @@ def entries_frame(
     table["leader"] = leaders
     table["leader_region"] = [region_of(config, leader) if leader else None for leader in leaders]
     table["commit_latency_ms"] = table["committed_at_ms"] - table["proposed_at_ms"]
-    table["is_lost_commit"] = table.index.isin(_lost_commits(table, last_view))
+    table["is_lost_commit"] = table.index.isin(_lost_commits(table, rows, last_view))
     table = _with_status(table, rows.now_ms)
     table = _with_effects(table, rows, log.assign(entry=copies.ngroup()))
     return to_frame(ENTRIES, dict(table))
@@ -59,7 +60,9 @@ def _leaders(table: pd.DataFrame, rows: EventRows) -> list[ServerId | None]:
     ]
 
 
-def _lost_commits(table: pd.DataFrame, last_view: Callable[[], ClusterView]) -> list[int]:
+def _lost_commits(
+    table: pd.DataFrame, rows: EventRows, last_view: Callable[[], ClusterView]
+) -> list[int]:
     """The rows of the entries that were committed, and then lost."""
     committed = table[table["committed_at_ms"].notna()]
     if committed["is_held"].all() and committed["index"].is_unique:
@@ -67,13 +70,28 @@ def _lost_commits(table: pd.DataFrame, last_view: Callable[[], ClusterView]) -> 
     record = last_view().commit_record
     lost_indexes = {index for index, _ in record.lost}
     suspects = committed[committed["index"].isin(lost_indexes)].fillna({"command": ""})
+    first_append_ms = _first_append_times(rows)
+    columns = ["index", "term", "command", "appended_at_ms"]
     kept_rows = {}
-    for row, index, term, command in suspects[["index", "term", "command"]].itertuples():
-        if index <= record.log.last_index:
-            kept_entry = entry_fields(record.log[index])
-            if (term, command) == (kept_entry.term, kept_entry.command or ""):
-                kept_rows[index] = row  # of entries that look alike, the latest counts
+    for row, index, term, command, appended_ms in suspects[columns].itertuples():
+        if index > record.log.last_index:
+            continue
+        kept_entry = record.log[index]
+        fields = entry_fields(kept_entry)
+        looks_alike = (term, command) == (fields.term, fields.command or "")
+        # An entry of the initial logs may never have been appended.
+        if looks_alike and appended_ms <= first_append_ms.get((index, kept_entry), appended_ms):
+            kept_rows[index] = row  # the latest row that is not younger than the entry
     return list(suspects.index.difference(list(kept_rows.values())))
+
+
+def _first_append_times(rows: EventRows) -> dict[tuple[Index, Entry], float]:
+    """When each entry was first appended, which tells apart those with the same columns."""
+    times_ms: dict[tuple[Index, Entry], float] = {}
+    for _, event in rows.events(ev.EntriesAppended):
+        for indexed_entry in enumerate(event.entries, event.first_index):
+            times_ms.setdefault(indexed_entry, event.at_ms)
+    return times_ms
 
 
 def _with_status(table: pd.DataFrame, now_ms: float) -> pd.DataFrame:

@@ -16,6 +16,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from raftcore._support.persistent_map import Map
+from raftcore.trace.commit_fold import record_after_commit, record_after_repair
 from raftcore.trace.commit_record import CommitRecord
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.history_fold import HISTORY_FOLDS, HistoryFold
@@ -110,8 +111,7 @@ def _committed(view: ClusterView, event: ev.Committed) -> ClusterView:
     view = _commit(view, event)
     server = view.servers[event.server]
     if server.role is LEADER and not view.has_nodes:
-        record = view.commit_record.after_commit(server.id, server.log, event.index)
-        view = _with_commit_record(view, record)
+        view = _with_commit_record(view, record_after_commit(view, server))
     commits = view.recent_commits
     if commits and event.index <= commits[-1][0]:
         return view
@@ -132,7 +132,21 @@ def _entries_removed(view: ClusterView, event: ev.ServerEvent) -> ClusterView:
     """Fold an event that may have removed the last copy of a committed entry."""
     view = _of_server(SERVER_FOLDS[type(event)])(view, event)
     logs = (server.log for server in view.servers.values())
-    return _with_commit_record(view, view.commit_record.after_removal(logs))
+    view = _with_commit_record(view, view.commit_record.after_removal(logs))
+    return _with_repairs(view)
+
+
+_append_entries = _of_server(SERVER_FOLDS[ev.EntriesAppended])
+
+
+def _entries_appended(view: ClusterView, event: ev.EntriesAppended) -> ClusterView:
+    return _with_repairs(_append_entries(view, event))
+
+
+def _with_repairs(view: ClusterView) -> ClusterView:
+    if not view.commit_record.lost:
+        return view
+    return _with_commit_record(view, record_after_repair(view))
 
 
 def _created(view: ClusterView, event: ev.Created) -> ClusterView:
@@ -434,6 +448,8 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     **{kind: _of_server(fold) for kind, fold in SERVER_FOLDS.items()},
     ev.SnapshotTaken: _snapshot_taken,
     ev.Committed: _committed,
+    ev.EntriesAppended: _entries_appended,
+    ev.SnapshotInstalled: _entries_removed,
     ev.LogTruncated: _entries_removed,
     ev.Restarted: _entries_removed,
     ev.Wiped: _entries_removed,

@@ -141,3 +141,56 @@ def assert_agrees_with_the_leader(cluster: Cluster) -> None:
     assert set(entries.loc[entries["took_effect"], "operation"]) <= {"set"}
     if keys_with(cluster, "lost"):
         assert log_state(cluster.view)["fate"] == "lost"
+
+
+@pytest.mark.parametrize("snapshot_every", [0, 3])
+@pytest.mark.parametrize("writes_alone", [False, True])
+@pytest.mark.parametrize("restarts", [0, 3])
+def test_a_wiped_founder_that_leads_itself_loses_only_its_own_entries(
+    snapshot_every: int, writes_alone: bool, restarts: int
+):
+    cluster = Cluster(size=1, seed=restarts, snapshot_every=snapshot_every)
+    cluster.client().set("city", "Oslo")
+    for _ in range(2):
+        cluster.add_server()
+        cluster.run_until_converged()
+    cluster.client().set("color", "green")
+    cluster.isolate("S1")
+    cluster.run_for(1_000)
+    wipe(cluster, "S1")
+    cluster.run_for(500)
+    for _ in range(restarts):  # Its term overtakes that of the others.
+        cluster.crash("S1")
+        cluster.restart("S1")
+        cluster.run_for(500)
+    if writes_alone:
+        cluster.partition({"S1", "C2"}, {"S2", "S3", "C1"})
+        cluster.client("C2").set("alone", 1)
+    assert len(cluster.view.leaders) == 2
+
+    for _ in ("apart", "together"):
+        assert keys_with(cluster, "committed") == {"city", "color"}
+        assert keys_with(cluster, "lost") == ({"alone"} if writes_alone else set())
+        assert cluster.recording.entries["status"][0] == "committed", "the first of two no-ops"
+        assert entry_fate(cluster.view, "S2", cluster.servers["S2"].last_index) is not Fate.LOST
+        cluster.heal()
+        cluster.run_for(2_000)
+
+
+@pytest.mark.parametrize("snapshot_every", [0, 2])
+@pytest.mark.parametrize("size", [3, 5])
+def test_a_write_that_its_leader_restores_is_no_longer_lost(size: int, snapshot_every: int):
+    logs = {f"S{number + 1}": "5" for number in range(size)}
+    cluster = Cluster(size=size, seed=1, logs=logs, snapshot_every=snapshot_every)
+    cluster.client().set("city", "Oslo")
+    followers = list(cluster.followers)
+    cluster.isolate(cluster.leader)
+    wipe(cluster, *followers)
+    cluster.run_for(1_000)
+    assert "city" in keys_with(cluster, "lost")
+
+    cluster.crash(followers[0])
+    cluster.heal()
+    cluster.run_for(1_000)
+    assert cluster.servers[followers[1]].kv_store["city"] == "Oslo"
+    assert "city" in keys_with(cluster, "committed")

@@ -11,6 +11,7 @@ from helpers.limited_clusters import (
     agrees_after_faults,
     catches_up_after_restart,
     is_fast_when_busy,
+    stores_agree,
 )
 from helpers.seeds import seeds
 from solutions.exercises import solutions
@@ -41,14 +42,31 @@ def crash_follower(cluster: Cluster) -> str:
     return follower
 
 
+def agrees_in_the_end(cluster: Cluster) -> bool:
+    cluster.stop_workload()
+    for _ in range(240):
+        if stores_agree(cluster, cluster.totals.commit_index):
+            return True
+        cluster.run_for(500)
+    return False
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "holds", [is_fast_when_busy, catches_up_after_restart, agrees_after_faults]
+    "is_fast", [is_fast_when_busy, catches_up_after_restart, agrees_after_faults]
 )
-def test_95_percent_of_random_clusters_hold(holds: Callable[[LimitedCluster], bool]):
+def test_all_random_clusters_agree_and_95_percent_are_fast(
+    is_fast: Callable[[LimitedCluster], bool],
+):
     all_seeds = seeds(20, weekly=200)
-    failed_seeds = [seed for seed in all_seeds if not holds(LimitedCluster(seed))]
-    assert len(failed_seeds) <= 0.05 * len(all_seeds), failed_seeds
+    slow_seeds = []
+    for seed in all_seeds:
+        limited = LimitedCluster(seed)
+        if not is_fast(limited):
+            slow_seeds.append(seed)
+        assert agrees_in_the_end(limited.cluster), seed
+        assert not limited.cluster.violations, seed
+    assert len(slow_seeds) <= 0.05 * len(all_seeds), slow_seeds
 
 
 def test_a_busy_cluster_collapses_only_without_protection():

@@ -96,5 +96,10 @@ def agrees_after_faults(limited: LimitedCluster) -> bool:
     missing_count += len(cluster.view.waiting) * (len(servers) - 1)
     cluster.run_for(3 * limited.sending_ms(missing_count) + 2_000)
     assert not cluster.violations
+    return stores_agree(cluster, commit_index)
+
+
+def stores_agree(cluster: Cluster, commit_index: int) -> bool:
+    servers = list(cluster.servers.values())
     has_applied_all = all(server.last_applied >= commit_index for server in servers)
     return has_applied_all and all(server.kv_store == servers[0].kv_store for server in servers)

@@ -37,6 +37,7 @@ PACKAGES = (
     "raftcore/statemachine",
     "raftcore/checks",
     "raftcore/explain",
+    "raftcore/trace",
     "raftcore/vocabulary",
 )
 MOST_MEMORY_BYTES = 6 << 30

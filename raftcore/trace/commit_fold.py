@@ -37,20 +37,23 @@ def _is_outnumbered(view: ClusterView, leader: ServerView, index: Index) -> bool
     rivals = _rivals(view, leader.log, index)
     if not rivals:
         return False
-    members = leader.configuration.members
-    names = {
-        rival.id
-        for rival in rivals
-        if rival.current_term > leader.current_term or rival.id not in members
-    }
+    names = {rival.id for rival in rivals if _is_out_of_reach(rival, leader)}
     is_majority = any(is_quorum(rival.configuration, names) for rival in rivals)
-    return is_majority and len(names) > len(_holders(view, leader.log, index))
+    return is_majority and len(names) > len(_supporters(view, leader.log, index))
+
+
+def _is_out_of_reach(server: ServerView, leader: ServerView) -> bool:
+    if server.id not in leader.configuration.members:
+        return True
+    if server.current_term == leader.current_term:  # wiped servers may use a term again
+        return server.leader not in (None, leader.id)
+    return server.current_term > leader.current_term
 
 
 def _has_prevailed(view: ClusterView, leader: ServerView) -> bool:
     """Whether a majority in the leader's term has its commits, and outnumbers its rivals."""
-    holders = _holders(view, leader.log, leader.commit_index)
-    names = {holder.id for holder in holders if holder.current_term == leader.current_term}
+    supporters = _supporters(view, leader.log, leader.commit_index)
+    names = {server.id for server in supporters if server.current_term == leader.current_term}
     rivals = _rivals(view, leader.log, leader.commit_index)
     return is_quorum(leader.configuration, names) and len(names) > len(rivals)
 
@@ -61,7 +64,15 @@ def _rivals(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
     conflict_index = record.shared_index(log) + 1
     if conflict_index > min(index, record.log.last_index):
         return []
-    return _holders(view, record.log, conflict_index)
+    # A snapshot of lost entries may end with the same index and term as a committed entry.
+    holders = _holders(view, record.log, conflict_index)
+    return [holder for holder in holders if record.shared_index(holder.log) >= conflict_index]
+
+
+def _supporters(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
+    """The servers that have this log up to the index, and not just a snapshot that ends alike."""
+    rival_names = {rival.id for rival in _rivals(view, log, index)}
+    return [holder for holder in _holders(view, log, index) if holder.id not in rival_names]
 
 
 def _holders(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:

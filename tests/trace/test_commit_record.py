@@ -92,6 +92,15 @@ def test_a_snapshot_brings_back_the_entries_that_it_was_made_from(snapshot_index
     assert record.leader == "S1"
 
 
+def test_snapshots_that_end_alike_are_told_apart_by_the_next_entry() -> None:
+    record = CommitRecord()
+    for letters in ("abc", "def", "gh"):
+        entries = tuple(Entry(1, Set(letter, "1"), "C1") for letter in letters)
+        record = record.after_commit("S1", LogView().append(entries), len(entries))
+    for log in record.abandoned_logs:
+        assert record.after_commit("S2", log.compact(2, 1), 3).log == log
+
+
 def test_a_snapshot_of_lost_entries_does_not_keep_their_rivals() -> None:
     record = record_of("abcd", "axy").after_removal([log_of("abcd", 4)])
     assert kept_and_lost(record) == ("a", "bcdxy")

@@ -194,3 +194,18 @@ def test_a_write_that_its_leader_restores_is_no_longer_lost(size: int, snapshot_
     cluster.run_for(1_000)
     assert cluster.servers[followers[1]].kv_store["city"] == "Oslo"
     assert "city" in keys_with(cluster, "committed")
+
+
+def test_two_wiped_founders_do_not_outweigh_three_servers_in_the_same_term():
+    cluster = Cluster(size=3, seed=1)
+    cluster.time_out("S3")
+    cluster.client().set("city", "Oslo")
+    for _ in range(2):
+        cluster.add_server()
+        cluster.run_until_converged()
+    cluster.partition({"S1", "S2"})
+    wipe(cluster, "S1", "S2")
+    cluster.time_out("S1")
+    cluster.run_for(1_000)
+    assert [leader.current_term for leader in cluster.view.leaders] == [1, 1]
+    assert keys_with(cluster, "committed") == {"city"}

@@ -54,8 +54,8 @@ def _has_prevailed(view: ClusterView, leader: ServerView) -> bool:
     """Whether a majority in the leader's term has its commits, and outnumbers its rivals."""
     supporters = _supporters(view, leader.log, leader.commit_index)
     names = {server.id for server in supporters if server.current_term == leader.current_term}
-    rivals = _rivals(view, leader.log, leader.commit_index)
-    return is_quorum(leader.configuration, names) and len(names) > len(rivals)
+    rival_names = {rival.id for rival in _rivals(view, leader.log, leader.commit_index)}
+    return is_quorum(leader.configuration, names) and len(names) > len(rival_names - names)
 
 
 def _rivals(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
@@ -70,8 +70,8 @@ def _rivals(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
 
 
 def _supporters(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
-    """The servers that have this log up to the index, and not just a snapshot that ends alike."""
-    rival_names = {rival.id for rival in _rivals(view, log, index)}
+    """The servers with this log's entry at the index, and not just a snapshot that ends alike."""
+    rival_names = {rival.id for rival in _rivals(view, log, index) if rival.log.base_index >= index}
     return [holder for holder in _holders(view, log, index) if holder.id not in rival_names]
 
 

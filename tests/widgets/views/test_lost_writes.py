@@ -209,3 +209,19 @@ def test_two_wiped_founders_do_not_outweigh_three_servers_in_the_same_term():
     cluster.run_for(1_000)
     assert [leader.current_term for leader in cluster.view.leaders] == [1, 1]
     assert keys_with(cluster, "committed") == {"city"}
+
+
+def test_a_write_is_restored_although_followers_keep_their_own_first_entry():
+    cluster = Cluster(size=3, seed=1)
+    cluster.client().set("city", "Oslo")
+    cluster.time_out(cluster.followers[0])
+    cluster.run_for(1_000)
+    followers = list(cluster.followers)
+    cluster.isolate(cluster.leader)
+    wipe(cluster, *followers)
+    cluster.time_out(followers[0])
+    cluster.run_for(500)
+    assert keys_with(cluster, "lost") == {"city"}
+    cluster.heal()
+    cluster.run_for(1_000)
+    assert keys_with(cluster, "committed") == {"city"}

@@ -43,7 +43,8 @@ def crash_follower(cluster: Cluster) -> str:
 
 
 def agrees_in_the_end(cluster: Cluster) -> bool:
-    cluster.stop_workload()
+    if cluster.view.workload:
+        cluster.stop_workload()
     for _ in range(240):
         if stores_agree(cluster, cluster.totals.commit_index):
             return True

@@ -259,11 +259,13 @@ def test_a_rule_that_rewinds_next_index_repeats_nothing_in_flight(count: int) ->
     "value_bytes, knows_match, asks_first",
     [(1_000, False, False), (1_001, False, True), (1_001, True, False)],
 )
+@pytest.mark.parametrize("compacts", [False, True])
 def test_a_slow_batch_waits_until_it_is_known_to_fit(
-    value_bytes: int, knows_match: bool, asks_first: bool
+    value_bytes: int, knows_match: bool, asks_first: bool, compacts: bool
 ) -> None:
     network = network_led_by_s1(config=LIMITED)
-    network.compact("S1")
+    if compacts:
+        network.compact("S1")
     entry = network.propose("S1", "x" * value_bytes, heard_by="S3")
     if not knows_match:
         elect_again(network, "S3")
@@ -272,5 +274,6 @@ def test_a_slow_batch_waits_until_it_is_known_to_fit(
     if asks_first:
         assert probe == AppendEntries(2, "S1", 1, 1, (), 3, ordered.round)
         assert not deliver(network, ordered), "a duplicate refusal"
+        assert [message.prev_log_index for message in heartbeats(network)] == [0, 1]
         (probe,) = deliver(network, probe)
     assert probe.entries[0] == entry

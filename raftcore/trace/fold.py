@@ -9,6 +9,7 @@ cheap.
 
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from math import inf
 from operator import itemgetter
 from typing import Any
@@ -20,7 +21,7 @@ from raftcore.trace.commit_fold import record_after_commit, record_after_repair
 from raftcore.trace.commit_record import CommitRecord
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.history_fold import HISTORY_FOLDS, HistoryFold
-from raftcore.trace.server_fold import SERVER_FOLDS
+from raftcore.trace.server_fold import SERVER_FOLDS, snapshot_installed
 from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.actions import (
@@ -130,7 +131,21 @@ def _with_commit_record(view: ClusterView, record: CommitRecord) -> ClusterView:
 
 def _entries_removed(view: ClusterView, event: ev.ServerEvent) -> ClusterView:
     """Fold an event that may have removed the last copy of a committed entry."""
-    view = _of_server(SERVER_FOLDS[type(event)])(view, event)
+    return _after_removal(_of_server(SERVER_FOLDS[type(event)])(view, event))
+
+
+def _snapshot_installed(view: ClusterView, event: ev.SnapshotInstalled) -> ClusterView:
+    """The event lacks the snapshot's last entry, so take that from the leader that sent it."""
+    leader = view.servers.get(view.servers[event.server].leader or "")
+    last_entry = None
+    for snapshot in leader.snapshots if leader else ():
+        if snapshot.last_included_index == event.last_included_index:
+            last_entry = snapshot.last_entry
+    install = _of_server(partial(snapshot_installed, last_entry=last_entry))
+    return _after_removal(install(view, event))
+
+
+def _after_removal(view: ClusterView) -> ClusterView:
     logs = (server.log for server in view.servers.values())
     view = _with_commit_record(view, view.commit_record.after_removal(logs))
     return _with_repairs(view)
@@ -449,7 +464,7 @@ _STATE_FOLDS: Mapping[type[Event], ClusterFold] = {
     ev.SnapshotTaken: _snapshot_taken,
     ev.Committed: _committed,
     ev.EntriesAppended: _entries_appended,
-    ev.SnapshotInstalled: _entries_removed,
+    ev.SnapshotInstalled: _snapshot_installed,
     ev.LogTruncated: _entries_removed,
     ev.Restarted: _entries_removed,
     ev.Wiped: _entries_removed,

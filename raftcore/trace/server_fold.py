@@ -17,6 +17,7 @@ from raftcore.trace.view import ProgressView, ServerView, SessionView, SnapshotV
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import OpenSession
+from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot, SnapshotData
 
 _SNAPSHOT_DECODER = msgspec.msgpack.Decoder(SnapshotData)
@@ -186,7 +187,14 @@ def _session_expired(server: ServerView, event: ev.SessionExpired) -> ServerView
 def _snapshot_taken(server: ServerView, event: ev.SnapshotTaken) -> ServerView:
     index = event.last_included_index
     term = event.last_included_term
-    snapshot = SnapshotView(index, term, event.size_bytes, server.encoded_store, server.sessions)
+    snapshot = SnapshotView(
+        index,
+        term,
+        event.size_bytes,
+        server.encoded_store,
+        server.sessions,
+        last_entry=server.log.known_entry(index),
+    )
     # The snapshot starts a new file on the disk, so any damage is removed with the old file.
     return replace(
         server,
@@ -213,17 +221,20 @@ def _snapshot_view(snapshot: ev.SnapshotInstalled | Snapshot) -> SnapshotView:
     )
 
 
-def _snapshot_installed(server: ServerView, event: ev.SnapshotInstalled) -> ServerView:
+def snapshot_installed(
+    server: ServerView, event: ev.SnapshotInstalled, last_entry: Entry | None = None
+) -> ServerView:
+    """The server with a leader's snapshot, which ends with `last_entry` if that is known."""
     index = event.last_included_index
     term = event.last_included_term
-    snapshot = _snapshot_view(event)
+    snapshot = replace(_snapshot_view(event), last_entry=last_entry)
     if event.kept:
         log = server.log.compact(index, term)
     else:
         log = LogView(index, base_index=index, base_term=term)
     return replace(
         server,
-        log=log,
+        log=replace(log, base_entry=last_entry),
         snapshots=(*server.snapshots, snapshot),
         encoded_store=snapshot.encoded_store,
         changed_keys=(),
@@ -341,7 +352,9 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
     if event.kept_index > base_index:
         log = server.log.truncate(event.kept_index).append(event.entries)
     else:
-        log = LogView(base_index, base_index=base_index, base_term=base_term).append(event.entries)
+        base_entry = snapshot.last_entry if snapshot else None
+        log = LogView(base_index, base_index=base_index, base_term=base_term, base_entry=base_entry)
+        log = log.append(event.entries)
     restarted_server = ServerView(
         id=server.id,
         current_term=event.current_term,
@@ -447,7 +460,7 @@ SERVER_FOLDS: Mapping[type[ev.ServerEvent], Callable[[ServerView, Any], ServerVi
     ev.ReadStarted: _read_started,
     ev.ReadServed: _read_served,
     ev.SnapshotTaken: _snapshot_taken,
-    ev.SnapshotInstalled: _snapshot_installed,
+    ev.SnapshotInstalled: snapshot_installed,
     ev.SessionExpired: _session_expired,
     ev.Synced: _synced,
     ev.Applied: _applied,

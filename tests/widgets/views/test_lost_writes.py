@@ -225,3 +225,31 @@ def test_a_write_is_restored_although_followers_keep_their_own_first_entry():
     cluster.heal()
     cluster.run_for(1_000)
     assert keys_with(cluster, "committed") == {"city"}
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_snapshots_with_the_same_index_and_term_are_told_apart(restarts: bool):
+    cluster = Cluster(size=3, seed=1, snapshot_every=3)
+    cluster.time_out("S1")
+    cluster.client().set("city", "Oslo")
+    cluster.partition({"S1", "C1"}, {"S2", "S3", "C2"})
+    wipe(cluster, "S2", "S3")
+    cluster.time_out("S2")
+    cluster.client("C2").set("color", "green")
+    cluster.run_for(100)
+    if restarts:
+        cluster.crash("S1")
+        cluster.restart("S1")
+    assert {server.log.end for server in cluster.view.servers.values()} == {(1, 3)}
+    assert keys_with(cluster, "lost") == {"city"}
+
+    cluster.crash("S2", "S3")
+    cluster.heal()
+    for name in ("S2", "S3"):
+        cluster.wipe(name)
+    cluster.run_for(100)
+    cluster.restart("S2", "S3")
+    cluster.run_until_converged()
+    assert cluster.servers["S3"].kv_store == {"city": "Oslo"}
+    assert keys_with(cluster, "committed") == {"city"}
+    assert keys_with(cluster, "lost") == {"color"}

@@ -1,8 +1,11 @@
 """A question that was asked about one moment of a run."""
 
+from msgspec.structs import replace
+
 from raftcore._support.reprs import short_repr
 from raftcore.cluster.cluster import Cluster
 from raftcore.course.predictions.answers import Answer, GivenAnswer, correction
+from raftcore.course.predictions.preparation import prepare
 from raftcore.course.predictions.question import Question, find_question
 from raftcore.course.predictions.situations import UnsuitableRun
 from raftcore.course.student_seed import student_seed
@@ -87,6 +90,7 @@ class Prediction:
         self.at_ms = cluster.now_ms
         self.view = cluster.view
         self.run = self.cluster.fork()
+        note = prepare(self.run, self.question.answer) if self.seed is None else ""
         try:
             answer_in_time = limited(self.question.answer, ANSWER_LIMIT_S, "the question")
             self.answer = answer_in_time(self.run)
@@ -98,6 +102,8 @@ class Prediction:
             raise ControlError(
                 "this question does not fit the run: what it asks about does not happen"
             ) from None
+        if note:
+            self.answer = replace(self.answer, facts=f"{self.answer.facts} {note}".strip())
         self.given = None
 
     @property

@@ -13,9 +13,9 @@ from raftcore import FIGURE_2, Cluster
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.course.predictions import Prediction
 from raftcore.course.predictions.bank.breaking import AVAILABILITY
-from raftcore.course.predictions.bank.partitions import running_groups
 from raftcore.course.predictions.bank.persistence import SLOW_MS
 from raftcore.course.predictions.bank.safety import holders, majority_index
+from raftcore.course.predictions.situations import running_groups
 from raftcore.trace.view import ClusterView, ServerView
 from raftcore.vocabulary.commands import ReadMode
 from raftcore.vocabulary.errors import ControlError

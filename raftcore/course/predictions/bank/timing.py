@@ -17,7 +17,13 @@ from msgspec.structs import replace
 from raftcore.cluster.cluster import Cluster, run_until_view
 from raftcore.course.predictions.answers import Answer, Choice, Number, yes_or_no
 from raftcore.course.predictions.question import question
-from raftcore.course.predictions.situations import UnsuitableRun, delay_range_ms, leader_of
+from raftcore.course.predictions.situations import (
+    UnsuitableRun,
+    delay_range_ms,
+    leader_of,
+    require,
+)
+from raftcore.explain.timing import timing_problem
 from raftcore.vocabulary.basic_types import Role, ServerId
 from raftcore.vocabulary.config import FIGURE_2, Config
 from raftcore.vocabulary.errors import ConditionNotReached
@@ -73,6 +79,10 @@ def best_timeout(run: Cluster) -> Answer:
     """The shortest timeouts are the fastest, however close together they are."""
     random = Random(run.scenario.seed)
     short_ms = float(random.choice([100, 120, 150]))
+    require(
+        run.config.heartbeat_ms < short_ms,
+        f"heartbeat_ms below {short_ms:g}, since it tries election timeouts that short",
+    )
     long_ms = float(random.choice([400, 500, 600]))
     ranges = random.sample(
         [
@@ -140,6 +150,10 @@ def wide_area(run: Cluster) -> Answer:
     if has_leader:
         reason = "Messages are much faster than the election timeout, so an election can finish."
     else:
+        require(
+            timing_problem(run.config),
+            "a running majority, and timers that let it elect a leader within three seconds",
+        )
         reason = "Messages are too slow for these timeouts: the next election cuts each one short."
     return yes_or_no(
         has_leader,
@@ -209,6 +223,10 @@ def lost_heartbeats(run: Cluster) -> Answer:
         lost_count
         for lost_count in count()
         if starts_election(run, leader.id, follower, lost_count + 1)
+    )
+    require(
+        (right + 1) * interval_ms <= timeout_ms + 1 and timeout_ms <= (right + 2) * interval_ms,
+        "a follower that gets only heartbeats, and starts an election when its timer runs out",
     )
     run.set_link(leader.id, follower, up=False)
     run.run_for(2 * timeout_ms)

@@ -1,0 +1,265 @@
+"""Prepares a user's cluster for a built-in question, or refuses it.
+
+A question's explanation assumes that nothing else interferes. `OBSTACLES` lists what would, for
+each question. The situations that questions build for themselves need no preparation.
+"""
+
+from collections.abc import Callable
+from enum import Flag, auto
+
+from raftcore.cluster.cluster import Cluster, run_until_view
+from raftcore.course.predictions.answers import Answer
+from raftcore.course.predictions.bank import (
+    clients,
+    elections,
+    failover,
+    membership,
+    partitions,
+    persistence,
+    recorded_runs,
+    replication,
+    safety,
+    snapshots,
+    timing,
+)
+from raftcore.course.predictions.situations import require, running, running_groups
+from raftcore.explain.eligible_leaders import with_actual_delays
+from raftcore.explain.timing import timeouts_differ, timing_problem
+from raftcore.trace.view import ClusterView
+
+
+class Obstacle(Flag):
+    """Something about a cluster that can make an answer or its explanation wrong."""
+
+    OTHER_RAFT = auto()
+    CUSTOM_RULES = auto()
+    FUTURE_FAULTS = auto()
+    REGIONS = auto()
+    TIMEOUTS = auto()
+    LOSS = auto()
+    LINK_DELAYS = auto()
+    CUTS = auto()
+    PARTIAL_CUTS = auto()
+    CRASHES = auto()
+    PAUSES = auto()
+    CLOCKS = auto()
+    FAULTY_DISKS = auto()
+    SLOW_DISKS = auto()
+    ONE_VOTER = auto()
+    NON_VOTERS = auto()
+    MEMBERSHIP_CHANGE = auto()
+    TRANSFER = auto()
+    # `prepare` removes these two, instead of refusing the cluster.
+    WORKLOAD = auto()
+    LAST_MESSAGES = auto()
+
+
+# What interferes with a question that reads the state, watches the run, counts a majority, relies
+# on timely messages, or expects the leader to stay.
+STATE = Obstacle.OTHER_RAFT
+RUN = STATE | Obstacle.CUSTOM_RULES | Obstacle.FUTURE_FAULTS
+QUORUM = RUN | Obstacle.MEMBERSHIP_CHANGE | Obstacle.FAULTY_DISKS
+TIMELY = RUN | Obstacle.TIMEOUTS | Obstacle.LOSS | Obstacle.PAUSES | Obstacle.CLOCKS
+STEADY = QUORUM | TIMELY | Obstacle.TRANSFER
+
+OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
+    elections.next_candidates: RUN,
+    elections.next_election: RUN | Obstacle.ONE_VOTER | Obstacle.LAST_MESSAGES,
+    elections.votes_needed: QUORUM,
+    elections.winner_of_term: QUORUM,
+    elections.free_votes: STATE | Obstacle.NON_VOTERS,
+    replication.copies_needed: QUORUM,
+    replication.crashes_left: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.NON_VOTERS,
+    replication.is_answered: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.NON_VOTERS,
+    replication.who_knows: RUN,
+    replication.fate_of_a_command: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.ONE_VOTER,
+    replication.last_write: RUN | Obstacle.WORKLOAD,
+    replication.losers: STEADY | Obstacle.CUTS | Obstacle.NON_VOTERS,
+    replication.after_old_message: RUN | Obstacle.WORKLOAD,
+    failover.next_leader: RUN,
+    failover.next_term: RUN,
+    failover.outage: RUN | Obstacle.ONE_VOTER,
+    failover.newest_entry: RUN,
+    failover.after_restart: QUORUM | Obstacle.CUTS,
+    failover.accepting: RUN | Obstacle.PAUSES | Obstacle.TRANSFER,
+    partitions.working_group: (
+        QUORUM | Obstacle.PAUSES | Obstacle.PARTIAL_CUTS | Obstacle.NON_VOTERS
+    ),
+    partitions.leaders_after_split: STEADY,
+    partitions.command_for_old_leader: STEADY | Obstacle.PARTIAL_CUTS | Obstacle.NON_VOTERS,
+    partitions.removed_entries: STEADY | Obstacle.WORKLOAD,
+    partitions.leader_after_healing: RUN,
+    partitions.late_commitment: STEADY,
+    partitions.disruption: STEADY,
+    partitions.one_way_partition: STEADY,
+    safety.possible_leaders: QUORUM | Obstacle.LAST_MESSAGES,
+    safety.voters: QUORUM | Obstacle.ONE_VOTER,
+    safety.lasting_entries: QUORUM | Obstacle.NON_VOTERS,
+    safety.figure_8: QUORUM | Obstacle.NON_VOTERS,
+    safety.unmatched_log: STATE,
+    persistence.persistent_state: RUN | Obstacle.FAULTY_DISKS | Obstacle.ONE_VOTER,
+    persistence.volatile_commit_index: RUN | Obstacle.FAULTY_DISKS,
+    persistence.synced_entries: STATE | Obstacle.FAULTY_DISKS,
+    persistence.slow_disk: STEADY | Obstacle.CUTS | Obstacle.LINK_DELAYS | Obstacle.NON_VOTERS,
+    persistence.lost_by_disks: TIMELY | Obstacle.CUTS | Obstacle.CRASHES | Obstacle.NON_VOTERS,
+    persistence.follower_steps: QUORUM | Obstacle.WORKLOAD,
+    snapshots.entries_or_snapshot: RUN | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.WORKLOAD,
+    snapshots.entries_left: STATE,
+    snapshots.who_compacts: RUN | Obstacle.WORKLOAD,
+    snapshots.keys_in_snapshot: STATE,
+    snapshots.empty_log_wins: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.LAST_MESSAGES,
+    membership.new_majority: QUORUM,
+    membership.one_more_server: QUORUM | Obstacle.CUTS | Obstacle.CRASHES | Obstacle.PAUSES,
+    membership.completes: TIMELY | Obstacle.CUTS | Obstacle.FAULTY_DISKS,
+    membership.new_configuration: STATE,
+    membership.removed_leader: RUN,
+    membership.removes_itself: QUORUM,
+    membership.transfer: TIMELY | Obstacle.SLOW_DISKS,
+    clients.stale_read: RUN | Obstacle.LOSS | Obstacle.PAUSES,
+    clients.retried_append: RUN,
+    clients.entries_of_reads: RUN | Obstacle.WORKLOAD,
+    clients.slow_clock: RUN | Obstacle.LOSS | Obstacle.PAUSES,
+    recorded_runs.latency: (
+        STEADY
+        | Obstacle.CUTS
+        | Obstacle.LINK_DELAYS
+        | Obstacle.SLOW_DISKS
+        | Obstacle.ONE_VOTER
+        | Obstacle.WORKLOAD
+    ),
+    recorded_runs.messages_of_command: (
+        STEADY | Obstacle.CUTS | Obstacle.NON_VOTERS | Obstacle.WORKLOAD
+    ),
+    recorded_runs.idle_messages: QUORUM | Obstacle.CLOCKS | Obstacle.NON_VOTERS | Obstacle.WORKLOAD,
+    recorded_runs.rows_in_log: (
+        QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.NON_VOTERS | Obstacle.WORKLOAD
+    ),
+    recorded_runs.rows_in_elections: RUN,
+    timing.best_timeout: RUN | Obstacle.REGIONS,
+    timing.wide_area: QUORUM | Obstacle.CUTS | Obstacle.PAUSES | Obstacle.LINK_DELAYS,
+    timing.lost_heartbeats: (
+        RUN
+        | Obstacle.LOSS
+        | Obstacle.CUTS
+        | Obstacle.CLOCKS
+        | Obstacle.ONE_VOTER
+        | Obstacle.WORKLOAD
+    ),
+    timing.more_servers: RUN | Obstacle.REGIONS,
+}
+"""Questions that are not listed take any cluster as it is."""
+
+
+def prepare(run: Cluster, answer: Callable[[Cluster], Answer]) -> str:
+    """Make a fork suitable for a question, or raise UnsuitableRun.
+
+    Returns a sentence that tells the student what was changed, or "".
+    """
+    obstacles = OBSTACLES.get(answer)
+    if obstacles is None:
+        return ""
+    findings = _run_findings(run) | _network_findings(run.view) | _server_findings(run.view)
+    for obstacle, (is_present, description) in findings.items():
+        if obstacle in obstacles:
+            require(not is_present, f"a cluster without {description}")
+    if Obstacle.WORKLOAD in obstacles and run.view.workload:
+        run.stop_workload()
+        return "The workload stops now."
+    if Obstacle.LAST_MESSAGES in obstacles and _has_last_messages(run.view):
+        run_until_view(run, lambda view: not _has_last_messages(view))
+        return "What a server sent before it crashed still arrives."
+    return ""
+
+
+def _has_last_messages(view: ClusterView) -> bool:
+    """Whether messages of crashed servers are on their way. They may change logs and timers."""
+    senders = {send.source for send in view.messages.values() if send.id not in view.held_ms}
+    return any(name in senders and not server.alive for name, server in view.servers.items())
+
+
+Findings = dict[Obstacle, tuple[bool, str]]
+"""Whether the cluster has each obstacle, and what a refusal calls it."""
+
+
+def _run_findings(run: Cluster) -> Findings:
+    view = run.view
+    voters = view.configuration.all_voters
+    is_scheduled = any(action.at_ms > run.now_ms for action in run.scenario.actions)
+    is_changing = any(leader.changes_membership for leader in view.leaders)
+    return {
+        Obstacle.OTHER_RAFT: (view.has_nodes, "other Rafts than the built-in one"),
+        Obstacle.CUSTOM_RULES: (bool(view.replaced_rules), "custom rules"),
+        Obstacle.FUTURE_FAULTS: (
+            is_scheduled or view.nemesis is not None,
+            "a nemesis or scheduled actions",
+        ),
+        Obstacle.MEMBERSHIP_CHANGE: (
+            is_changing or view.configuration.is_joint,
+            "a membership change in progress",
+        ),
+        Obstacle.TRANSFER: (
+            any(leader.transfer for leader in view.leaders),
+            "a leadership transfer in progress",
+        ),
+        Obstacle.ONE_VOTER: (len(voters) == 1, "a server that is a majority by itself"),
+        Obstacle.NON_VOTERS: (len(voters) < len(view.servers), "servers that are not voters"),
+    }
+
+
+def _network_findings(view: ClusterView) -> Findings:
+    config = with_actual_delays(view, view.config)
+    links = [view.config.healthy_link, *view.links.values()]
+    groups = running_groups(view)
+    return {
+        Obstacle.REGIONS: (bool(config.regions), "regions"),
+        Obstacle.TIMEOUTS: (
+            bool(timing_problem(config)) or not timeouts_differ(config),
+            "election timeouts that are too short or too similar for its delays",
+        ),
+        Obstacle.LOSS: (
+            bool(view.held_ms) or any(link.loss for link in links),
+            "message loss or held messages",
+        ),
+        Obstacle.LINK_DELAYS: (
+            any(link.delay_ms != view.config.delay_ms for link in links),
+            "links that have their own delays",
+        ),
+        Obstacle.CUTS: (_has_cut(view, list(view.servers)), "cut links between servers"),
+        Obstacle.PARTIAL_CUTS: (
+            any(_has_cut(view, group) for group in groups) or _has_one_way_cut(view),
+            "partial or one-way partitions",
+        ),
+    }
+
+
+def _has_cut(view: ClusterView, names: list[str]) -> bool:
+    return any(source in names and target in names for source, target in view.cut_ms)
+
+
+def _has_one_way_cut(view: ClusterView) -> bool:
+    names = running(view)
+    return any(
+        source in names and target in names and (target, source) not in view.cut_ms
+        for source, target in view.cut_ms
+    )
+
+
+def _server_findings(view: ClusterView) -> Findings:
+    servers = view.servers.values()
+    disks = [server.disk for server in servers if server.disk]
+    is_damaged = any(server.damage or server.wiped for server in servers)
+    can_fail = any(
+        disk.sync_fails or disk.reads_fail or disk.loses_writes or disk.capacity_bytes is not None
+        for disk in disks
+    )
+    drift = max(abs(server.clock_rate - 1) for server in servers)
+    return {
+        Obstacle.CRASHES: (not all(server.alive for server in servers), "servers that are down"),
+        Obstacle.PAUSES: (any(server.paused for server in servers), "paused servers"),
+        Obstacle.CLOCKS: (drift > view.config.max_clock_drift, "fast or slow clocks"),
+        Obstacle.FAULTY_DISKS: (is_damaged or can_fail, "faulty, limited or wiped disks"),
+        Obstacle.SLOW_DISKS: (
+            any(disk.sync_ms > view.config.sync_ms for disk in disks),
+            "slow disks",
+        ),
+    }

@@ -153,7 +153,7 @@ def check_criterion(number: int, **solution: Callable[..., Any]) -> None:
             exceed its cap with them.
     """
     ((rule, function),) = solution.items()
-    overall_grade = _cached_grade(rule, function)
+    overall_grade = _cached_grade(rule, function).with_path_in_criterion()
     criterion = overall_grade.criteria[number]
     _require_points(criterion)
     if criterion in _criteria_above_cap(overall_grade):

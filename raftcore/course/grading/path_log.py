@@ -1,0 +1,112 @@
+"""What one call of a solution did: its statements, the passes of its loops, and its writes.
+
+The server's state is read before and after each statement, so a change is credited to the
+innermost statement that was running.
+"""
+
+import ast
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from raftcore.consensus.state import NodeState
+from raftcore.course.grading.path_values import state_fields, value_text
+
+
+class Line(NamedTuple):
+    file: str
+    number: int
+    text: str
+
+
+@dataclass(eq=False)
+class LoopPass:
+    """One pass of a loop, with a label such as "n=4"."""
+
+    label: str
+    has_changed_state: bool = False
+
+
+class Note(NamedTuple):
+    """A text such as "1 != 2 → True", and the passes of the loops around it."""
+
+    passes: tuple[LoopPass, ...]
+    text: str
+
+
+@dataclass(eq=False)
+class _RunningStatement:
+    line: Line
+    pass_count: int = 0
+    loop_pass: LoopPass | None = None
+
+
+class PathLog:
+    """Collects what the hooks in a function and its helpers report.
+
+    Attributes:
+        writers: For each field of the state, the lines that changed it.
+    """
+
+    def __init__(self) -> None:
+        self.statements_run: set[ast.stmt] = set()
+        self.notes: dict[Line, list[Note]] = defaultdict(list)
+        self.writers: dict[str, set[Line]] = defaultdict(set)
+        self._running: list[_RunningStatement] = []
+        self._me: NodeState | None = None
+        self._fields: dict[str, str] = {}
+
+    def watch(self, argument: object) -> None:
+        """Follow the changes of the first argument that is a server's state."""
+        if self._me is None and isinstance(argument, NodeState):
+            self._me = argument
+            self._fields = state_fields(argument)
+
+    @contextmanager
+    def statement(self, node: ast.stmt, line: Line) -> Iterator[None]:
+        """The context in which a statement runs."""
+        self._note_changes()
+        self.statements_run.add(node)
+        statement = _RunningStatement(line)
+        self._running.append(statement)
+        try:
+            yield
+            if isinstance(node, ast.For | ast.While) and not statement.pass_count:
+                self.note(line, "the loop did not run")
+        finally:
+            self._note_changes()
+            self._running.remove(statement)
+
+    @contextmanager
+    def loop_pass(self, line: Line, variable: str = "", value: object = None) -> Iterator[None]:
+        """The context in which the body of this line's loop runs."""
+        loop = next(statement for statement in reversed(self._running) if statement.line == line)
+        loop.pass_count += 1
+        text = value_text(value) if variable else ""
+        loop.loop_pass = LoopPass(f"{variable}={text}" if text else f"pass {loop.pass_count}")
+        try:
+            yield
+        finally:
+            loop.loop_pass = None
+
+    def note(self, line: Line, text: str) -> None:
+        self.notes[line].append(Note(self._passes(), text))
+
+    def _passes(self) -> tuple[LoopPass, ...]:
+        return tuple(statement.loop_pass for statement in self._running if statement.loop_pass)
+
+    def _note_changes(self) -> None:
+        if self._me is None or not self._running:
+            return
+        previous_fields = self._fields
+        with suppress(AttributeError, TypeError):  # the function may have damaged the state
+            self._fields = state_fields(self._me)
+        line = self._running[-1].line
+        for name, text in self._fields.items():
+            if text != previous_fields[name]:
+                self.writers[name].add(line)
+                self.note(line, f"now {name}={text or '…'}")
+                for loop_pass in self._passes():
+                    loop_pass.has_changed_state = True

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from raftcore.consensus.state import NodeState
-from raftcore.course.grading.path_values import state_fields, value_text
+from raftcore.course.grading.path_values import PROGRESS_FIELDS, state_fields, value_text
 
 
 class Line(NamedTuple):
@@ -107,6 +107,8 @@ class PathLog:
         for name, text in self._fields.items():
             if text != previous_fields[name]:
                 self.writers[name].add(line)
+                if name in PROGRESS_FIELDS:
+                    self.writers["progress"].add(line)
                 self.note(line, f"now {name}={text or '…'}")
                 for loop_pass in self._passes():
                     loop_pass.has_changed_state = True

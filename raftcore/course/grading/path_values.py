@@ -11,6 +11,7 @@ from raftcore.vocabulary.messages import Entry
 MAX_ITEMS = 8
 MAX_VALUE_LENGTH = 60
 
+PROGRESS_FIELDS = ("match_index", "next_index")
 _PLAIN_FIELDS = (
     "role",
     "current_term",
@@ -29,7 +30,7 @@ def state_fields(me: NodeState) -> dict[str, str]:
     terms = value_text([entry.term for entry in me.log.entries])
     fields["log"] = f"<terms {terms}, last index {me.log.last_index}>"
     fields["configuration"] = value_text(me.configuration)
-    for name in ("match_index", "next_index"):
+    for name in PROGRESS_FIELDS:
         indexes = {peer: getattr(progress, name) for peer, progress in me.progress.items()}
         fields[name] = value_text(indexes)
     return fields

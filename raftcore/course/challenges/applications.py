@@ -1,7 +1,7 @@
 """A challenge about an application that is built on Raft: a lock that expires.
 
 A judge is a generator. It yields the status in words, receives each event with the cluster's view
-after it, and returns a sentence once the goal is reached.
+after its step, and returns a sentence once the goal is reached.
 """
 
 from raftcore.cluster.cluster import Cluster, owns_clock

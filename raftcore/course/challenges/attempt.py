@@ -1,10 +1,12 @@
 """Judges one run: whether it solves a challenge, and how well.
 
-The challenge's judge is a generator. It is sent each event with the cluster's view after it, and
-yields the status in words. It returns a sentence once the goal is reached, or raises GoalMissed.
+The challenge's judge is a generator. It is sent each event with the cluster's view after its step,
+and yields the status in words. It returns a sentence once the goal is reached, or raises
+GoalMissed.
 """
 
 from bisect import bisect_right
+from collections.abc import Sequence
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -20,8 +22,9 @@ from raftcore.course.challenges.challenge import (
 )
 from raftcore.trace.fold import apply_event
 from raftcore.trace.run import Run
+from raftcore.trace.trace import Trace
 from raftcore.vocabulary.actions import Action, SetLink
-from raftcore.vocabulary.events import Acted, Event
+from raftcore.vocabulary.events import Acted, Event, MessageDelivered
 from raftcore.vocabulary.scenario import Scenario, gesture_numbers
 
 
@@ -113,7 +116,7 @@ class Attempt:
     def judgement_at(self, position: int) -> Judgement:
         """The judgement after the given number of events."""
         if position > self._position and not self._is_over:
-            self._read(position)
+            self._read(min(position, len(self._run.trace)))
         count = bisect_right(self._judgements, position, key=lambda pair: pair[0])
         _, judgement = self._judgements[count - 1]
         return judgement
@@ -130,9 +133,16 @@ class Attempt:
             if why:
                 self._judgements.append((self._position + 1, Judgement(why, over=True)))
                 return
-        for event in self._run.trace[self._position : until]:
+        while self._position < until and not self._is_over:
+            self._read_step()
+
+    def _read_step(self) -> None:
+        """Judge the next step's events by the view after it, since a step is atomic."""
+        events = _step_at(self._run.trace, self._position)
+        self._position += len(events)
+        for event in events:
             self._view = apply_event(self._view, event)
-            self._position += 1
+        for event in events:
             previous_judgement = self._judgements[-1][1]
             judgement = self._judge_next(event)
             if judgement != previous_judgement:
@@ -184,6 +194,20 @@ class Attempt:
             )
             return replace(judgement, text=text, actions=action_count, over=True)
         return replace(judgement, actions=action_count)
+
+
+def _step_at(trace: Trace, position: int) -> Sequence[Event]:
+    """The events of the step that begins at this position.
+
+    A trace does not mark steps, but a new time, an action or a delivery always begins one. A timer
+    or a sync at exactly the time of the previous step is taken as part of that step.
+    """
+    at_ms = trace[position].at_ms
+    for end in range(position + 1, len(trace)):
+        event = trace[end]
+        if event.at_ms != at_ms or isinstance(event, Acted | MessageDelivered):
+            return trace[position:end]
+    return trace[position:]
 
 
 def _error_text(error: Exception, at_ms: float) -> str:

@@ -1,8 +1,8 @@
 """The definition of a challenge, and its starting situation for a seed.
 
 A challenge's judge is a generator. It yields the status in words, and receives each event with the
-cluster's view after it. It returns a sentence once the goal is reached, or raises GoalMissed. A
-judge must not reread earlier events, or each event would take longer than the last.
+cluster's view after its step. It returns a sentence once the goal is reached, or raises GoalMissed.
+A judge must not reread earlier events, or each event would take longer than the last.
 """
 
 from collections.abc import Callable, Generator, Mapping
@@ -61,10 +61,10 @@ class ChallengeSpec(Struct, metaclass=KeywordsOnly, frozen=True, kw_only=True):
             and none may solve itself.
         goal: The task. It may contain {leader}, the leader at the start, and {other}, the next
             server in the ring. Without a leader, these are S1 and S2.
-        solved: Takes the cluster's view, and returns whether the goal is reached. It is called
-            after each event.
+        solved: Takes the cluster's view, and returns whether the goal is reached. It sees
+            only states between steps, such as after a server has handled a message.
         judge: For a goal that depends on what happened before. It takes the view at the start, and
-            returns a generator that receives each event with the view after it.
+            returns a generator that receives each event with the view after its step.
         name: The title, and the key in CHALLENGES for a challenge that is listed there.
         allowed: The types of action that the student may use. Any other ends the attempt. By
             default, all.

@@ -1,8 +1,8 @@
 """Challenges about membership changes (§6).
 
 A judge is a generator. It yields the status in words, receives each event with the cluster's view
-after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
-solutions, and `par` is the number of actions that they need.
+after its step, and returns a sentence once the goal is reached. The `solve_` functions are the
+model solutions, and `par` is the number of actions that they need.
 """
 
 from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view

@@ -1,8 +1,8 @@
 """Challenges about disks. A server must store its state before it answers (Figure 2).
 
 A judge is a generator. It yields the status in words, receives each event with the cluster's view
-after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
-solutions, and `par` is the number of actions that they need.
+after its step, and returns a sentence once the goal is reached. The `solve_` functions are the
+model solutions, and `par` is the number of actions that they need.
 """
 
 from msgspec.structs import replace
@@ -14,7 +14,7 @@ from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import Crash, FlipBit, Restart, SetDisk, Submit
 from raftcore.vocabulary.config import PRODUCTION
-from raftcore.vocabulary.events import Completed, Halted
+from raftcore.vocabulary.events import LOG_TOO_SHORT, Completed, Halted
 
 # ---- a slow disk
 
@@ -95,7 +95,8 @@ def solve_full_disk(cluster: Cluster) -> None:
 def judge_damaged_disk(start: ClusterView) -> Judge:
     while True:
         event, _ = yield "No server has refused to start"
-        if isinstance(event, Halted):
+        # A server whose log is too short halts only after it has started.
+        if isinstance(event, Halted) and not event.reason.startswith(LOG_TOO_SHORT):
             return f"{event.server} refuses to start: {event.reason}"
 
 

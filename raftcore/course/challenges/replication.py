@@ -1,13 +1,13 @@
 """Challenges about replication and commitment (§5.3).
 
 A judge is a generator. It yields the status in words, receives each event with the cluster's view
-after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
-solutions, and `par` is the number of actions that they need.
+after its step, and returns a sentence once the goal is reached. The `solve_` functions are the
+model solutions, and `par` is the number of actions that they need.
 """
 
 from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
-from raftcore.course.challenges.judges import removed_entries
+from raftcore.course.challenges.judges import StepViews, removed_entries
 from raftcore.staging import cluster_with_leader
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.actions import (
@@ -32,16 +32,16 @@ from raftcore.vocabulary.reasons import Reason
 
 
 def judge_removed_entries(start: ClusterView) -> Judge:
-    previous_view = start
+    views = StepViews(start)
     most_removed = 0
     while most_removed < 3:
         event, view = yield f"{most_removed} of 3 commands removed at once"
+        views.absorb(view)
         if isinstance(event, LogTruncated):
-            entries = removed_entries(previous_view, event)
+            entries = removed_entries(views.before, event)
             # An entry without a client, such as a leader's no-op, is not a command.
             command_count = sum(entry.client_id != "" for _, entry in entries)
             most_removed = max(most_removed, command_count)
-        previous_view = view
     return "A server has removed three commands that were never committed"
 
 

@@ -1,8 +1,8 @@
 """Challenges about safety (§5.4): Figures 7 and 8, and wrong rules that lose data.
 
 A judge is a generator. It yields the status in words, receives each event with the cluster's view
-after it, and returns a sentence once the goal is reached. The `solve_` functions are the model
-solutions, and `par` is the number of actions that they need.
+after its step, and returns a sentence once the goal is reached. The `solve_` functions are the
+model solutions, and `par` is the number of actions that they need.
 """
 
 from msgspec.structs import replace
@@ -11,7 +11,7 @@ from raftcore.bugs.replication import count_any_term
 from raftcore.cluster.cluster import Cluster, owns_clock, run_until_view
 from raftcore.consensus.rule_table import Rules
 from raftcore.course.challenges.challenge import ChallengeSpec, Judge, in_ring_order
-from raftcore.course.challenges.judges import judge_lost_write, removed_entries
+from raftcore.course.challenges.judges import StepViews, judge_lost_write, removed_entries
 from raftcore.course.challenges.wrong_rules import vote_for_all, vote_for_any_log
 from raftcore.staging import NO_TIMEOUTS, cluster_with_leader, with_logs
 from raftcore.trace.view import ClusterView
@@ -61,7 +61,7 @@ def solve_figure_7(cluster: Cluster) -> None:
 
 def judge_figure_8(start: ClusterView) -> Judge:
     """Solved when a server removes an entry that was once on a majority of the servers."""
-    previous_view = start
+    views = StepViews(start)
     entries_on_majority = set[tuple[Index, Term]]()
     while True:
         if entries_on_majority:
@@ -69,6 +69,7 @@ def judge_figure_8(start: ClusterView) -> Judge:
         else:
             status = "No such entry yet"
         event, view = yield status
+        views.absorb(view)
         if isinstance(event, EntriesAppended):
             for index, entry in enumerate(event.entries, event.first_index):
                 holders = {
@@ -79,13 +80,12 @@ def judge_figure_8(start: ClusterView) -> Judge:
                 if is_quorum(view.configuration, holders):
                     entries_on_majority.add((index, entry.term))
         if isinstance(event, LogTruncated):
-            for index, entry in removed_entries(previous_view, event):
+            for index, entry in removed_entries(views.before, event):
                 if (index, entry.term) in entries_on_majority:
                     return (
                         f"{event.server} has replaced entry {index} of term {entry.term}, which "
                         "was on a majority of servers but not committed"
                     )
-        previous_view = view
 
 
 @owns_clock
@@ -131,13 +131,14 @@ def judge_two_commits(start: ClusterView) -> Judge:
     """Solved when two servers commit entries of different terms at the same index."""
     # For each index, the term of the entry that was committed there first, and by which server.
     first_commits: dict[Index, tuple[Term, ServerId]] = {}
-    previous_view = start
+    views = StepViews(start)
     while True:
         entries = counted(len(first_commits), "entry", "entries")
         event, view = yield f"{entries} committed, without a conflict"
+        views.absorb(view)
         if isinstance(event, Committed):
             server = view.servers[event.server]
-            for index in range(previous_view.servers[server.id].commit_index + 1, event.index + 1):
+            for index in range(views.before.servers[server.id].commit_index + 1, event.index + 1):
                 term, first_id = first_commits.setdefault(
                     index, (server.log.term_at(index), server.id)
                 )
@@ -146,7 +147,6 @@ def judge_two_commits(start: ClusterView) -> Judge:
                         f"{first_id} and {server.id} have committed different entries at index "
                         f"{index}"
                     )
-        previous_view = view
 
 
 @owns_clock

@@ -39,6 +39,9 @@ FIELD_TYPES: Mapping[str, Any] = {
 }
 """The types of the writable fields, except those whose contents are checked separately."""
 
+_INSTALLED_FIELD = "installed_snapshot"
+"""Rules write this field through `install_snapshot`, so their authors don't know its name."""
+
 _MUTABLE_FIELDS = {"votes", "pre_votes", "progress", "leader_state", "reads"}
 _read_only_values = attrgetter(*READ_ONLY_FIELDS)
 _writable_values = attrgetter(*_WRITABLE_FIELDS)
@@ -149,6 +152,8 @@ def _flaw_of_field(me: NodeState, name: str, old_value: Any, new_value: Any) -> 
         return _flaw_of_snapshot(name, new_value, me.log.last_index)
     if not mismatch:
         return ""
+    if name == _INSTALLED_FIELD:
+        return f"installed an invalid snapshot: {mismatch}"
     if isinstance(mismatch, WrongField):
         return f"wrote into me.{name}: {mismatch}"
     return f"wrote me.{name} = {safe_repr(new_value)}; {mismatch}"
@@ -156,19 +161,20 @@ def _flaw_of_field(me: NodeState, name: str, old_value: Any, new_value: Any) -> 
 
 def _flaw_of_snapshot(name: str, snapshot: Snapshot, last_index: Index) -> str:
     """Describe what is wrong with a snapshot that a rule constructed itself."""
+    action = "installed" if name == _INSTALLED_FIELD else f"wrote me.{name},"
     if snapshot.last_included_index > last_index:
         return (
-            f"wrote me.{name}, a snapshot up to {snapshot.last_included_index}; "
+            f"{action} a snapshot up to {snapshot.last_included_index}; "
             f"me.log ends at {last_index} and must reach it"
         )
     if not snapshot.configuration.voters:
         return (
-            f"wrote me.{name}, a snapshot whose configuration has no voters; "
+            f"{action} a snapshot whose configuration has no voters; "
             "give it that of the log: me.log.configuration_at(index)"
         )
     if not is_snapshot_data(snapshot.data):
         return (
-            f"wrote me.{name}, a snapshot whose data is not from the state machine; use the data "
+            f"{action} a snapshot whose data is not from the state machine; use the data "
             "from the server or from a leader"
         )
     return ""
@@ -187,10 +193,7 @@ def _flaw_of_follower(progress: Any, last_index: Index) -> str:
     indexes_text = (
         f"its next_index is {progress.next_index} and its match_index {progress.match_index}"
     )
-    return (
-        f"{indexes_text}; next_index must stay above match_index, "
-        "even after a late refusal: use max"
-    )
+    return f"{indexes_text}; next_index must stay above match_index, even after a late refusal"
 
 
 _check_progress = type_check(Progress)

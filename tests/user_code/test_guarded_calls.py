@@ -39,7 +39,7 @@ def test_next_index_stays_as_the_rule_wrote_it(next_index: int, match_index: int
 
 
 def test_a_next_index_before_the_first_entry_is_reported() -> None:
-    with pytest.raises(RuleError, match=r"its next_index is 0 .* use max"):
+    with pytest.raises(RuleError, match=r"its next_index is 0 .* above match_index"):
         refused(1, 0)
 
 

@@ -80,7 +80,7 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
         (
             leader,
             lambda me: me.progress.update(S2=Progress(0)),
-            ("me.progress['S2'] … next_index is 0 … match_index 0 … max"),
+            ("me.progress['S2'] … next_index is 0 … match_index 0 … above"),
         ),
         (
             leader,
@@ -115,7 +115,7 @@ def test_valid_writes_are_accepted(state: State, write: Write) -> None:
         (
             follower,
             put(installed_snapshot=replace(SNAPSHOT, data=b"")),
-            "me.installed_snapshot … data … state machine",
+            "installed a snapshot … data … state machine",
         ),
         (follower, lambda me: me.log.append(Entry(None)), "wrote Entry(term=None"),  # type: ignore[arg-type]
         (follower, lambda me: me.log.entries.append(Entry(2)), LOG_ADVICE),

@@ -7,7 +7,7 @@ calls test which criterion, and the sentences explain Raft's behaviour to a stud
 
 from raftcore.course.grading.exercise import Criterion, Exercise, RecordedCall
 from raftcore.course.grading.variations import among_seven
-from raftcore.user_code.effects import field_effect
+from raftcore.user_code.effects import Effects, field_effect
 from raftcore.vocabulary.basic_types import CANDIDATE
 
 
@@ -23,14 +23,18 @@ def is_counted(call: RecordedCall) -> bool:
     return is_valid_vote(call) and call.request.voter_id in call.me.votes
 
 
-def is_not_candidate(call: RecordedCall) -> bool:
-    return call.me.role is not CANDIDATE
+def is_late_or_valid(call: RecordedCall) -> bool:
+    return call.me.role is not CANDIDATE or is_valid_vote(call)
 
 
 def is_valid_vote(call: RecordedCall) -> bool:
     me = call.me
     reply = call.request
     return bool(me.role is CANDIDATE and reply.term == me.current_term and reply.vote_granted)
+
+
+def counted_votes(_call: RecordedCall, effects: Effects) -> object:
+    return effects.get(field_effect("votes"))
 
 
 EARLIER_TERM = (
@@ -62,6 +66,7 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
             "§5.2",
             3,
             is_valid_vote,
+            aspect=counted_votes,
         ),
         Criterion(
             "Ignore a refusal", "{request.voter_id} has refused its vote", "§5.2", 5, is_refused
@@ -78,11 +83,11 @@ HANDLE_REQUEST_VOTE_REPLY = Exercise(
             VOTES,
         ),
         Criterion(
-            "Ignore votes after the election",
+            "Ignore votes after the election, and change nothing else",
             "only a candidate counts votes, and {me.id} is a {me.role.value}",
             "§5.2",
             1,
-            is_not_candidate,
+            is_late_or_valid,
         ),
     ),
 )

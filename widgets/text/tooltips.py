@@ -27,8 +27,8 @@ NO_LEASES = (
 )
 # Why a server could answer a read. Each text continues "… was answered by S1 as of index 4:".
 SERVED_READS = {
-    ReadMode.READ_INDEX: "a majority confirmed that it still leads (thesis 6.4)",
-    ReadMode.LEASE: "its lease, or else a majority, showed that it still leads (thesis 6.4.1)",
+    ReadMode.READ_INDEX: "a majority confirmed it as the leader (thesis 6.4)",
+    ReadMode.LEASE: "it trusted its lease, or else asked a majority (thesis 6.4.1)",
     ReadMode.LOG: "the read went through the log, like a write (thesis 6.4)",
     ReadMode.STALE: "it asked no other server: this may be old (thesis 6.4)",
 }

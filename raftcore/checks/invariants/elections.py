@@ -251,8 +251,8 @@ class MonotonicTerm(Invariant):
             )
         sentence = (
             f"{server.id} restarted with a wiped disk, and went back from term "
-            f"{server.synced_term} to term {term}. Raft assumes stable storage. Instead of "
-            "restarting such a member, remove it, and then create and add a new server"
+            f"{server.synced_term} to term {term}. Raft assumes stable storage, so remove "
+            f"{server.id} and add a new server"
         )
         return self.violation(
             position, event, sentence, (server.id,), server.synced_at, server.wiped_at

@@ -247,6 +247,12 @@ def test_a_run_begins_with_an_explanation():
     assert narrate(cluster.trace, 0) == beginning(cluster.view)
 
 
+def test_a_long_silence_is_not_told_as_the_beginning():
+    cluster = Cluster(size=1, seed=1, config=PRODUCTION)
+    cluster.run_for(30_000)
+    assert narrate(cluster.trace, len(cluster.trace)) != beginning(cluster.view)
+
+
 def test_an_action_is_told_although_something_else_happened_at_the_same_time():
     cluster = Cluster(size=3, seed=1, config=PRODUCTION)
     run_until_view(cluster, lambda view: view.leaders)

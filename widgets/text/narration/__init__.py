@@ -95,6 +95,8 @@ def narrate(trace: Trace, position: int) -> Narration:
         if narration is not None:
             return replace(narration, text=_with_other_actions(narration.text, moment))
         end = moment.first
+    if end > 0:
+        return Narration("Nothing notable has happened for a while.")
     return beginning(trace.view_after(position))
 
 

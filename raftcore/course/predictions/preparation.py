@@ -27,6 +27,9 @@ from raftcore.explain.eligible_leaders import with_actual_delays
 from raftcore.explain.timing import timeouts_differ, timing_problem
 from raftcore.trace.view import ClusterView
 
+HEARTBEAT_BYTES = 40
+"""Roughly the size of an AppendEntries without entries."""
+
 
 class Obstacle(Flag):
     """Something about a cluster that can make an answer or its explanation wrong."""
@@ -37,6 +40,7 @@ class Obstacle(Flag):
     REGIONS = auto()
     TIMEOUTS = auto()
     LOSS = auto()
+    LOW_BANDWIDTH = auto()
     LINK_DELAYS = auto()
     CUTS = auto()
     PARTIAL_CUTS = auto()
@@ -59,7 +63,14 @@ class Obstacle(Flag):
 STATE = Obstacle.OTHER_RAFT
 RUN = STATE | Obstacle.CUSTOM_RULES | Obstacle.FUTURE_FAULTS
 QUORUM = RUN | Obstacle.MEMBERSHIP_CHANGE | Obstacle.FAULTY_DISKS
-TIMELY = RUN | Obstacle.TIMEOUTS | Obstacle.LOSS | Obstacle.PAUSES | Obstacle.CLOCKS
+TIMELY = (
+    RUN
+    | Obstacle.TIMEOUTS
+    | Obstacle.LOSS
+    | Obstacle.LOW_BANDWIDTH
+    | Obstacle.PAUSES
+    | Obstacle.CLOCKS
+)
 STEADY = QUORUM | TIMELY | Obstacle.TRANSFER
 
 OBSTACLES: dict[Callable[[Cluster], Answer], Obstacle] = {
@@ -210,6 +221,8 @@ def _network_findings(view: ClusterView) -> Findings:
     config = with_actual_delays(view, view.config)
     links = [view.config.healthy_link, *view.links.values()]
     groups = running_groups(view)
+    heartbeat_bits = 8 * HEARTBEAT_BYTES * (len(view.servers) - 1)
+    heartbeat_mbps = heartbeat_bits / (1_000 * config.heartbeat_ms)
     return {
         Obstacle.REGIONS: (bool(config.regions), "regions"),
         Obstacle.TIMEOUTS: (
@@ -219,6 +232,10 @@ def _network_findings(view: ClusterView) -> Findings:
         Obstacle.LOSS: (
             bool(view.held_ms) or any(link.loss for link in links),
             "message loss or held messages",
+        ),
+        Obstacle.LOW_BANDWIDTH: (
+            0 < config.bandwidth_mbps < heartbeat_mbps,
+            "a bandwidth so low that heartbeats take most of it",
         ),
         Obstacle.LINK_DELAYS: (
             any(link.delay_ms != view.config.delay_ms for link in links),

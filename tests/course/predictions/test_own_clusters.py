@@ -221,3 +221,31 @@ def test_the_last_entry_of_a_crashed_leader_arrives_before_the_election() -> Non
     cluster.crash(leader)
     answer = Prediction(TEXTS["possible_leaders"], cluster).answer
     assert set(answer.right) == set(cluster.server_ids) - {leader}
+
+
+def test_a_leader_that_is_busy_with_heartbeats_is_refused_for_its_bandwidth() -> None:
+    def predict(bandwidth_mbps: float) -> Prediction:
+        cluster = Cluster(seed=1, bandwidth_mbps=bandwidth_mbps)
+        cluster.run_until_converged()
+        return Prediction(TEXTS["command_for_old_leader"], cluster)
+
+    assert predict(0.03).answer.right == "it is committed"
+    with pytest.raises(ControlError, match="bandwidth"):
+        predict(0.015)
+
+
+def test_equal_logs_are_not_blamed_for_a_split_vote() -> None:
+    cluster = Cluster()
+    cluster.set_timers(dict.fromkeys(cluster.server_ids, 20))
+    answer = Prediction(TEXTS["next_term"], cluster).answer
+    assert answer.right > 1
+    assert "log" not in answer.why[1]
+
+
+def test_a_candidate_that_is_about_to_win_is_named_as_the_winner() -> None:
+    cluster = Cluster()
+    cluster.set_timers({"S2": 20})
+    cluster.run_for(21)
+    answer = Prediction(TEXTS["next_term"], cluster).answer
+    assert answer.right == 1
+    assert "S2" in answer.why[2]

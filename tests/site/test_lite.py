@@ -26,6 +26,8 @@ def answer_request_vote(me, request):
     return RequestVoteReply(me.current_term, me.id, granted)
 """
 
+FORGETS_VOTE = SOLUTION.replace("me.voted_for = request.candidate_id", "pass")
+
 ENDLESS = """import random
 from raftcore import Cluster, Rules
 def endless(me, request):
@@ -104,6 +106,8 @@ def test_an_exercise_is_solved_with_mistakes_saved_and_started_again(
     page = open_notebook(visit, name)
     _, try_it, grade = code_cells(name)
     shows(run_in_first_cell(page, f"{SOLUTION}\n{try_it}\n{grade}"), "20 of 20")
+    # Only the listing of the lines that ran quotes this line.
+    shows(run_in_first_cell(page, f"{FORGETS_VOTE}\n{grade}"), "if granted:")
     shows(run_in_first_cell(page, ENDLESS), "has not returned for 2 s (line 4 of cell")
     shows(run_in_first_cell(page, MISTAKEN), "empty sequence (line 4 of cell")
     expect(run_in_first_cell(page, "cluster.recording")).to_have_text(

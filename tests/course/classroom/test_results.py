@@ -23,7 +23,7 @@ FIRST = TASK.no_points("").criteria[0]
 
 
 def without_the_first_criterion(student: str) -> Outcome:
-    grade = TASK.no_points(f"<i>mistake of {student}")
+    grade = replace(TASK.no_points(f"<i>mistake of {student}"), path=f"<i>path of {student}")
     first, *others = grade.criteria
     criteria = first, *(replace(other, points=other.max_points) for other in others)
     sources = {"01.py": f"<script>code of {student}"}
@@ -63,6 +63,7 @@ def test_totals_are_weighted_and_empty_where_the_grader_has_failed() -> None:
 def test_a_students_folder_has_nothing_of_others_and_no_remarks() -> None:
     page = Path("feedback/ada/index.html").read_text(encoding="utf-8")
     assert "1  &lt;script&gt;code of ada" in page
+    assert "&lt;i&gt;path of ada" in page
     assert not any(word in page for word in ("bob", "joe", "a copy", "<i>", "../"))
     assert 'href="rules-exercise-01.html"' in page
     assert Path("feedback/ada/rules-exercise-01.html").read_bytes() == b"a replay"
@@ -89,6 +90,7 @@ def test_the_teacher_sees_sources_remarks_replays_and_failures() -> None:
     page = Path("grades.html").read_text(encoding="utf-8")
     shown = "&gt;code of bob", "&gt;a copy", "feedback/%3Dbob/rules-exercise-01.html", "OSError"
     assert all(text in page for text in shown)
+    assert "&lt;i&gt;path of bob" in page
     assert not any(tag in page for tag in ("<script>", "<i>"))
     assert Path("sources/rules/exercise-01/python/ada/01.py").read_text() == "<script>code of ada"
 

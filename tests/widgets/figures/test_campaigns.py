@@ -18,10 +18,10 @@ TABLE = pd.DataFrame(
 )
 
 
-def test_sweep_shows_median_and_range():
+def test_sweep_shows_mean_and_range():
     (line,) = sweep(TABLE, "size", "waited_ms").data
     assert (list(line.x), list(line.y)) == ([3, 5], [49.5, 149.5])
-    assert line.error_y.array == pytest.approx([44.55, 44.55])
+    assert line.error_y.array == pytest.approx([49.5, 49.5])
     assert [one.name for one in sweep(TABLE, "size", "waited_ms", by="kind").data] == ["a", "b"]
 
 
@@ -119,4 +119,37 @@ def test_sweep_claims_no_range_for_one_run(values, by, has_range):
     table = pd.DataFrame({"size": [3, 3, 5, 5], "kind": list("abab"), "measure": values})
     figure = sweep(table, "size", "measure", by)
     assert list(np.isfinite(figure.data[0].error_y.array)) == has_range
-    assert ("90 %" in figure.layout.title.subtitle.text) == any(has_range)
+    assert ("Mean" in figure.layout.title.subtitle.text) == any(has_range)
+
+
+@pytest.mark.parametrize("usual, rare, mean", [(1, 0.6, 0.99), (10, 410, 20), (0.1, 0.1, 0.1)])
+def test_one_run_in_forty_shows_in_the_line_and_the_range(usual, rare, mean):
+    table = pd.DataFrame({"size": 3, "measure": [rare] + [usual] * 39})
+    (line,) = sweep(table, "size", "measure").data
+    assert line.y == pytest.approx([mean])
+    assert line.y - line.error_y.arrayminus == pytest.approx([min(usual, rare)])
+    assert line.y + line.error_y.array == pytest.approx([max(usual, rare)])
+
+
+@pytest.mark.parametrize("sizes", [[3], [3, 4], [3, 5, 7], [3.0, 5.0], range(1, 10)])
+def test_no_tick_stands_between_whole_numbers(sizes):
+    table = pd.DataFrame({"size": sizes, "measure": 1})
+    assert list(sweep(table, "size", "measure").layout.xaxis.tickvals) == list(sizes)
+
+
+@pytest.mark.parametrize("values", [[0.123, 0.5], [1, 2, 1_000], [True, False], ["a", "b"]])
+def test_other_parameters_have_automatic_ticks(values):
+    table = pd.DataFrame({"option": values, "measure": 1})
+    assert sweep(table, "option", "measure").layout.xaxis.tickvals is None
+
+
+@pytest.mark.parametrize("values", [[5], [142, 72, 388, 72, None], np.arange(5_000) ** 2])
+def test_a_distribution_steps_to_the_share_of_runs_at_measured_values(values):
+    table = pd.DataFrame({"measure": values})
+    measured = table["measure"]
+    (line,) = distributions(table, "measure").data
+    assert line.line.shape == "hv"
+    assert set(line.x) <= set(measured)
+    assert (line.x[0], line.y[0], line.x[-1]) == (measured.min(), 0, measured.max())
+    assert line.y[1:] == pytest.approx([100 * (measured <= x).mean() for x in line.x[1:]])
+    assert min(measured.nunique(), 200) < len(line.x) < 1_100

@@ -20,6 +20,7 @@ from helpers.stable_names import (
     stable_members,
     stable_object,
 )
+from helpers.three_regions import led_from_us
 from solutions.exercises import sources
 
 from raftcore import Cluster
@@ -56,7 +57,7 @@ def test_each_stable_name_is_public():
 
 def test_each_part_on_the_page_exists():
     objects = {short_name(path): stable_object(path) for path in stable_members()}
-    recording = Cluster(size=1).recording
+    recording = led_from_us().recording
     objects["Cluster.start_workload"] = Cluster.start_workload
     objects |= {f"Recording.{name}": getattr(recording, name) for name in TABLES}
     objects["Recording.servers_at"] = recording.servers_at()

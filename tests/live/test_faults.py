@@ -65,6 +65,8 @@ def test_clients_see_one_copy_while_servers_fail(cluster: LiveCluster, tmp_path:
         executed.update((await asyncio.gather(asyncio.gather(*clients), disturbing))[0])
 
     run_async(play(), limit_s=60 + 2 * SECONDS)
+    answered = cluster.recording.operations.query("outcome == 'ok'")
+    assert set(answered["answered_by"]) <= set(cluster.recording.leaderships["leader"])
     recorded = cluster.recording.operations.groupby("client", observed=True).size()
     assert recorded[list(executed)].to_dict() == executed
     cluster.recording.to_edn(tmp_path / "history.edn")

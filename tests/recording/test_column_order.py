@@ -4,6 +4,7 @@ from operator import attrgetter
 
 import pandas as pd
 import pytest
+from helpers.three_regions import led_from_us
 
 from raftcore import Cluster
 
@@ -41,8 +42,8 @@ def cluster() -> Cluster:
 
 
 @pytest.mark.parametrize("name", ANSWERS)
-def test_the_answer_is_in_the_first_columns(cluster: Cluster, name: str) -> None:
-    member = attrgetter(name)(cluster)
+def test_the_answer_is_in_the_first_columns(name: str) -> None:
+    member = attrgetter(name)(led_from_us())
     table = member() if callable(member) else member
     first_columns = set(table.columns[:VISIBLE_COLUMNS])
     assert set(ANSWERS[name].split()) <= first_columns
@@ -54,9 +55,10 @@ def test_a_log_begins_with_its_commands(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("name", ["operations", "entries"])
-def test_a_notebook_folds_only_empty_columns(cluster: Cluster, name: str) -> None:
+def test_a_notebook_folds_only_empty_or_repeated_columns(cluster: Cluster, name: str) -> None:
     table = getattr(cluster.recording, name)
     with pd.option_context("display.max_columns", 20):
         html = table._repr_html_()
+    shown = [table[column] for column in table if f"<th>{column}</th>" in html]
     for column in table.dropna(axis="columns", how="all"):
-        assert f"<th>{column}</th>" in html
+        assert any(table[column].equals(values) for values in shown), column

@@ -277,7 +277,8 @@ def test_seed_and_configuration_become_columns(name: str) -> None:
     ]
     both = pd.concat([getattr(run, name).assign(**run.parameters) for run in runs])
     assert both.columns.is_unique  # no knob is called as a column
-    assert list(both.columns) == [*TABLES[name], *runs[0].parameters]
+    columns = [column for column in TABLES[name] if "region" not in column]
+    assert list(both.columns) == [*columns, *runs[0].parameters]
     assert str(both["seed"].dtype) == "int64"
 
 

@@ -27,12 +27,13 @@ def test_tables_name_regions_also_in_a_file(tmp_path: Path):
         assert list(run.servers_at()["region"]) == ["us", "eu", "asia"]
 
 
-def test_without_regions_the_columns_are_empty():
+def test_without_regions_there_are_no_region_columns():
     cluster = Cluster(size=3)
     cluster.client().set("x", 1)
     run = cluster.recording
-    for table in (run.operations, run.leaderships, run.entries, run.servers):
-        assert set(table.filter(like="region").count()) == {0}
+    for table in (run.operations, run.leaderships, run.entries, run.servers, run.servers_at()):
+        assert list(table.filter(like="region")) == []
+    assert not run.servers.dropna().empty
 
 
 def test_distance_under_load_is_neither_a_fault_nor_an_outage():

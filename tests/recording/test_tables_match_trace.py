@@ -48,9 +48,9 @@ def test_an_empty_run_gives_an_empty_table_with_the_same_columns_and_dtypes(name
     nothing = getattr(nothing_happened(), name)
     assert nothing.empty
     for table in (nothing, empty, full):
-        assert list(table) == list(TABLES[name])
-        for column, description in TABLES[name].items():
-            assert description.dtype in (str(table[column].dtype), VALUE), column
+        assert list(table) == [column for column in TABLES[name] if "region" not in column]
+        for column in table:
+            assert TABLES[name][column].dtype in (str(table[column].dtype), VALUE), column
 
 
 def nothing_happened() -> Recording:

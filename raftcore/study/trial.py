@@ -3,12 +3,14 @@
 A run that fails becomes a row with the scenario that reproduces it.
 """
 
+import warnings
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from traceback import walk_tb
 from typing import TypeAlias
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._support.source_lines import is_user_code, line_of, user_frame
@@ -21,6 +23,7 @@ from raftcore.workers import unpack
 
 Run: TypeAlias = Callable[..., Cluster]
 Measure: TypeAlias = Callable[[Cluster], Mapping[str, Value]]
+RunWarning: TypeAlias = tuple[str, type[Warning]]
 
 SEED = "seed"
 FAILURE = "failure"
@@ -151,10 +154,11 @@ def _scenario(cluster: Cluster | None) -> str | None:
 
 
 class BatchResult(Struct, frozen=True):
-    """The rows of a batch, and the wall-clock time that it took."""
+    """The rows of a batch, the wall-clock time that it took, and the warnings to pass on."""
 
     rows: list[Row]
     seconds: float
+    warnings: tuple[RunWarning, ...] = ()
 
 
 def run_batch(packed_trial: bytes, jobs: tuple[Job, ...], _nonce: str) -> BatchResult:
@@ -166,3 +170,17 @@ def run_batch(packed_trial: bytes, jobs: tuple[Job, ...], _nonce: str) -> BatchR
     trial = unpack(packed_trial)
     watch = Stopwatch()
     return BatchResult([trial(job) for job in jobs], watch.seconds)
+
+
+def run_batch_in_worker(packed_trial: bytes, jobs: tuple[Job, ...], nonce: str) -> BatchResult:
+    """Like `run_batch`, but return the warnings instead of printing them. Not safe in threads."""
+    with warnings.catch_warnings(record=True) as caught:
+        result = run_batch(packed_trial, jobs, nonce)
+    run_warnings = [(str(warning.message), _built_in_base(warning.category)) for warning in caught]
+    return replace(result, warnings=tuple(run_warnings))
+
+
+def _built_in_base(category: type[Warning]) -> type[Warning]:
+    """The nearest of Python's own categories, since a notebook's class can't be sent back."""
+    bases = [base for base in category.__mro__ if issubclass(base, Warning)]
+    return next(base for base in bases if base.__module__ == "builtins")

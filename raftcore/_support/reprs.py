@@ -73,9 +73,9 @@ def summary(owner: object, *attributes: str, **facts: object) -> str:
     return f"<{type(owner).__name__} {_format_fields(_with_rounded_times(values))}".rstrip() + ">"
 
 
-def changed_fields(owner: Struct) -> str:
+def changed_fields(owner: Struct, defaults: Mapping[str, object] | None = None) -> str:
     """The call that makes this struct, without default values. Long values are cut off."""
-    defaults = asdict(type(owner)())
+    defaults = defaults or asdict(type(owner)())
     changed_values = {
         name: value for name, value in asdict(owner).items() if value != defaults[name]
     }

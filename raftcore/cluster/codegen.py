@@ -31,7 +31,7 @@ from raftcore.user_code.rule_code import (
 from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.actions import Action, method_name
 from raftcore.vocabulary.commands import OUTCOMES, Cas, Command, Delete, ReadMode, Set
-from raftcore.vocabulary.config import Config
+from raftcore.vocabulary.config import default_settings
 from raftcore.vocabulary.custom_rule import NODE, SERVER_CLASS
 from raftcore.vocabulary.events import Completed
 from raftcore.vocabulary.scenario import Scenario
@@ -200,7 +200,7 @@ def settings_code(scenario: Scenario) -> str:
 
 def _changed_settings(scenario: Scenario) -> dict[str, object]:
     """The settings that differ from the defaults, except those that Cluster sets itself."""
-    defaults = asdict(Config())
+    defaults = default_settings(scenario.config)
     settings = asdict(scenario.config)
     for name in ("regions", "round_trips_ms"):
         if settings[name]:

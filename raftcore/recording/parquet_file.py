@@ -19,13 +19,16 @@ import pyarrow.parquet as pq
 from msgspec import Struct
 
 from raftcore._support.interrupts import Uninterrupted
+from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.reprs import short_repr, shortened
 from raftcore._version import __version__
 from raftcore.checks.violation import Violation
 from raftcore.recording.event_columns import SCHEMA, STRING_COLUMNS
 from raftcore.recording.untyped_commands import check_untyped_commands
 from raftcore.recording.validation import check_actions, check_names
+from raftcore.vocabulary.actions import StartWorkload, Submit, client_names
 from raftcore.vocabulary.errors import UNREADABLE, CommandError, ConfigError, FileError
+from raftcore.vocabulary.regions import region_of
 from raftcore.vocabulary.saved_settings import setting_names
 from raftcore.vocabulary.scenario import (
     Scenario,
@@ -105,6 +108,8 @@ class Header(Struct, frozen=True, kw_only=True):
         made_with: The versions of the software that wrote the file.
         events: The number of events.
         violations: The run's violations, or None if it was not checked.
+        spreads_clients: Marks a file from after release 1.2.0, in which a workload's unlisted
+            clients are spread over the regions.
     """
 
     format: str = FORMAT
@@ -114,11 +119,13 @@ class Header(Struct, frozen=True, kw_only=True):
     now_ms: float
     events: int
     violations: tuple[Violation, ...] | None = None
+    spreads_clients: bool = True
 
 
 class _FormatAndVersion(Struct):
     format: str
     version: int
+    spreads_clients: bool = False
 
 
 def versions() -> dict[str, str]:
@@ -276,11 +283,28 @@ def _read_header(metadata: dict[bytes, bytes], name: str, is_intact: bool) -> He
         header = msgspec.json.decode(header_json, type=Header)
         scenario = with_original_config(header.scenario, setting_names(header_json))
         check_scenario(scenario)
+        if scenario.config.regions and not kind.spreads_clients:
+            scenario = _with_clients_in_first_region(scenario)
     except (*UNREADABLE, ConfigError, CommandError) as error:
         raise FileError(
             f"{name} is a damaged recording: {shortened(error) if is_intact else _WRONG_CHECKSUM}"
         ) from None
     return msgspec.structs.replace(header, scenario=scenario)
+
+
+def _with_clients_in_first_region(scenario: Scenario) -> Scenario:
+    """List the clients that release 1.2.0 put in the first region, and that would now move."""
+    config = scenario.config
+    clients = {action.client for action in scenario.actions if isinstance(action, Submit)}
+    for action in scenario.actions:
+        if isinstance(action, StartWorkload):
+            clients.update(client_names(action))
+    regions = dict(config.regions)
+    first_region = next(iter(regions))
+    unlisted_clients = clients.difference(*regions.values())
+    moved_clients = [name for name in unlisted_clients if region_of(config, name) != first_region]
+    regions[first_region] += tuple(sorted(moved_clients, key=natural_sort_key))
+    return msgspec.structs.replace(scenario, config=config.replace(regions=regions))
 
 
 def _check_kind(kind: _FormatAndVersion, name: str) -> None:

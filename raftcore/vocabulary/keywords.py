@@ -32,10 +32,13 @@ class KeywordsOnly(StructMeta):
                     f"write {self.__name__}({field_names[0]}=…)"
                 )
             refuse_unknown(self.__name__, kwargs, field_names)
-            return super().__call__(**kwargs)
+            value = super().__call__(**kwargs)
         except RaftLabError as error:
             drop_own_frames(error)
             raise
+        if isinstance(value, Replaceable):
+            return value._with_dependent_defaults(kwargs)  # noqa: SLF001
+        return value
 
 
 class Replaceable(Struct, frozen=True):
@@ -52,10 +55,17 @@ class Replaceable(Struct, frozen=True):
         """
         try:
             refuse_unknown(type(self).__name__, changes, self.__struct_fields__)
-            return structs.replace(self, **changes)
+            copy: Self = structs.replace(self, **changes)
+            return copy._with_dependent_defaults(changes, self)
         except RaftLabError as error:
             drop_own_frames(error)
             raise
+
+    def _with_dependent_defaults(
+        self, _given_names: Collection[str], _original: Self | None = None, /
+    ) -> Self:
+        """Apply the defaults that depend on other fields, after a user has made or copied this."""
+        return self
 
 
 def refuse_unknown(name: str, keywords: Iterable[str], known_names: Collection[str]) -> None:

@@ -3,15 +3,22 @@
 Distance is not a fault, so a `Link` does not hold it. The transport adds it to the delay.
 """
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from itertools import combinations, product
+from math import isclose, isnan
 from typing import Any, Protocol, TypeAlias
 
 from raftcore._support.natural_order import natural_sort_key
 from raftcore._support.reprs import short_repr
-from raftcore.vocabulary.basic_types import Address, ServerId, is_client_name, is_server_name
+from raftcore.vocabulary.basic_types import (
+    FIRST_WORKLOAD_CLIENT,
+    Address,
+    ServerId,
+    is_client_name,
+    is_server_name,
+)
 from raftcore.vocabulary.errors import ConfigError
-from raftcore.vocabulary.keywords import suggestion
+from raftcore.vocabulary.keywords import similar_names
 from raftcore.vocabulary.scalars import as_float
 from raftcore.vocabulary.server_names import plain_name
 
@@ -20,6 +27,9 @@ RoundTrips: TypeAlias = tuple[tuple[tuple[str, str], float], ...]
 
 MAX_NAME_LENGTH = 30
 LONGEST_ROUND_TRIP_MS = 60_000
+
+LOCAL_DELAY_MS = (0.1, 0.5)
+"""The default `delay_ms` with regions: that of a network within a data centre."""
 
 
 class Placement(Protocol):
@@ -35,7 +45,8 @@ class Placement(Protocol):
 def region_of(config: Placement, name: Address) -> str | None:
     """The region that lists a server or client, or None without regions.
 
-    An unlisted client is in the first region, and an unlisted server in the first that has servers.
+    A workload's unlisted clients are spread over all regions in turn. Any other unlisted client is
+    in the first region, and an unlisted server in the first that has servers.
     """
     if not config.regions:
         return None
@@ -44,8 +55,10 @@ def region_of(config: Placement, name: Address) -> str | None:
             return region
     first_region, _ = config.regions[0]
     if is_server_name(name):
-        return next(iter(_regions_with(config, is_server_name)), first_region)
-    return first_region
+        return next(iter(_server_regions(config)), first_region)
+    turn = max(int(name[1:]) - FIRST_WORKLOAD_CLIENT, 0) if is_client_name(name) else 0
+    region, _ = config.regions[turn % len(config.regions)]
+    return region
 
 
 def distance_ms(config: Placement, source: Address, target: Address) -> float:
@@ -63,19 +76,18 @@ def farthest_server_ms(config: Placement) -> float:
     """The longest one-way distance between two servers."""
     if not config.regions:
         return 0.0
-    return _farthest_ms(config, _regions_with(config, is_server_name))
+    return _farthest_ms(config, _server_regions(config))
 
 
 def farthest_client_ms(config: Placement) -> float:
     """The longest one-way distance from a client, listed or not, to a server."""
     if not config.regions:
         return 0.0
-    first_region, _ = config.regions[0]
-    return _farthest_ms(config, [first_region, *_regions_with(config, is_client_name)])
+    return _farthest_ms(config, [region for region, _ in config.regions])
 
 
 def _farthest_ms(config: Placement, source_regions: list[str]) -> float:
-    routes = set(product(source_regions, _regions_with(config, is_server_name)))
+    routes = set(product(source_regions, _server_regions(config)))
     distances_ms = [
         round_trip_ms / 2
         for (one, other), round_trip_ms in config.round_trips_ms
@@ -84,8 +96,8 @@ def _farthest_ms(config: Placement, source_regions: list[str]) -> float:
     return max(distances_ms, default=0.0)
 
 
-def _regions_with(config: Placement, is_wanted: Callable[[Address], bool]) -> list[str]:
-    return [region for region, names in config.regions if any(map(is_wanted, names))]
+def _server_regions(config: Placement) -> list[str]:
+    return [region for region, names in config.regions if any(map(is_server_name, names))]
 
 
 def placed_servers(config: Placement) -> list[ServerId]:
@@ -115,27 +127,12 @@ def check_regions(value: object) -> Regions:
 def check_round_trips(value: object, regions: Regions) -> RoundTrips:
     """The setting `round_trips_ms` as it is stored, ordered like `regions`. Raises ConfigError."""
     names = [region for region, _ in regions]
-    times_ms: dict[tuple[str, str], float] = {}
-    for key, time in _items("round_trips_ms", value, "{('us', 'eu'): 70}"):
-        pair = _check_pair(key, names)
-        time_ms = as_float(time)
-        if time_ms is None or not 0 <= time_ms <= LONGEST_ROUND_TRIP_MS:
-            raise ConfigError(
-                f"round_trips_ms has {short_repr(time)} for {pair}; give a number of "
-                f"milliseconds from 0 to {LONGEST_ROUND_TRIP_MS:,}"
-            )
-        if times_ms.get(pair, time_ms) != time_ms:
-            raise ConfigError(
-                f"round_trips_ms has two different times for {pair}; give one for both directions"
-            )
-        times_ms[pair] = time_ms
-    for pair in combinations(names, 2):
-        if pair not in times_ms:
-            raise ConfigError(
-                f"round_trips_ms needs a time for each pair of regions; add one for {pair}, "
-                f"as in round_trips_ms={{{pair}: 70}}"
-            )
-    return tuple((pair, times_ms[pair]) for pair in combinations(names, 2))
+    cells = _table_cells(value)
+    if cells and not regions:
+        raise ConfigError(
+            "round_trips_ms needs regions, such as regions={'us': ['S1', 'S2'], 'eu': ['S3']}"
+        )
+    return tuple((pair, _round_trip_ms(cells, pair, names)) for pair in combinations(names, 2))
 
 
 def check_placement(config: Placement, size: int) -> None:
@@ -206,26 +203,62 @@ def _check_members(region: str, members: object) -> tuple[Address, ...]:
     return tuple(names)
 
 
-def _check_pair(pair: Any, regions: list[str]) -> tuple[str, str]:
-    """Two different regions, in the order of `regions`."""
-    if not regions:
-        raise ConfigError(
-            "round_trips_ms needs regions, such as regions={'us': ['S1', 'S2'], 'eu': ['S3']}"
-        )
-    if not _is_pair(pair):
-        raise ConfigError(
-            f"round_trips_ms has the key {short_repr(pair)}; give two regions, as in ('us', 'eu')"
-        )
-    for region in pair:
-        if region not in regions:
+def _table_cells(table: Any) -> dict[tuple[str, str], object]:
+    """The filled cells of a dict by pair, a nested dict, or a DataFrame or Series of pandas."""
+    if hasattr(table, "to_dict"):
+        table = table.to_dict()
+    cells: dict[tuple[str, str], object] = {}
+    for key, value in _items("round_trips_ms", table, "{('us', 'eu'): 70}"):
+        if isinstance(value, Mapping):
+            cells |= {(str(key), str(other)): time for other, time in value.items()}
+        elif _is_pair(key):
+            cells[str(key[0]), str(key[1])] = value
+        else:
             raise ConfigError(
-                f"round_trips_ms names {short_repr(region)}, which is not in regions; "
-                f"{suggestion(str(region), regions)}"
+                f"round_trips_ms has the key {short_repr(key)}; give two regions, as in "
+                "('us', 'eu')"
             )
-    if pair[0] == pair[1]:
+    return {pair: time for pair, time in cells.items() if not _is_blank(time)}
+
+
+def _is_blank(cell: object) -> bool:
+    return cell is None or (isinstance(cell, float) and isnan(cell))
+
+
+def _round_trip_ms(
+    cells: Mapping[tuple[str, str], object], pair: tuple[str, str], regions: list[str]
+) -> float:
+    """The mean of the pair's directions, which differ a little in a table of measurements."""
+    times_ms = [_check_time(cells[key], key) for key in (pair, pair[::-1]) if key in cells]
+    if not times_ms:
         raise ConfigError(
-            f"round_trips_ms has the key {pair}; give two different regions, and use delay_ms "
-            "for the delay within a region"
+            f"round_trips_ms needs a time for each pair of regions; add one for {pair}, "
+            f"as in round_trips_ms={{{pair}: 70}}{_unused_cells_note(cells, regions)}"
         )
-    first, second = (region for region in regions if region in pair)
-    return first, second
+    if not isclose(min(times_ms), max(times_ms), rel_tol=0.1, abs_tol=5):
+        raise ConfigError(
+            f"round_trips_ms has {min(times_ms):g} and {max(times_ms):g} for {pair}, which differ "
+            "by over 10 %; give one time for both directions, such as their mean"
+        )
+    return sum(times_ms) / len(times_ms)
+
+
+def _unused_cells_note(cells: Mapping[tuple[str, str], object], regions: list[str]) -> str:
+    """A sentence to append about cells that may have been meant for a missing pair, or ""."""
+    table_names = {name for pair in cells for name in pair}
+    for name in sorted(table_names.difference(regions)):
+        if similar_regions := similar_names(name, regions):
+            return f". It names {name!r}, which is not in regions, unlike {similar_regions[0]!r}"
+    if any(one == other for one, other in cells):
+        return ". The delay within a region is delay_ms"
+    return ""
+
+
+def _check_time(time: object, pair: tuple[str, str]) -> float:
+    time_ms = as_float(time)
+    if time_ms is None or not 0 <= time_ms <= LONGEST_ROUND_TRIP_MS:
+        raise ConfigError(
+            f"round_trips_ms has {short_repr(time)} for {pair}; give a number of "
+            f"milliseconds from 0 to {LONGEST_ROUND_TRIP_MS:,}"
+        )
+    return time_ms

@@ -125,7 +125,8 @@ def test_another_raft_has_the_same_distances():
 def test_later_servers_and_clients_can_be_placed():
     cluster = led_by_s1(size=3, regions=REGIONS | {"asia": ["S3", "S4", "C101"]})
     assert write_ms(cluster, "C101") == pytest.approx(150 + 70, abs=6)
-    assert write_ms(cluster, "C102") == pytest.approx(70, abs=6)
+    assert write_ms(cluster, "C102") == pytest.approx(70 + 70, abs=6)
+    assert write_ms(cluster, "C2") == pytest.approx(70, abs=6)
     for majority_ms in (150, 70):  # S4 is in Asia, and S5 in the first region
         cluster.add_server()
         cluster.run_for(3_000)

@@ -2,13 +2,14 @@
 
 import re
 from contextlib import closing
+from functools import partial
 
 import pytest
 from helpers.needs import needs_pysyncobj
 from helpers.paths import ROOT
 from solutions.plain_raft import PlainRaft
 
-from raftcore import Cluster, UnknownOutcomeError
+from raftcore import PRODUCTION, Cluster, Config, UnknownOutcomeError
 from raftcore._support.lab_files import LABS
 from raftcore.course.challenges import CHALLENGES, verify
 from raftcore.course.challenges.catalogue import BY_LAB
@@ -104,13 +105,15 @@ def test_data_page_examples_run(tmp_path, monkeypatch):
     assert (tmp_path / "run.html").is_file()
 
 
-def test_the_example_of_regions_is_true():
+@pytest.mark.parametrize("config", [Config(), PRODUCTION])
+@pytest.mark.parametrize("seed", range(1, 31))
+def test_the_example_of_regions_is_true(seed: int, config: Config):
     page = (ROOT / "docs" / "use" / "studies.md").read_text(encoding="utf-8")
     (example,) = (code for code in examples(page) if "round_trips_ms" in code)
-    names = {"Cluster": Cluster}
+    names = {"Cluster": partial(Cluster, seed=seed, config=config)}
     exec(example, names)
-    expected_ms = {("us", "us"): 6, ("us", "eu"): 76, ("eu", "us"): 146, ("eu", "eu"): 76}
-    assert names["latency"].median().to_dict() == pytest.approx(expected_ms)
+    expected_ms = {("us", "us"): 3, ("us", "eu"): 73, ("eu", "us"): 143, ("eu", "eu"): 73}
+    assert names["latency"].median().to_dict() == pytest.approx(expected_ms, abs=1)
     assert names["cluster"].client("C1").set("city", "Bern")
     with pytest.raises(UnknownOutcomeError):
         names["cluster"].client("C2").set("city", "Riga")

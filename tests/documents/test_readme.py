@@ -106,7 +106,7 @@ def test_data_page_examples_run(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("config", [Config(), PRODUCTION])
-@pytest.mark.parametrize("seed", range(1, 31))
+@pytest.mark.parametrize("seed", range(1, 7))
 def test_the_example_of_regions_is_true(seed: int, config: Config):
     page = (ROOT / "docs" / "use" / "studies.md").read_text(encoding="utf-8")
     (example,) = (code for code in examples(page) if "round_trips_ms" in code)

@@ -41,7 +41,9 @@ def test_a_workload_is_cut_off_with_its_region_by_one_fault(is_workload_first: b
     cluster.start_workload(rate=5)
     cluster.run_for(8_000)
     operations = cluster.recording.operations
-    assert "ok" not in set(operations[operations["submitted_at_ms"] > cut_ms]["outcome"])
+    later_operations = operations[operations["submitted_at_ms"] > cut_ms]
+    assert set(later_operations["client_region"]) == {"us", "eu", "asia"}
+    assert set(later_operations.query("outcome == 'ok'")["client_region"]) == {"eu", "asia"}
     assert list(cluster.recording.faults["kind"]) == ["partition"]
     assert list(cluster.fork().trace) == list(cluster.trace)
 

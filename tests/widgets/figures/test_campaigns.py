@@ -153,3 +153,12 @@ def test_a_distribution_steps_to_the_share_of_runs_at_measured_values(values):
     assert (line.x[0], line.y[0], line.x[-1]) == (measured.min(), 0, measured.max())
     assert line.y[1:] == pytest.approx([100 * (measured <= x).mean() for x in line.x[1:]])
     assert min(measured.nunique(), 200) < len(line.x) < 1_100
+
+
+def test_a_figure_says_how_many_runs_have_no_value():
+    table = pd.DataFrame({"round_trip_ms": [200, 280, 400], "latency_ms": [410.0, None, None]})
+    for figure in (
+        figures.sweep(table, x="round_trip_ms", y="latency_ms"),
+        figures.distributions(table, x="latency_ms", by="round_trip_ms"),
+    ):
+        assert "2 of 3 runs" in figure.to_json()

@@ -9,8 +9,9 @@ import pytest
 from playwright.sync_api import Browser, Page, expect
 
 from browser.jupyter_server import WINDOW, Jupyter
-from browser.lab_page import LIMIT_MS, leader, opened, printed, wait_until
+from browser.lab_page import LIMIT_MS, button, leader, opened, printed, wait_until
 from browser.notebook_page import (
+    EXECUTE,
     NOTEBOOK,
     RUN_ALL,
     SHARED,
@@ -139,6 +140,46 @@ def test_a_lab_gets_half_the_window_whichever_pane_was_clicked_last(
             assert_halves(page, "Raft lab: next", "next.ipynb")
     finally:
         jupyter.end_kernels(but=SHARED)
+
+
+def test_each_notebook_gets_its_lab_back_and_a_hidden_lab_stops(browser: Browser, jupyter: Jupyter):
+    def switch_to(name: str) -> None:
+        page.locator("#jp-main-dock-panel .lm-TabBar-tab", has_text=f"{name}.ipynb").click()
+        assert_halves(page, f"Raft lab: {name}", f"{name}.ipynb")
+        page.wait_for_function("document.activeElement.closest('.jp-NotebookPanel')")
+
+    def wait_in_lesson(condition: str) -> None:
+        wait_until(page, lambda: page.evaluate(EXECUTE, [f"assert {condition}", LIMIT_MS]) == "ok")
+
+    write_notebook(jupyter.folder, "exercise.ipynb", f"{DOCKED}\nlab.pause()")
+    try:
+        with browser.new_context(base_url=jupyter.url, viewport=WINDOW) as context:
+            page = context.new_page()
+            open_notebook(page, write_notebook(jupyter.folder, "lesson.ipynb", DOCKED))
+            run_all(page)
+            assert_halves(page, "Raft lab: lesson", "lesson.ipynb")
+            page.evaluate(OPEN, "exercise.ipynb")
+            page.wait_for_function(CURRENT_IS_CONNECTED, arg="exercise.ipynb", timeout=LIMIT_MS)
+            page.evaluate(RUN_ALL, LIMIT_MS)
+            assert_halves(page, "Raft lab: exercise", "exercise.ipynb")
+            wait_in_lesson("not lab.playing")
+            switch_to("lesson")
+            wait_in_lesson("lab.playing")
+            button(page, "pause").click()
+            switch_to("exercise")
+            wait_until(page, lambda: saved_front_tab(jupyter) == "notebook:exercise.ipynb")
+
+            page.reload()
+            assert_halves(page, "Raft lab: exercise", "exercise.ipynb")
+            switch_to("lesson")
+    finally:
+        jupyter.end_kernels(but=SHARED)
+
+
+def saved_front_tab(jupyter: Jupyter) -> str | None:
+    """The current tab of the lesson's workspace, which JupyterLab saves after a delay."""
+    workspace = jupyter.ask("lab/api/workspaces/lesson")["data"]
+    return workspace["layout-restorer:data"]["main"].get("current")
 
 
 @contextmanager

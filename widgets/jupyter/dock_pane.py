@@ -63,7 +63,7 @@ class DockPane:
         return self._widget if self._is_open else None
 
     def watch(self, widget: DOMWidget, is_open: bool) -> None:
-        """Record whether a browser shows the widget. If none does, the user closed the pane."""
+        """Record whether a browser shows the widget. If none does, the pane left the page."""
         if widget is self._widget:
             self._is_open = is_open
 
@@ -92,7 +92,7 @@ class DockPane:
 
 
 def _title() -> str:
-    """The pane's title. It names the notebook, since the pane stays open beside other notebooks."""
+    """The pane's title. It names the notebook, since it stays beside those without a lab."""
     notebook = Path(os.environ.get("JPY_SESSION_NAME", ""))
     return f"Raft lab: {notebook.stem}" if notebook.suffix == ".ipynb" else "Raft lab"
 

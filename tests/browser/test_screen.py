@@ -31,7 +31,7 @@ def check_panels(screen: Screen, titles: list[str]) -> None:
 
 def check_fork(screen: Screen) -> None:
     screen.fork()
-    for part in ("logs", "stores"):
+    for part in ("plot", "logs", "stores"):
         screen.compare(part)
         screen.check(f"{part} of a fork")
 

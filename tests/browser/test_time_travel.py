@@ -126,6 +126,9 @@ def test_an_action_in_the_past_is_executed_in_a_fork(notebook: Page):
     expect(rings(lab).last.locator(f"[data-server={first}]")).to_have_attribute(
         "aria-label", re.compile("leader, term 1"), timeout=LIMIT_MS
     )
+    button(lab, "compare-plot").click()
+    expect(lab.locator(".rl-commit:visible")).to_have_count(2)
+    expect(lab.locator(".rl-log:visible, .rl-kv:visible")).to_have_count(0)
     button(lab, "compare-stores").click()
     expect(lab.locator(".rl-kv:visible")).to_have_count(2)
     expect(lab.locator(".rl-log:visible")).to_have_count(0)

@@ -89,7 +89,7 @@ class Screen:
         self._click("[data-tab][aria-selected=true]")
 
     def compare(self, part: str) -> None:
-        """Show the "logs" or the "stores" of both runs of a fork."""
+        """Show the "logs", the "stores" or the "plot" of both runs of a fork."""
         self._inspect()
         self.close_panel()
         self._click(f"[data-do=compare-{part}]")

@@ -53,6 +53,7 @@ class CommandBarState(TypedDict):
         available_commands: The names of the actions to offer, such as "Crash"; None for all.
         leader: The running leader of the latest term, which gets a command "to leader".
         sides: The groups of servers that can reach each other now.
+        reachable_servers: The servers that each of `clients` can reach now.
         verbs: All verbs, those of custom commands first.
         usages: Each custom command with its parameters, such as "INCR key".
         waiting_client: The client that "Why?" asks about. `request` may be another client's.
@@ -67,6 +68,7 @@ class CommandBarState(TypedDict):
     splits: list[SplitState]
     can_heal: bool
     clients: list[ClientId]
+    reachable_servers: dict[ClientId, list[ServerId]]
     verbs: list[str]
     usages: list[str]
     examples: list[ExampleState]

@@ -1,6 +1,6 @@
 // The name below each run's ring while two runs are compared. The left run is the selected one, so
-// commands, the timeline and the events belong to it. Its title also has the switch between logs
-// and stores, unless there is room for both.
+// commands, the timeline and the events belong to it. Its title also has the switch between logs,
+// stores and the commit plot. If there is room for both, the stores are shown with the logs.
 
 import { button, html, icon, setAttributes, setHidden, unitOf } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
@@ -30,7 +30,7 @@ function makeSwitch(root) {
       setAttributes(node, { "aria-pressed": String(node.value === part) });
   }
 
-  return buttons;
+  return { parts: buttons, choose };
 }
 
 /**
@@ -64,7 +64,7 @@ function startRunTitle(root, send) {
     },
     icon("close"),
   );
-  const parts = makeSwitch(root);
+  const { parts, choose } = makeSwitch(root);
   root.append(name);
   const refreshTabStop = shareTabStop(root, "[data-do]");
   /** @type {Element | null} */
@@ -89,7 +89,9 @@ function startRunTitle(root, send) {
     if (!grid) return;
     const { bottom, width } = root.getBoundingClientRect();
     const room = grid.getBoundingClientRect().bottom - bottom;
-    setAttributes(grid, { "data-fits-both": width > 0 && room >= BOTH_PARTS_PX * unitOf(root) });
+    const fitsBoth = width > 0 && room >= BOTH_PARTS_PX * unitOf(root);
+    setAttributes(grid, { "data-fits-both": fitsBoth });
+    if (fitsBoth && grid.getAttribute("data-compare") === "stores") choose("logs");
     refreshTabStop();
     showName();
   }

@@ -130,3 +130,17 @@ def test_a_violation_is_stated_once_by_the_notice_and_then_by_the_narration():
         Player.of(cluster).publish()
         assert status.state["tone"] == "alarm"
         assert line.state["text"].startswith(f"{first.property} is violated ({first.section}): ")
+
+
+def test_the_toast_names_each_violated_property_once():
+    def grant_every_vote(me, ask):
+        me.voted_for = None
+        return Rules().answer_request_vote(me, ask)
+
+    cluster = Cluster(size=3, seed=1, rules=Rules(answer_request_vote=grant_every_vote))
+    cluster.time_out("S1")
+    cluster.time_out("S2")
+    cluster.run_until(lambda cluster: len(cluster.view.leaders) == 2)
+    with Lab(cluster, playing=False):
+        summary = StatusLine(cluster).state["notice_summary"]
+    assert summary.count("Vote Once") == summary.count("Election Safety") == 1

@@ -135,7 +135,7 @@ def test_the_second_column_is_created_once_and_on_demand(cluster: Cluster):
         handle_command(lab._player, {"type": "ForkRun"})
         wait_until(lambda: len(halves.children) == alone + 1)
         second = halves.children[-1]
-        ring, _, title, *_ = second.children
+        ring, title, *_ = second.children
         wait_until(lambda: title.state["name"] == "run 1")
         ring._handle_custom_msg({"type": "Crash", "server": "S2"}, [])
         assert not lab.runs[0].view.servers["S2"].alive
@@ -175,7 +175,7 @@ def test_a_compared_run_that_is_behind_the_clock_says_its_own_time(cluster: Clus
         lab.compare(fork)
         lab._player.flush()
         halves = next(box for box in lab.children if "rl-lab-runs" in box._dom_classes)
-        _ring, _, title, *_ = halves.children[-1].children
+        _ring, title, *_ = halves.children[-1].children
         assert title.state["end"] == ""
         cluster.run_for(500)
         wait_until(lambda: title.state["end"] == Mentions("2,000 ms"))

@@ -5,7 +5,7 @@ from itertools import groupby
 import pytest
 from helpers.mentions import Mentions
 
-from raftcore import FIGURE_2, Cluster
+from raftcore import FIGURE_2, Cluster, Rules
 from raftcore.bugs import PLANTED_BUGS
 from raftcore.staging import by_hand
 from widgets import Lab, StatusLine

@@ -37,8 +37,6 @@ NEWEST = "newest"
 SAME = "same"
 MAX_LISTED_SERVERS = 5
 """In a larger cluster, three or more servers in a row are written as a range."""
-LONGEST_BOLD = 16
-"""Longer values would be too heavy in bold."""
 
 KEYS_SHARE = 0.55
 """The keys' column takes at most this share of a table's width."""
@@ -210,8 +208,19 @@ class StoreLayout:
 
     # ---- blocks
 
-    def _block(self, key: str) -> Block:
+    def _row(self, key: str) -> KeyRow:
+        """The row as it is shown. In a busy run, the columns may have only one of its values."""
         row = key_row(key, self._stores)
+        differs = len(self._holders(row, *self._columns)) > 1
+        for value in row["values"]:
+            if differs:
+                value["label"] = value["brief"] or value["label"]
+            else:
+                value["is_bold"] = False
+        return row
+
+    def _block(self, key: str) -> Block:
+        row = self._row(key)
         key_lines = self._space.wrap(row["label"], self._table_px - 2 * PADDING_PX)
         cells = self._cells_in_columns(row, key_lines) or self._merged_cells(row, key_lines)
         return Block(row, key_lines, cells) if cells else self._stacked_block(row, key_lines)
@@ -227,7 +236,7 @@ class StoreLayout:
 
     def _value_px(self, value: StoreValue) -> float:
         label = value["label"]
-        return self._padded_px("", label) if _is_bold(value) else self._padded_px(label)
+        return self._padded_px("", label) if value["is_bold"] else self._padded_px(label)
 
     def _cells_in_columns(self, row: KeyRow, key_lines: list[str]) -> list[Cell]:
         """A cell for each column, or none if they don't fit."""
@@ -287,7 +296,7 @@ class StoreLayout:
         """The lines of each value. Long ones are cut to show where they differ."""
 
         def cut(value: StoreValue, label: str) -> list[str]:
-            return self._space.cut(label, width, lines, is_bold=_is_bold(value))
+            return self._space.cut(label, width, lines, is_bold=value["is_bold"])
 
         labels = tuple(value["label"] for value in values)
         visible_texts = ["".join(parts) for parts in map(cut, values, labels)]
@@ -306,9 +315,8 @@ class StoreLayout:
             left = MARGIN_PX + table_number * (self._table_px + TABLE_GAP_PX)
             headings = list(self._headings(left))
             shapes += self._texts(["key"], left, 0, "soft")
-            # Values that name their servers would seem to belong to the heading above them.
             # A busy run shows other keys in each frame, so there the headings would blink.
-            if self._is_busy or not all(block.cells[0].holders for block in table):
+            if self._is_busy or not _would_headings_mislead(table):
                 shapes += headings
             top = max(text.y for text in headings) + space.line_px / 2
             for block in table:
@@ -356,7 +364,7 @@ class StoreLayout:
             yield Box(x, y + 1, cell.width - 1, height - 1, fill, hover=_hover(value))
             if cell.holders:
                 yield from self._texts([cell.holders], left, y, "soft")
-            yield from self._texts(cell.parts, x, y, colour, is_bold=_is_bold(value))
+            yield from self._texts(cell.parts, x, y, colour, is_bold=value["is_bold"])
         yield from self._agreement_note(block, left, top)
 
     def _agreement_note(self, block: Block, left: float, top: float) -> Iterator[Text]:
@@ -386,8 +394,10 @@ class StoreLayout:
         return f"Not shown: {counted(omitted_count, 'key')}{verdict}." if omitted_count else ""
 
 
-def _is_bold(value: StoreValue) -> bool:
-    return value["detail"] is not None and len(value["label"]) <= LONGEST_BOLD
+def _would_headings_mislead(table: list[Block]) -> bool:
+    """Whether all differences are stacked, and so would seem to belong to the wrong heading."""
+    differences = [block for block in table if len(block.row["values"]) > 1]
+    return bool(differences) and all(block.cells[0].holders for block in differences)
 
 
 def _hover(value: StoreValue) -> str:

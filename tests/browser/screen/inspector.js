@@ -356,6 +356,8 @@ function readStoreCell(cell, headings) {
   const ownHeadings = cell.matches(":only-child") ? headings : headings.filter(isAbove);
   return {
     value: value.textContent,
+    isBold: Number(getComputedStyle(value).fontWeight) > 400,
+    isExcerpt: cell.closest("[data-layout=excerpts]") !== null,
     holders: holders.textContent,
     headings: ownHeadings.map(({ text }) => text).join(" "),
     height: countLines(cell),
@@ -414,20 +416,33 @@ async function scrollThroughKeys(stores) {
   return [...rows.values()];
 }
 
+/** Columns need headings. Those that agree do without them beside a stacked difference. */
+function needsHeadings(stores, frame) {
+  const rows = visible(stores, "[data-key]:not([data-layout=merged], [data-layout=stacked])");
+  const rowsInSight = rows.filter((row) => !exceedsHeight(row.getBoundingClientRect(), frame));
+  const stackedRows = visible(stores, "[data-layout=stacked]:has([data-shaded])");
+  const hasStacked = stackedRows.some((row) => countLinesWithin(row, frame) > 0);
+  return rowsInSight.some((row) => !hasStacked || row.querySelector("[data-shaded]"));
+}
+
 async function readStores(stores) {
   const frame = stores.querySelector(".rl-keys").getBoundingClientRect();
   const isInSight = (row) => !exceedsHeight(row.getBoundingClientRect(), frame);
   const rowLines = storeRows(stores).map((row) => countLinesWithin(row, frame));
   const wrappedLines = visible(stores, ".rl-key-columns, footer").map((it) => countLines(it) - 1);
+  // The space after the last key stands for the lines of a long row that would lack their key.
+  const { marginBottom, lineHeight } = getComputedStyle(stores.querySelector("[role=list]"));
+  const spareLines = Math.round(Number.parseFloat(marginBottom) / Number.parseFloat(lineHeight));
   return {
     headings: readStoreHeadings(stores).map(({ text }) => text),
     hasHeadings: stores
       .querySelector(".rl-key-columns .rl-values")
       .checkVisibility({ visibilityProperty: true }),
-    needsHeadings: visible(stores, "[data-layout=columns], [data-layout=tight]").some(isInSight),
+    needsHeadings: needsHeadings(stores, frame),
     keysInSight: visible(stores, "[role=listitem]").filter(isInSight).length,
-    linesInSight: [...rowLines, ...wrappedLines].reduce((sum, count) => sum + count),
-    hasLongText: rowLines.some((count) => count > 1) || wrappedLines.some(Boolean),
+    linesInSight: [...rowLines, ...wrappedLines, spareLines].reduce((sum, count) => sum + count),
+    hasLongText:
+      rowLines.some((count) => count > 1) || wrappedLines.some(Boolean) || spareLines > 0,
     rows: await scrollThroughKeys(stores),
   };
 }

@@ -18,12 +18,13 @@ from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.commands import Set
 from widgets.figures.panels import PanelFigure
 from widgets.figures.shapes_panel import ShapesPanel
+from widgets.models.differing_fields import ABSENT
 from widgets.models.log_layout import FAINT_PERCENT, LogLayout
 from widgets.models.log_lines import log_lines
 from widgets.models.logs import extent, holds
 from widgets.models.shapes import Box, Picture, Space, Text
 from widgets.models.store_layout import StoreLayout
-from widgets.models.store_rows import ABSENT, remark
+from widgets.models.store_rows import remark
 from widgets.models.stores import StoreKeys
 from widgets.palette import term_tint
 from widgets.play.frame import Frame
@@ -167,19 +168,24 @@ def holders_of(cell: Box, rule: Box, picture: Picture) -> list[str]:
 def check_stores(layout: StoreLayout, view: ClusterView) -> None:
     picture = layout.picture
     servers = list(view.servers.values())
+    running_names = [server.id for server in servers if server.alive]
     rules = [box for box in picture.boxes if box.fill == "line"]
     for key, rule in zip(layout.keys, rules, strict=True):
         below = Box(rule.left, rule.top, rule.width, picture.height, "none")
         assert written([it for it in picture.texts if overlap(bounds(it), below)]).startswith(key)
         later_boxes = picture.boxes[picture.boxes.index(rule) + 1 :]
         names = []
-        for cell in takewhile(lambda box: box.fill != "line", later_boxes):
+        cells = list(takewhile(lambda box: box.fill != "line", later_boxes))
+        # In a row that names no server, each value must be that of all servers.
+        is_named = any(holders_of(cell, rule, picture) for cell in cells)
+        for cell in cells:
             label = written([text for text in picture.texts if overlap(bounds(text), cell)])
-            for name in holders_of(cell, rule, picture):
+            for name in holders_of(cell, rule, picture) if is_named else running_names:
                 value = view.servers[name].encoded_store.get(key, ABSENT).replace(" ", "")
                 assert label.removesuffix("onall")[:16] == value[:16]
                 names.append(name)
-        assert sorted(names) == [server.id for server in servers if server.alive]
+        assert cells
+        assert not is_named or sorted(names) == running_names
     held = {key for server in servers if server.alive for key in server.encoded_store}
     more = len(held - set(layout.keys))
     assert (f"Notshown:{more}key" in written(picture.texts)) == bool(more)
@@ -346,8 +352,12 @@ def test_a_heading_says_stale_only_if_all_its_servers_are():
 
 
 @pytest.mark.parametrize("value, has_headings", [("short", True), ("long " * 10, False)])
-def test_servers_have_headings_unless_all_values_are_stacked(value: str, *, has_headings: bool):
+def test_servers_have_headings_unless_all_differences_are_stacked(
+    value: str, *, has_headings: bool
+):
     cluster = Cluster(size=3, seed=1)
+    cluster.client().set("city", "Oslo")
+    cluster.run_for(200)
     cluster.isolate("S3")
     cluster.client().set("note", value)
     cluster.run_for(500)

@@ -110,6 +110,38 @@ def test_long_values_show_where_they_differ(length):
     assert len({entry_text(Entry(1, Set("k", value))) for value in values}) == 3
 
 
+FLIGHT = {"to": "Lisbon", "gate": "A4", "crew": {"pilot": "Ada", "size": 1}}
+
+
+@pytest.mark.parametrize(
+    "change, briefs",
+    [
+        ({"gate": "B19"}, ["gate: A4, …", "gate: B19, …"]),
+        ({"late": None}, ["late: not set, …", "late: null, …"]),
+        ({"crew": {"pilot": "Ada", "size": True}}, ["crew.size: 1, …", "crew.size: true, …"]),
+        ({"crew": {"pilot": "Ada", "size": "1"}}, ["crew.size: 1, …", 'crew.size: "1", …']),
+    ],
+)
+def test_long_dicts_show_their_differing_fields_in_bold(change, briefs):
+    stores = stores_with(encode_value(FLIGHT), encode_value(FLIGHT | change))
+    values = key_row("k", stores)["values"]
+    assert [value["brief"] for value in values] == briefs
+    assert all("Lisbon" in value["detail"] for value in values)
+    texts = StoreLayout(stores, Space(500, 11, 8)).picture.texts
+    assert [text.strong for text in texts if text.strong] == briefs
+
+
+@pytest.mark.parametrize("other", [dict(reversed(FLIGHT.items())), {"a": 1}, {}, [FLIGHT], "text"])
+def test_values_stay_whole_unless_they_share_some_fields_and_differ_in_others(other):
+    row = key_row("k", stores_with(encode_value(FLIGHT), encode_value(other)))
+    assert not any(value["brief"] for value in row["values"])
+
+
+def test_a_value_that_all_servers_have_is_not_bold():
+    texts = StoreLayout(stores_with("Oslo", "Oslo"), Space(500, 11, 8)).picture.texts
+    assert not any(text.strong for text in texts)
+
+
 def test_the_details_tell_letters_apart_that_look_alike():
     row = key_row("k", stores_with("pay", "p\N{CYRILLIC SMALL LETTER A}y"))
     assert "U+0430" in row["values"][1]["detail"]

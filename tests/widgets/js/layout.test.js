@@ -219,3 +219,53 @@ test("the labels in one note are separated, in every wording", () => {
       for (const label of lines.join(" ").split("; ")) assert.ok(labels.includes(label), label);
   }
 });
+
+test("no partition swaps two neighbours that stay together", () => {
+  for (const ids of [3, 4, 5, 6, 7].map(names)) {
+    const before = whole(ids.length, 372, 235);
+    for (let mask = 1; mask < 2 ** (ids.length - 1); mask++) {
+      const sides = [0, 1].map((bit) => ids.filter((_, place) => ((mask >> place) & 1) === bit));
+      const after = ringLayout(sides, [], { width: 372, height: 235 }, ids);
+      for (const [place, id] of ids.entries()) {
+        const neighbour = ids.at(place - 1);
+        if (sideOf(after, id) !== sideOf(after, neighbour)) continue;
+        const [oldAngle, newAngle] = [before, after].map(({ positions }) => {
+          const [from, to] = [positions.get(id), positions.get(neighbour)];
+          return Math.atan2(to.y - from.y, to.x - from.x);
+        });
+        // Two servers in a row may turn to stand in a column, but hardly any further.
+        assert.ok(Math.cos(newAngle - oldAngle) > -0.2, `${id} in ${sides.join(" | ")}`);
+      }
+    }
+  }
+});
+
+test("of two servers that are each cut off, the upper one stays above", () => {
+  for (const [upper, lower] of pairs(["S1", "S5", "S4"])) {
+    const rest = names(5).filter((id) => id !== upper && id !== lower);
+    const size = { width: 372, height: 235 };
+    const { positions } = ringLayout([rest, [lower], [upper]], [], size, names(5));
+    assert.ok(positions.get(upper).y < positions.get(lower).y);
+  }
+});
+
+test("no end of a region's name is nearer to a server of another region", () => {
+  const regions = ["us-east-1", "ap-southeast-2", "australia-southeast1"];
+  for (const { ring, name } of layouts(372, 215)) {
+    const notes = [...ring.positions.keys()].map((id, place) => {
+      const region = regions[place % 3];
+      return { id, region, wordings: noteWordings({ ...candidate(id), tally: "", region }) };
+    });
+    for (const [place, { id, box }] of placeNotes(ring, notes).entries()) {
+      const isCrowded = notes.length > 5 || ring.sides.length > 1 || ring.clients.size > 1;
+      assert.ok(box || isCrowded, name);
+      if (!box) continue;
+      for (const x of [box.left, box.left + box.width]) {
+        const end = { x, y: box.top + box.height / 2 };
+        const distance = (server) => distanceBetween(end, ring.positions.get(server));
+        for (const other of notes.filter(({ region }) => region !== notes[place].region))
+          assert.ok(distance(id) < distance(other.id), name);
+      }
+    }
+  }
+});

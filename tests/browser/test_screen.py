@@ -164,7 +164,7 @@ PLANTED = [
     ("commit", "[aria-label='commit index']", "node.ariaDescription = 'S1: 0'"),
     ("label", ".rl-commit-number", "node.textContent = '7'"),
     ("lane", ".rl-lane-name", "node.textContent = 'S1'"),
-    ("lane", "[data-period=leads] text", "node.textContent = 'leads term 7'"),
+    ("lane", ".rl-lane [data-period=leads] text", "node.textContent = 'leads term 7'"),
 ]
 RESTORE = """(node, saved) => {
     for (const name of node.getAttributeNames()) node.removeAttribute(name);

@@ -98,7 +98,7 @@ class LaneTraces:
         """The bars on their tracks, and their labels. A pixel stands for `pixel_ms`."""
 
         def x(at_ms: float) -> float:
-            return (min(at_ms, self._to_ms) - self._from_ms) / pixel_ms
+            return (min(at_ms, self._to_ms) - self._since_ms) / pixel_ms
 
         rectangles = []
         outlines = []
@@ -109,12 +109,12 @@ class LaneTraces:
                 kind = bar.period["kind"]
                 term = bar.period["term"]
                 fill = FILLS.get(kind, CLEAR) if term is None else term_tint(term)
-                span = self._from_ms + bar.left * pixel_ms, self._from_ms + bar.right * pixel_ms
+                span = self._since_ms + bar.left * pixel_ms, self._since_ms + bar.right * pixel_ms
                 rectangles.append(self._box(y, span, fill, self._hover(lane, bar.period)))
                 outlines.append(OUTLINES.get(kind, CLEAR))
                 # Plotly would remove an empty label, and not draw it again once the bar has grown.
                 if bar.label:
-                    labels.append((self._from_ms + bar.label_x * pixel_ms, y, bar.label))
+                    labels.append((self._since_ms + bar.label_x * pixel_ms, y, bar.label))
                     ink = RED if kind in RED_LABELS and term is None else GREY
                     inks.append("white" if kind == "down" and bar.contains_label else ink)
         height = BAR_SHARE * self._row_height

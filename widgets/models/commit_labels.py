@@ -149,15 +149,18 @@ def _label_short_bars(bars: list[PlacedBar], width: float) -> None:
 
 def _label_short_bar(bar: PlacedBar, free_x: float, limit: float) -> None:
     label = bar.period["labels"][-1]
-    label_px = text_px(f"{label} ▸") + PADDING_PX
+    # Beside its bar, "leads" would stand at a time in which the server did not lead.
+    label_before = "elected ▸" if label == "leads" else f"{label} ▸"
+    label_after = "◂ led" if label == "leads" else f"◂ {label}"
+    before_x = bar.left - text_px(label_before) - PADDING_PX
     mark = MARKS.get(bar.period["kind"])
     # A sliver's label would seem to belong to the bar that it follows.
     is_sliver = bar.right < free_x
-    if bar.left - label_px >= free_x:
-        bar.label = f"{label} ▸"
-        bar.label_x = bar.left - label_px
-    elif not is_sliver and bar.right + label_px <= limit:
-        bar.label = f"◂ {label}"
+    if before_x >= free_x:
+        bar.label = label_before
+        bar.label_x = before_x
+    elif not is_sliver and bar.right + PADDING_PX + text_px(label_after) <= limit:
+        bar.label = label_after
         bar.label_x = bar.right + PADDING_PX
     elif mark and text_px(mark) + PADDING_PX <= bar.right - bar.left:
         bar.label = mark

@@ -59,6 +59,8 @@ CORNER_SCALE = 0.85
 """The size of the term in a cell's corner, relative to other text."""
 FAINT_PERCENT = 12
 """The opacity of a cell that has an outline."""
+SHORT_VALUE = 2
+"""A value of up to this many characters takes about as much room beside its key as a term."""
 LONGEST_HOVER = 100
 COLUMNS_AHEAD = 5
 """How many columns follow the end of the most up-to-date log, if another log is longer."""
@@ -199,6 +201,8 @@ class LogLayout:
             has_text = has_text or bool(upper_text)
             corner_px = CORNER_SCALE * space.measure(_term_text(line.entry))
             text_px = max(corner_px + space.measure(upper_text), space.measure("", lower_text))
+            if _is_below_term(upper_text, lower_text):
+                text_px = space.measure(upper_text, lower_text)
             needed_px = ceil(text_px + 2 * PADDING_PX + BAR_PX)
             widths[line.index] = max(widths[line.index], needed_px)
         return list(widths.values()) if has_text else []
@@ -408,6 +412,9 @@ class LogLayout:
         yield Text(box.left + PADDING_PX / 2, box.top + 0.55 * size, CORNER_SCALE * size, term)
         upper_x = x + (corner_px - 1) / 2
         shift = 0.55 * size if lower_text else 0
+        if _is_below_term(upper_text, lower_text):
+            yield centred(x, y + shift, size, upper_text, lower_text, colour=command_colour(line))
+            return
         yield centred(upper_x, y - shift, size, upper_text, colour=command_colour(line))
         if lower_text and is_bookkeeping(line.entry):
             yield centred(x, y + shift, size, lower_text, colour="soft")
@@ -436,6 +443,11 @@ class LogLayout:
 
 def _term_text(entry: Entry) -> str:
     return str(entry.term or "?")
+
+
+def _is_below_term(key_text: str, value_text: str) -> bool:
+    """Whether key and value share the lower line. "1 x=" above "1" would read as "1x=1"."""
+    return key_text.endswith("=") and 0 < len(value_text) <= SHORT_VALUE
 
 
 def _continuation_text(last: Index) -> str:

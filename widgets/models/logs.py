@@ -24,6 +24,7 @@ from widgets.text.commands import line_text
 from widgets.text.format import clip
 
 LONGEST_LOST_COMMAND = 40
+SHORT_LOST_COMMAND = 24
 RECENT_ENTRIES = 3
 """A skipped entry is described only while it is among the last RECENT_ENTRIES entries."""
 
@@ -214,7 +215,12 @@ def lost_wordings(view: ClusterView) -> list[str]:
     opening = f"Lost: {counted(len(record.lost), 'committed entry', 'committed entries')}"
     name = "".join(line_text(entry.command))
     separator = ", including" if len(record.lost) > 1 else ","
-    return [f"{opening}{separator} {clip(name, LONGEST_LOST_COMMAND)} (#{index}).", f"{opening}."]
+    others = f" and {len(record.lost) - 1:,} more" if len(record.lost) > 1 else ""
+    return [
+        f"{opening}{separator} {clip(name, LONGEST_LOST_COMMAND)} (#{index}).",
+        f"Lost: committed {clip(name, SHORT_LOST_COMMAND)}{others}",
+        f"{opening}.",
+    ]
 
 
 def loss_text(view: ClusterView, entries: Iterable[tuple[ServerId, Index]]) -> str:

@@ -277,7 +277,7 @@ def test_the_log_grid_strikes_out_a_command_that_was_skipped():
     cluster.heal()
     cluster.run_for(1_000)
     values = [text for text in trace(log_grid(cluster), "texts").text if "<b>b</b>" in text]
-    assert values[-2:] == ["<b>b</b>", "<s><b>b</b></s>"]
+    assert values[-2:] == ["x+=<b>b</b>", "<s>x+=<b>b</b></s>"]
 
 
 def test_a_compacted_log_begins_with_its_snapshot():

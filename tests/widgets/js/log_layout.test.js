@@ -212,3 +212,13 @@ test("the list does not move while a write is replicated", () => {
     assert.equal(list.around(9).length, list.layout.listRows);
   }
 });
+
+test("in a narrow cell, a short value stays beside its key, and both fit below the term", () => {
+  for (const value of ["1", "42", "Oslo"]) {
+    const layout = layoutOf({ cell: ["x=", value], end: 8, width: 320 });
+    const isBelowTerm = layout.isBelowTerm(layout.state.entries[0]);
+    assert.ok(layout.isStacked);
+    assert.equal(isBelowTerm, value !== "Oslo");
+    if (isBelowTerm) assert.ok(layout.columns[0].width > text.measure(`x=${value}`));
+  }
+});

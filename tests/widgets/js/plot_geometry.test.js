@@ -9,6 +9,7 @@ import {
 import {
   endLabels,
   placeBars,
+  placeKey,
   placeLabels,
   ROW_PX,
 } from "../../../widgets/views/commit_plot/plot_labels.js";
@@ -93,6 +94,38 @@ test("a bar has the longest label that fits, or one that points at it, or a mark
     ["down for 1.0 s", "✕", "down", "down ▸"],
   );
   assert.ok(bars[3].labelX + 36 < bars[3].left);
+});
+
+test("no label says that a server leads beside the time in which it does", () => {
+  const time = new TimeAxis([], 3000, 12_000);
+  time.width = 300;
+  for (let begin = 0; begin < 3000; begin += 100) {
+    /** @type {LanePeriod} */
+    const period = { ...down(begin, begin + 100), kind: "leads", labels: ["leads"] };
+    const [{ label }] = placeBars([period], time, (text) => 6 * text.length);
+    assert.ok(label && !label.includes("leads"), label);
+  }
+});
+
+test("each kind of bar is named in its lane or else in the key, however short the bars are", () => {
+  const time = new TimeAxis([], 3000, 12_000);
+  time.width = 170;
+  const measure = (text) => 6 * text.length;
+  /** @type {LanePeriod["kind"][]} */
+  const kinds = ["created", "link", "leads", "fault", "cut", "paused", "down"];
+  for (const length of [20, 100, 300, 600, 1500]) {
+    const periods = Array.from({ length: 3000 / length }, (_, place) => {
+      const kind = kinds[place % kinds.length];
+      return { ...down(place * length, (place + 1) * length), kind, labels: [kind] };
+    });
+    const bars = placeBars(periods, time, measure);
+    const key = placeKey(bars, time.width, measure).flat();
+    for (const { kind } of periods) {
+      const namesKind = ({ label }) => label.includes(kind);
+      assert.notEqual(bars.some(namesKind), key.some(namesKind), `${kind}, ${length} ms`);
+    }
+    assert.ok(key.every(({ label, labelX }) => labelX + measure(label) <= time.width));
+  }
 });
 
 test("lanes leave room for the lines, and those that are left out are named", () => {

@@ -11,11 +11,11 @@ from helpers.screen_runs import SCREEN_RUNS
 from helpers.seeds import seeds
 
 from raftcore import Cluster, Config
-from widgets import CommitPlot, LivePlot
+from widgets import CommitPlot, LivePlot, LogGrid
 from widgets.figures import commit_index, timeline
 from widgets.models.commit_time import SPAN_MS, TimeAxis
 from widgets.models.series import STEP_MS, Step
-from widgets.play.frame import Frame
+from widgets.play.frame import Frame, LabState
 from widgets.views.commit_plot.commit_lines import BUSY_STEPS
 
 
@@ -322,3 +322,20 @@ def test_a_busy_line_is_thinned_to_true_steps():
     assert line["commits"][-1][1] == cluster.view.servers["S1"].commit_index
     for at_ms, index in line["commits"]:
         assert index == cluster.trace.view_at(at_ms).servers["S1"].commit_index
+
+
+def test_while_a_run_plays_the_plot_and_the_logs_show_the_same_moment():
+    cluster = Cluster(seed=7)
+    cluster.start_workload(rate=40)
+    lab = LabState(playing=True)
+    with closing(CommitPlot()) as plot, closing(LogGrid()) as logs:
+        for number in range(20):
+            cluster.run_for(100)
+            frame = Frame(
+                view=cluster.view, trace=cluster.trace, number=number, position=number, lab=lab
+            )
+            plot.show(frame)
+            logs.show(frame)
+            commits = {server["id"]: server["commit"] for server in logs.state["servers"]}
+            assert plot.state["commits"] == commits
+    assert all(commits.values())

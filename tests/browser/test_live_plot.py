@@ -13,6 +13,13 @@ from widgets import Lab, LivePlot
 cluster = Cluster(size=3, seed=1)
 cluster.run_for(2_000)
 lab = Lab(cluster, playing=False)"""
+BUSY = """from raftcore import Cluster
+from widgets import Lab, LivePlot
+cluster = Cluster(seed=7)
+cluster.start_workload(rate=5)
+cluster.start_nemesis("crash", every_ms=2_000)
+cluster.run_for(20_000)
+lab = Lab(cluster, playing=False)"""
 # Any other figure in the notebook may bring its own copy of plotly.js.
 LOAD_ANOTHER_PLOTLY = """async () => {
     const packed = await fetch(`data:application/gzip;base64,${window.rlPackedPlotly}`);
@@ -70,7 +77,8 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     tops = plot.evaluate(TITLE_TOPS)
     assert tops[1] < tops[2], "the title of the empty stores is in their place"
     plot.evaluate("(view) => view.style.setProperty('--rl-ink', 'rgb(1, 2, 3)')")
-    expect(plot.locator(".x3y3 .barlayer .point path").last).to_have_css("fill", "rgb(1, 2, 3)")
+    commit_bar = plot.locator(".x3y3 .barlayer .point path[style*='fill-opacity: 1']").last
+    expect(commit_bar).to_have_css("fill", "rgb(1, 2, 3)")
     plot.evaluate("(view) => view.style.removeProperty('--rl-ink')")
     wait_until(page, lambda: "S1, index 1, term 1" in hover_over_first_entry(plot))
 
@@ -98,6 +106,16 @@ def test_a_plot_follows_the_lab_with_hover_and_a_zoom_that_stays(notebook: Page)
     run_all(page)
     expect(plot).to_have_count(1, timeout=LIMIT_MS)
     expect(plot).to_contain_text("Commit index", timeout=LIMIT_MS)
+
+
+def test_the_default_plot_of_a_busy_run_fits_beside_a_docked_lab(notebook: Page):
+    page = opened(notebook, f"{BUSY}.dock()", "LivePlot(cluster)")
+    plot = page.locator(".rl-live-plot")
+    expect(plot).to_contain_text("Commit index", timeout=3 * LIMIT_MS)
+    notebook_px = plot.evaluate("(view) => view.closest('.jp-Notebook').clientHeight")
+    wait_until(page, lambda: plot.bounding_box()["height"] <= notebook_px)
+    page.set_viewport_size({"width": 1_366, "height": 1_000})
+    wait_until(page, lambda: plot.bounding_box()["height"] > notebook_px)
 
 
 def test_a_slow_plot_catches_up_when_the_lab_is_paused(notebook: Page):

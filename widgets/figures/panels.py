@@ -42,6 +42,9 @@ COLUMNS = (0.0, 0.55), (0.57, 1.0)
 """The edges of two panels side by side, in shares of the width."""
 CORNER_PX = 16  # keeps the right panel's title below a live plot's time and buttons
 
+SHORT_TOP_SHARE = 0.64
+"""The logs' share of the free height in a short figure. They need a row for each server too."""
+
 SMALLEST_TEXT_PX = 11
 LARGER_TEXT_FROM_PX = 520, 800, 1_100
 """The widths of a figure at which its text grows by a pixel."""
@@ -64,6 +67,8 @@ LAYOUT: Props = {
 CAPTION: Props = {
     "xref": "paper",
     "xanchor": "left",
+    "y": 1,
+    "yanchor": "bottom",
     "align": "left",
     "showarrow": False,
     "text": "",
@@ -77,6 +82,7 @@ class Room(Struct, frozen=True):
     Attributes:
         height_px: The maximum height of an elastic panel, or None if the figure has no set height.
         shares_row: Whether the panel stands beside another. Then the width is its own.
+        is_short: Whether the panels must save height, so that the figure fits a low window.
         value_axis: The user's choices for the y axis of the lowest panel.
     """
 
@@ -84,6 +90,7 @@ class Room(Struct, frozen=True):
     text_px: float
     height_px: int | None = None
     shares_row: bool = False
+    is_short: bool = False
     value_axis: ValueAxis = ValueAxis()
 
     @property
@@ -190,13 +197,11 @@ class PanelFigure:
         self._left_px = min(panel.left_px for panel in panels)
         self.figure: Figure = go.Figure(layout=LAYOUT)
         self.figure.layout.margin.l = self._left_px
-        caption = {**CAPTION, "xshift": INDENT_PX - self._left_px}
         for panel, suffix in zip(panels, self._axis_suffixes, strict=True):
             x = f"x{suffix}"
             y = f"y{suffix}"
             self.figure.layout[f"xaxis{suffix}"] = {**panel.xaxis, "anchor": y}
             self.figure.layout[f"yaxis{suffix}"] = {**panel.yaxis, "anchor": x}
-            self.figure.add_annotation(**caption, yref=f"{y} domain", y=1, yanchor="bottom")
 
     def update(
         self,
@@ -204,17 +209,22 @@ class PanelFigure:
         zoom: Span | None,
         width_px: int | None = None,
         height_px: int | None = None,
+        max_height_px: int | None = None,
     ) -> str:
-        """Put this frame into the figure. Returns what went wrong in the user's function, or ""."""
-        room = self._fit_text(width_px)
-        room = replace(room, value_axis=self._value_axis())
-        zoom = self._time_span(zoom, frame.end_ms)
+        """Put this frame into the figure. Returns what went wrong in the user's function, or "".
+
+        The figure fills `height_px`. Without a set height, it tries to stay within `max_height_px`.
+        """
+        self._put_titles()
         if height_px is None and not self._is_automatic("height"):
             height_px = int(self.figure.layout.height)
-        if height_px is None:
+        room = self._fit_text(width_px, is_short=height_px is None and max_height_px is not None)
+        zoom = self._time_span(zoom, frame.end_ms)
+        limit_px = max_height_px if room.is_short else height_px
+        if limit_px is None:
             drawings = [self._draw(panel, frame, zoom, room) for panel in self._panels]
         else:
-            drawings = self._draw_within(height_px, frame, zoom, room)
+            drawings = self._draw_within(limit_px, frame, zoom, room)
         layout = self._arrange(drawings, room, height_px)
         self._view = frame.view
         traces: dict[str, tuple[str, PlotlyTrace]] = {}
@@ -250,16 +260,37 @@ class PanelFigure:
         for panel in self._panels:
             panel.forget()
 
-    def _fit_text(self, width_px: int | None) -> Room:
+    def _put_titles(self) -> None:
+        """Make the panels' titles the first annotations, also if the user has removed them."""
+        annotations = self.figure.layout.annotations
+        names = [f"{OWN_PREFIX} {panel.name}" for panel in self._panels]
+        if [note.name for note in annotations[: len(names)]] == names:
+            return
+        caption = {**CAPTION, "xshift": INDENT_PX - self._left_px}
+        titles = [
+            {**caption, "name": name, "yref": f"y{suffix} domain"}
+            for name, suffix in zip(names, self._axis_suffixes, strict=True)
+        ]
+        user_notes = [note for note in annotations if note.name not in names]
+        self.figure.layout.annotations = [*titles, *user_notes]
+        self._latest_props["layout"] = {
+            path: value
+            for path, value in self._latest_props.get("layout", {}).items()
+            if not path.startswith("annotations")
+        }
+
+    def _fit_text(self, width_px: int | None, *, is_short: bool) -> Room:
         """Give the text the size for this width. A width or a size that the user chose stays."""
         layout = self.figure.layout
         width_px = int(layout.width or width_px or DEFAULT_WIDTH_PX)
         text_px = SMALLEST_TEXT_PX + bisect_right(LARGER_TEXT_FROM_PX, width_px)
+        if is_short and width_px < SIDE_BY_SIDE_FROM_PX:
+            text_px = SMALLEST_TEXT_PX
         is_size_automatic = layout.font.size in (None, self._text_px)
         if is_size_automatic and layout.font.size != text_px:
             layout.font.size = text_px
             self._text_px = text_px
-        return Room(width_px, layout.font.size)
+        return Room(width_px, layout.font.size, is_short=is_short, value_axis=self._value_axis())
 
     def _value_axis(self) -> ValueAxis:
         axis = ValueAxis.of(self.figure, OWN_PREFIX)
@@ -307,10 +338,12 @@ class PanelFigure:
             return [drawings[panel] for panel in self._panels]
         for place, panel in enumerate(elastic_panels):
             share_px = free_px // (len(elastic_panels) - place)
+            if room.is_short and place == 0:
+                share_px = round(SHORT_TOP_SHARE * free_px)
             drawings[panel] = panel.draw(frame, zoom, replace(room, height_px=share_px))
             free_px -= drawings[panel].height_px
-        # The first elastic panel can use the height that the last one did not need.
-        if len(elastic_panels) > 1 and free_px > room.line_px:
+        # The first elastic panel can use the height that the last one did not need, or give up some.
+        if len(elastic_panels) > 1 and not 0 <= free_px <= room.line_px:
             first_panel = elastic_panels[0]
             share_px = drawings[first_panel].height_px + free_px
             drawings[first_panel] = first_panel.draw(frame, zoom, replace(room, height_px=share_px))

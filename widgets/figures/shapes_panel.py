@@ -49,7 +49,9 @@ class ShapesPanel(Panel):
 
     def draw(self, frame: Frame, _zoom: Span | None, room: Room) -> PanelDrawing:
         lines = self._lines + (LINES_GAINED if room.shares_row else 0)
-        space = Space(room.width_px, room.text_px, lines, room.height_px)
+        space = Space(
+            room.width_px, room.text_px, lines, room.height_px, has_brief_notes=room.is_short
+        )
         picture = self.picture(frame.view, space)
         height_px = round(picture.height)
         return PanelDrawing(
@@ -57,7 +59,7 @@ class ShapesPanel(Panel):
             height_px=height_px,
             right_px=0,
             traces=[
-                _boxes(picture.boxes),
+                _boxes([*picture.boxes, *_note_tooltips(picture, space)]),
                 *(_outlines(name, picture.boxes) for name in OUTLINES),
                 _discs(picture.discs),
                 _texts(picture.texts),
@@ -69,6 +71,16 @@ class ShapesPanel(Panel):
 
 def _colour(colour: Colour) -> str:
     return COLOURS.get(colour, colour)
+
+
+def _note_tooltips(picture: Picture, space: Space) -> list[Box]:
+    """Invisible boxes, since plotly shows a text's tooltip only near its anchor."""
+    line_px = space.line_px
+    return [
+        Box(text.x, text.y - line_px / 2, space.inner_px, line_px, "none", hover=text.hover)
+        for text in picture.texts
+        if text.hover
+    ]
 
 
 def _boxes(boxes: list[Box]) -> PlotlyTrace:

@@ -86,9 +86,7 @@ class PlainLines:
         self._picture = LinesPicture(measure)
         self.samples: list[Sample] = []
 
-    def update(
-        self, frame: Frame, zoom: Span | None, _width_px: int | None, _height_px: int | None
-    ) -> str:
+    def update(self, frame: Frame, zoom: Span | None, *_sizes_px: int | None) -> str:
         """Draw this frame. Returns what went wrong in the user's function, or ""."""
         self.samples = self._sampler.up_to(frame.view, frame.trace, frame.end_ms, zoom)
         self._picture.update(frame, self.samples, zoom)

@@ -23,6 +23,9 @@ MARGIN_PX = 5
 VALUE_LINES = 3
 """The most lines for one value. A longer value is cut at its end."""
 
+TOOLTIP_SHARE = 0.75
+"""A tooltip has larger type, so its lines are wrapped at this share of the picture's width."""
+
 # An em is the size of the font, so these lengths scale with the text.
 LINE_EM = 1.45
 BOLD_FACTOR = 1.16
@@ -41,6 +44,8 @@ WIDTHS_EM = {
 # A word ends after a space or a slash, or after one of : _ - that follows a letter or a digit.
 # For example, "user:1 a/b" is split into "user:", "1 ", "a/" and "b".
 _WORDS = re.compile(r".*?(?:[ /]|(?<=\w)[:_-])|.+")
+# A note is a sentence, or a part of a legend.
+_NOTE_END = re.compile(r"(?<=\.) | · ")
 
 
 class Outline(Struct, frozen=True):
@@ -83,7 +88,10 @@ class Disc(Struct, frozen=True):
 
 
 class Text(Struct, frozen=True):
-    """One line: `words`, followed by `strong` in bold. y is the middle of the line."""
+    """One line: `words`, followed by `strong` in bold. y is the middle of the line.
+
+    A line of notes that leaves some out has all of them in `hover`, a plain-text tooltip.
+    """
 
     x: float
     y: float
@@ -93,6 +101,7 @@ class Text(Struct, frozen=True):
     colour: Colour = "ink"
     anchor: Anchor = "start"
     is_struck: bool = False
+    hover: str = ""
 
 
 Shape: TypeAlias = Box | Disc | Text
@@ -125,12 +134,14 @@ class Space(Struct, frozen=True):
     Attributes:
         lines: The most lines of commands or of keys, unless a height is given.
         height_px: The maximum height of the picture, or None.
+        has_brief_notes: Whether the notes get only one line.
     """
 
     width_px: float
     text_px: float
     lines: int
     height_px: float | None = None
+    has_brief_notes: bool = False
 
     @property
     def line_px(self) -> int:
@@ -171,10 +182,24 @@ class Space(Struct, frozen=True):
     def notes(self, paragraphs: list[str], top: float) -> list[Text]:
         """Remarks below a picture, with a text for each line."""
         lines = [line for paragraph in paragraphs for line in self.wrap(paragraph, self.inner_px)]
+        if self.has_brief_notes and len(lines) > 1:
+            text = " ".join(filter(None, paragraphs))
+            words = self._first_notes(text)
+            hover = "\n".join(self.wrap(text, TOOLTIP_SHARE * self.inner_px))
+            y = top + self.line_px / 2
+            return [Text(MARGIN_PX, y, self.text_px, words, colour="soft", hover=hover)]
         return [
             Text(MARGIN_PX, top + (row + 0.5) * self.line_px, self.text_px, line, colour="soft")
             for row, line in enumerate(lines)
         ]
+
+    def _first_notes(self, text: str) -> str:
+        """As many whole notes as fit in one line, or else the beginning of the first."""
+        beginnings = [f"{text[: end.start()]} …" for end in _NOTE_END.finditer(text)]
+        for words in (text, *reversed(beginnings)):
+            if self.measure(words) <= self.inner_px:
+                return words
+        return self.wrap(text, self.inner_px - self.measure("…"))[0] + "…"
 
 
 @lru_cache(maxsize=4_096)  # every update shows mostly the same texts

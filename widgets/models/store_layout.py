@@ -109,8 +109,9 @@ class StoreLayout:
         spaced_px = space.inner_px + TABLE_GAP_PX
         self._table_count = max(int(spaced_px // (TABLE_EM * space.text_px + TABLE_GAP_PX)), 1)
         self._table_px = spaced_px / self._table_count - TABLE_GAP_PX
+        note_lines = 1 if space.has_brief_notes else NOTE_LINES
         self._lines_per_table = max(
-            space.lines_beside((1 + NOTE_LINES) * space.line_px + PADDING_PX), 1
+            space.lines_beside((1 + note_lines) * space.line_px + PADDING_PX), 1
         )
         self._keys_px = self._key_column_px()
         self._columns = self._fitting_columns()

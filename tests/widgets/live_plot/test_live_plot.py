@@ -10,7 +10,7 @@ from xml.etree import ElementTree as ET
 
 import pandas as pd
 import pytest
-from helpers.screen_runs import long_run, two_leaders
+from helpers.screen_runs import eight_commands, first_write, long_run, two_leaders
 from helpers.waiting import wait_until
 
 from raftcore import Cluster
@@ -188,6 +188,69 @@ def test_an_update_does_not_grow_with_the_run(what):
         with closing(LivePlot(run, what)) as plot:
             sizes.append(len(plot.figure.to_json()))
     assert sizes[1] < 1.5 * sizes[0]
+
+
+def under_a_nemesis() -> Cluster:
+    cluster = Cluster(size=5, seed=7)
+    cluster.start_workload(rate=2, read_share=0)
+    cluster.start_nemesis("crash", every_ms=1_000)
+    cluster.run_for(15_000)
+    return cluster
+
+
+def test_earlier_commits_and_crashes_are_sent_only_when_they_come_into_view():
+    cluster = under_a_nemesis()
+    with closing(LivePlot(cluster, "commit_index")) as plot:
+        early_size = len(plot.figure.to_json())
+        cluster.run_to(90_000)
+        assert len(plot.figure.to_json()) < 1.3 * early_size
+        assert plot.data["at_ms"].min() == 0
+        plot._on_message(plot, {"type": "ZoomPlot", "span": [5_000, 17_000]}, [])
+        for name in cluster.server_ids:
+            (line,) = plot.figure.select_traces({"name": name})
+            assert line.x[0] <= 5_000
+
+
+def in_a_low_window(plot: LivePlot) -> LivePlot:
+    plot._on_message(plot, {"type": "ResizeWindow", "height_px": 657}, [])
+    return plot
+
+
+@pytest.mark.parametrize("run", [first_write, eight_commands, two_leaders, under_a_nemesis])
+def test_the_default_plot_fits_into_a_laptops_notebook(run):
+    with closing(in_a_low_window(LivePlot(run()))) as plot:
+        for width_px in (400, 560, 690, 720, 950, 1_250):
+            assert resized(plot, width_px).figure.layout.height <= 510, width_px
+
+
+def test_the_notes_that_a_low_window_leaves_out_are_in_tooltips():
+    with closing(in_a_low_window(LivePlot(two_leaders()))) as plot:
+        assert "3 of 20 keys differ" in texts(resized(plot, 400))
+        boxes = plot.figure.select_traces({"name": "boxes"})
+        tooltips = " ".join(text for trace in boxes for text in trace.hovertext).replace("<br>", "")
+        for note in ("hollow L", "not applied 6 entries"):
+            assert note not in texts(plot)
+            assert note in tooltips
+
+
+@pytest.mark.parametrize(
+    "choice", [{"layout": {"height": "1000px"}}, {"keys": [f"user:{n}" for n in range(20)]}]
+)
+def test_a_low_window_does_not_limit_what_the_user_has_chosen(choice):
+    with closing(in_a_low_window(LivePlot(twenty_keys(), **choice))) as plot:
+        assert plot.data["key"].nunique() == 20
+
+
+@pytest.mark.parametrize("kept", [slice(0), slice(1), slice(1, None), slice(None, None, -1)])
+def test_the_titles_return_after_the_user_has_removed_annotations(cluster: Cluster, kept: slice):
+    plot = LivePlot(cluster)
+    titles = [note.text for note in plot.figure.layout.annotations]
+    with plot._figure_lock:
+        layout = plot.figure.add_vline(x=500, annotation_text="look here").layout
+        layout.annotations = layout.annotations[kept]
+        own_texts = [note.text for note in layout.annotations if note.text not in titles]
+    annotations = resized(plot, 1_200).figure.layout.annotations
+    assert [note.text for note in annotations] == [*titles, *own_texts]
 
 
 def test_the_names_of_a_function_label_its_plot(cluster: Cluster):

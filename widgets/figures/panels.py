@@ -342,7 +342,7 @@ class PanelFigure:
                 share_px = round(SHORT_TOP_SHARE * free_px)
             drawings[panel] = panel.draw(frame, zoom, replace(room, height_px=share_px))
             free_px -= drawings[panel].height_px
-        # The first elastic panel can use the height that the last one did not need, or give up some.
+        # The first elastic panel takes the height that the last one has left, or gives up some.
         if len(elastic_panels) > 1 and not 0 <= free_px <= room.line_px:
             first_panel = elastic_panels[0]
             share_px = drawings[first_panel].height_px + free_px

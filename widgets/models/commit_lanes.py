@@ -81,7 +81,7 @@ def server_periods(
     periods_of = {}
     for name in series.servers:
         periods = periods_between(
-            [*_own_periods(series, name, to_ms), *faults[name]], from_ms, to_ms
+            [*_own_periods(series, name, from_ms, to_ms), *faults[name]], from_ms, to_ms
         )
         for period in periods:
             if period["begin_ms"] <= from_ms:
@@ -151,16 +151,22 @@ def _period(
     }
 
 
-def _own_periods(series: TimelineSeries, name: ServerId, to_ms: float) -> Iterator[LanePeriod]:
+def _own_periods(
+    series: TimelineSeries, name: ServerId, from_ms: float, to_ms: float
+) -> Iterator[LanePeriod]:
     """A server's creation, leaderships and stops. Wipes after `to_ms` are left out."""
     server = series.servers[name]
     created_ms, _ = server.commits.steps[0]
     if created_ms > series.begin_ms:
         yield _period("created", created_ms, created_ms, ["created"])
     for leadership in server.leaderships:
+        if leadership.to_ms <= from_ms:
+            continue
         labels = [f"leads term {leadership.term}", "leads"]
         yield _period("leads", leadership.from_ms, leadership.to_ms, labels, leadership.term)
     for stop in server.stops:
+        if stop.to_ms <= from_ms:
+            continue
         kind: PeriodKind = "paused" if stop.kind == "pause" else "down"
         label = "down" if stop.kind == "crash" else STOPS[stop.kind]
         last_ms = min(stop.to_ms, to_ms)

@@ -30,7 +30,7 @@ class LoopPass:
 
 
 class Note(NamedTuple):
-    """A text such as "1 != 2 → True", and the passes of the loops around it."""
+    """A text such as "1 != 2 -> True", and the passes of the loops around it."""
 
     passes: tuple[LoopPass, ...]
     text: str

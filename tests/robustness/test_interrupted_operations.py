@@ -34,7 +34,7 @@ from raftcore.modelcheck import Bounds, ModelPath, explore
 from raftcore.recording import Recording
 from raftcore.study.part_files import write_parquet
 from raftcore.vocabulary.actions import Crash
-from widgets import Lab, to_html
+from widgets import Lab, Ring, to_html
 from widgets.play.branch import Branch
 from widgets.play.player import Player, _players
 from widgets.play.player_commands import handle_command
@@ -163,6 +163,22 @@ def test_a_lab_whose_making_was_interrupted_makes_room_for_the_next_one():
             assert lab.playing
             assert old is None or old is lab._player or not old.is_running
     assert cluster not in _players
+
+
+def test_a_view_that_is_interrupted_as_it_opens_can_be_closed(monkeypatch: pytest.MonkeyPatch):
+    views = []
+    open_view = Ring.open
+
+    def open_and_interrupt(view: Ring) -> None:
+        open_view(view)
+        views.append(view)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(Ring, "open", open_and_interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        Ring(Cluster(3))
+    views[0].close()
+    assert views[0].comm is None
 
 
 @pytest.mark.slow

@@ -37,7 +37,8 @@ export function couldStandFor(excerpt, text, texts) {
 
 /** The text without one, two or more shared first words. @param {string} text @param {string[]} texts */
 function withoutSharedWords(text, texts) {
-  return [...text.matchAll(/[ /:_@-]/g)]
+  // A hyphen ends a word, but a minus sign belongs to its number.
+  return [...text.matchAll(/[ /:_@]|\b-/g)]
     .filter(({ index }) => texts.every((other) => other.startsWith(text.slice(0, index + 1))))
     .map(({ index }) => `…${text.slice(index + 1)}`);
 }

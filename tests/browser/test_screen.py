@@ -4,7 +4,11 @@ To keep this fast, the scenes take turns: each of the labs' clusters, the recipe
 is seen in one of three sizes of page, as it opens, later with one of the panels, and in a fork. The
 moments with which the screen was designed are seen in all sizes, and in one of them with every
 panel, maximised, and with their logs scrolled from end to end. The largest page is dark.
+
+Of the labs, recipes and challenges, only a sample is seen unless ALL_SCENES is set.
 """
+
+import os
 
 import pytest
 from playwright.sync_api import Page
@@ -12,6 +16,8 @@ from playwright.sync_api import Page
 from browser.notebook_page import DARK, use_theme
 from browser.screen.scenes import GROUPS, MOMENTS, RANDOM_MOMENTS
 from browser.screen.screen import LARGE, SIZES, Screen, Size
+
+SAMPLE_STEP = 1 if os.environ.get("ALL_SCENES") else 4
 
 each_size = pytest.mark.parametrize("size", SIZES, ids=lambda it: f"{it.width}x{it.height}")
 
@@ -58,7 +64,10 @@ def test_the_moments_of_the_design(notebook: Page, size: Size):
 @pytest.mark.parametrize("group", GROUPS)
 def test_every_scene(notebook: Page, group: str, size: Size):
     screen = Screen(notebook, size)
-    for turn, name in enumerate(whose_turn(list(GROUPS[group]), size)):
+    turns = list(enumerate(whose_turn(list(GROUPS[group]), size)))
+    if group != "stores":
+        turns = turns[::SAMPLE_STEP]
+    for turn, name in turns:
         screen.open(name)
         screen.check("as it opens")
         screen.play(600)

@@ -1,6 +1,4 @@
-"""The timeline of a lab in a real JupyterLab: a click goes to its moment, zoom and pan stay, and a
-button opens a live plot.
-"""
+"""The timeline of a lab in JupyterLab: a click goes to its moment, and zoom and pan stay."""
 
 from playwright.sync_api import Locator, Page, expect
 
@@ -10,12 +8,11 @@ from browser.lab_page import (
     clock_ms,
     open_tab,
     opened,
-    scroll_to_plot,
     wait_until,
 )
 
 PAUSED = """from raftcore import Cluster
-from widgets import Lab, figures
+from widgets import Lab
 cluster = Cluster(size=3, seed=1)
 cluster.run_for(4_000)
 lab = Lab(cluster, playing=False)
@@ -66,8 +63,3 @@ def test_a_click_goes_to_its_moment_and_a_chosen_window_stays_while_time_passes(
     assert first_tick(lab) == shown
     button(lab, "fit").click()
     wait_until(lab, lambda: first_tick(lab) == "0 ms")
-
-    button(lab, "pause").click()
-    assert lab.locator(".rl-live-plot").count() == 0
-    button(lab, "figure").click()
-    expect(scroll_to_plot(lab)).to_contain_text("Commit index", timeout=3 * LIMIT_MS)

@@ -268,7 +268,7 @@ class View(BrowserWidget, FrameObserver):
 
     # ---- the output of a cell
 
-    def output_data(self) -> dict[str, Any]:
+    def _output_data(self) -> dict[str, Any]:
         """The data of a cell's output that shows this view."""
         bundle = self._repr_mimebundle_()
         assert bundle  # an anywidget always has one
@@ -279,6 +279,6 @@ class View(BrowserWidget, FrameObserver):
         """Display the view, and then a static picture that is hidden while a kernel runs."""
         cell, _ = cell_outputs.current_execution()
         self.cells.add(cell)
-        display(self.output_data(), raw=True)
+        display(self._output_data(), raw=True)
         if self._latest_frame is not None and self.static_svg(self._latest_frame.view):
             self._static_output.display(self._latest_frame.view)

@@ -10,9 +10,9 @@ from playwright.sync_api import Browser, Page
 
 import widgets
 from raftcore import Cluster
-from widgets.models.log_layout import LogLayout
 from widgets.models.shapes import Space
 from widgets.views.log.log_grid import log_state
+from widgets.views.log.log_layout import LogLayout
 
 ORIGIN = "http://widgets.test/"
 CHOICES_OF_LAB = """async (json) => {

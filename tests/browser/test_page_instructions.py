@@ -15,7 +15,14 @@ from raftcore.conformance import check_node
 from widgets import Step, Story, to_html
 from widgets.example_stories import figure_8, raft_in_five_minutes
 
-TEXT_FOLDER = Path(widgets.__file__).parent / "text"
+TEXT_FILES = (
+    "text/controls.js",
+    "text/keys.js",
+    "page/texts.js",
+    "views/caption/texts.js",
+    "views/commands/texts.js",
+    "views/playback/texts.js",
+)
 EXPORTS = """async (source) => {
   const module = await import(`data:text/javascript,${encodeURIComponent(source)}`);
   return JSON.parse(JSON.stringify({ ...module }));
@@ -43,8 +50,8 @@ def page(browser: Browser) -> Iterator[Page]:
 def tables(page: Page) -> dict[str, Any]:
     """The lab's tables of texts, by name, so that the tests hold for any wording."""
     tables: dict[str, Any] = {}
-    for name in ("controls.js", "keys.js", "views.js"):
-        source = (TEXT_FOLDER / name).read_text(encoding="utf-8")
+    for name in TEXT_FILES:
+        source = (Path(widgets.__file__).parent / name).read_text(encoding="utf-8")
         tables |= page.evaluate(EXPORTS, source)
     return tables
 

@@ -14,8 +14,8 @@ from browser.screen import moments
 from browser.screen.screen import LAPTOP, LARGE, Screen, Size
 from raftcore import Cluster
 from widgets import to_html
-from widgets.models.store_rows import heading
-from widgets.models.stores import StoreKeys
+from widgets.views.stores.store_rows import heading
+from widgets.views.stores.stores import StoreKeys
 
 TOP_KEY = """(box) => {
     const { left, top } = box.getBoundingClientRect();

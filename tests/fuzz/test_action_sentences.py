@@ -15,7 +15,7 @@ from raftcore.vocabulary import actions as act
 from raftcore.vocabulary.commands import Get
 from raftcore.vocabulary.custom_rule import CustomRule
 from tests.helpers.transfers import SETUP, money_is_kept, transfer
-from widgets.text.narration import narrate
+from widgets.views.narration.sentences import narrate
 
 CODE = re.compile(r"\w\(|[=\[\]{}]|\B'|\b(True|False|None|UNSET)\b|\.\d{4}")
 

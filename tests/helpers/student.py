@@ -10,7 +10,7 @@ from raftcore.trace.view import ClusterView
 from widgets.play import player
 from widgets.play.pacer import start_pacer
 from widgets.play.player_commands import handle_command
-from widgets.text.narration import narrate
+from widgets.views.narration.sentences import narrate
 
 MOST_STEPS = 12
 MOST_STOPS = 6

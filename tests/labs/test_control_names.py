@@ -12,6 +12,7 @@ NO_TEXT = {"Shift + Enter", "Ctrl + Enter", "‹", "›", "×", "←"}
 """Keys of the keyboard, and buttons with icons."""
 SOURCES = [
     *(ROOT / "widgets/text").glob("*.js"),
+    *(ROOT / "widgets").glob("*/texts.js"),
     *(ROOT / "widgets/views").rglob("*.js"),
     *(ROOT / "widgets/course").rglob("*.js"),
     ROOT / "widgets/views/drawer/drawer.py",

@@ -17,7 +17,7 @@ from raftcore.vocabulary.events import AppendRefused, MessageDropped, VoteDenied
 from raftcore.vocabulary.fault_types import SERVER_FAULTS
 from widgets import Lab, LivePlot, figures, to_html
 from widgets.text.events import event_text
-from widgets.text.narration import narrate
+from widgets.views.narration.sentences import narrate
 
 # Mixes are unwise on purpose.
 pytestmark = [

@@ -29,8 +29,8 @@ from widgets.play.commands import AskAboutEvent
 from widgets.play.failure_moment import opening_ms
 from widgets.play.questions import resolve
 from widgets.play.run_checker import RunChecker
-from widgets.text.narration import narrate
 from widgets.views.narration.narration import narration_of
+from widgets.views.narration.sentences import narrate
 from widgets.views.ring.ring import Ring
 
 

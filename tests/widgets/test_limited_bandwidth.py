@@ -14,9 +14,9 @@ from widgets.play.player import Player
 from widgets.play.player_commands import handle_command
 from widgets.play.run_checker import RunChecker
 from widgets.text.messages import message_text
-from widgets.text.narration import narrate
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.event_feed.line_kinds import HEARTBEATS, LineKinds
+from widgets.views.narration.sentences import narrate
 
 
 @pytest.mark.parametrize("mbps", [0, 10])

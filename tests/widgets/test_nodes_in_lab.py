@@ -35,7 +35,6 @@ from widgets.play.run_checker import RunChecker, UncheckedLeaseReads, ViolationR
 from widgets.text.cluster_status import cluster_status
 from widgets.text.events import event_text
 from widgets.text.messages import message_text
-from widgets.text.narration import narrate
 from widgets.views.checks.checks_panel import ChecksPanel
 from widgets.views.commands.command_bar import CommandBar
 from widgets.views.drawer.drawer import checks_note
@@ -44,6 +43,7 @@ from widgets.views.lab_svg import lab_svg
 from widgets.views.links.links_panel import LinksPanel
 from widgets.views.log.log_grid import log_state
 from widgets.views.messages.messages_panel import MessagesPanel
+from widgets.views.narration.sentences import narrate
 from widgets.views.ring.ring import flight, ring_state
 from widgets.views.sessions.sessions import Sessions
 from widgets.views.stores.kv_table import KvTable

@@ -11,14 +11,14 @@ from helpers.seeds import seeds
 from raftcore import Cluster
 from raftcore.vocabulary.errors import ControlError
 from widgets import Timeline
-from widgets.models.commit_history import BandReader
-from widgets.models.commit_lanes import end_of, server_periods
 from widgets.models.series import series_of
-from widgets.models.timeline import draw
 from widgets.models.window import series_from
 from widgets.play.branch import Branch
 from widgets.text.cluster_status import can_commit
+from widgets.views.commit_plot.commit_history import BandReader
+from widgets.views.commit_plot.commit_lanes import end_of, server_periods
 from widgets.views.playback.overview import Overview
+from widgets.views.timeline.drawing import draw
 
 STOPS = {"crash": "down", "halt": "halted", "pause": "paused"}
 

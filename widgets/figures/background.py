@@ -8,7 +8,7 @@ from raftcore.trace.run import Run
 from raftcore.trace.trace import Trace
 from widgets.figures.canvas import BAR_LABEL, CLEAR, RED, Span, plain
 from widgets.models.series import FaultBand, series_of
-from widgets.models.timeline import period as span_text
+from widgets.views.timeline.drawing import period as span_text
 
 
 class Background(Struct, frozen=True):

@@ -5,8 +5,10 @@ from itertools import accumulate
 
 from widgets.figures.canvas import CLEAR, GREY, RED, Props, Span, plain
 from widgets.figures.panels import SMALLEST_TEXT_PX, PlotlyTrace, Rectangle, Room, boxes, pale
-from widgets.models.commit_labels import place_bars, range_text
-from widgets.models.commit_lanes import (
+from widgets.models.series import TimelineSeries
+from widgets.palette import term_tint
+from widgets.views.commit_plot.commit_labels import place_bars, range_text
+from widgets.views.commit_plot.commit_lanes import (
     CommitLane,
     LanePeriod,
     commit_lanes,
@@ -16,8 +18,6 @@ from widgets.models.commit_lanes import (
     row_count,
     server_periods,
 )
-from widgets.models.series import TimelineSeries
-from widgets.palette import term_tint
 
 LANE_PX = 17
 GAP_PX = 6

@@ -41,10 +41,10 @@ from widgets.figures.canvas import (
     canvas,
     plain,
 )
-from widgets.models.timeline import period
 from widgets.palette import term_tint
 from widgets.text.commands import command_text
 from widgets.text.format import clip
+from widgets.views.timeline.drawing import period
 
 # White text is readable on slate, and slate is visible on light and dark backgrounds.
 SLATE = "#5b6770"

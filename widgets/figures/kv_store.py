@@ -17,10 +17,10 @@ from widgets.figures.panels import PanelDrawing, Room, cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel
 from widgets.models.choices import chosen_keys
 from widgets.models.shapes import Picture, Space
-from widgets.models.store_columns import WritePace
-from widgets.models.store_layout import StoreLayout
-from widgets.models.stores import StoreKeys
 from widgets.play.frame import Frame
+from widgets.views.stores.store_columns import WritePace
+from widgets.views.stores.store_layout import StoreLayout
+from widgets.views.stores.stores import StoreKeys
 
 # The number of lines of text that the panel has room for.
 LINES = 20

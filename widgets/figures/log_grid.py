@@ -11,11 +11,12 @@ from widgets.figures.canvas import Figure
 from widgets.figures.panels import cell_table, static_figure
 from widgets.figures.shapes_panel import ShapesPanel
 from widgets.models.choices import chosen_indexes
-from widgets.models.log_layout import LogLayout
-from widgets.models.logs import holds, with_saved_logs
+from widgets.models.log_search import holds
 from widgets.models.shapes import Picture, Space
 from widgets.text.commands import command_text
 from widgets.text.format import LONGEST
+from widgets.views.log.log_layout import LogLayout
+from widgets.views.log.logs import with_saved_logs
 
 # The number of lines of text that the panel has room for.
 LINES = 10

@@ -1,6 +1,6 @@
 """The timeline of a whole run as a plotly figure, made of the same shapes as the lab's.
 
-`draw` (models/timeline.py) lays out bars and points in horizontal lanes, such as one per server.
+views/timeline/drawing.py lays out bars and points in horizontal lanes, such as one per server.
 Each has a `look`, which names its style. Below the lanes, this module adds a panel for the commit
 indexes and one for the clients' waiting times.
 """
@@ -30,11 +30,11 @@ from widgets.figures.canvas import (
 )
 from widgets.figures.commit_index import restart_rings, server_labels, server_traces, step_line
 from widgets.figures.panels import pale
-from widgets.models.commit_labels import labels_px
 from widgets.models.series import OperationSpan, TimelineSeries, series_of
-from widgets.models.timeline import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 from widgets.palette import term_colour, term_tint
 from widgets.text.labels import commit_title
+from widgets.views.commit_plot.commit_labels import labels_px
+from widgets.views.timeline.drawing import CLIENTS, LOOKS, Bar, Point, draw, operation_title
 
 OUTCOMES = {True: "answered", False: "failed", None: "given up"}
 MARKERS = {

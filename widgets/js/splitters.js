@@ -2,8 +2,8 @@
 // user's choice on the grid element, and layout.css applies it. A divider's "share" is the
 // percentage of the grid that lies above it or to its left.
 
-import { SPLITTERS } from "../text/views.js";
 import { html, keepPlainKeys, setAttributes, unitOf } from "./nodes.js";
+import { SPLITTERS } from "./texts.js";
 
 const KEY_STEP_PX = 20;
 

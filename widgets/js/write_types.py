@@ -98,7 +98,7 @@ def command_text(kind: type[Struct]) -> str:
 
 
 def typed_dicts_in(hint: Any) -> Iterator[type]:
-    """The TypedDicts in a type, including nested ones, which widgets.models may define."""
+    """The TypedDicts in a type, including nested ones, which other modules may define."""
     parts = get_type_hints(hint).values() if is_typeddict(hint) else get_args(hint)
     for part in parts:
         yield from typed_dicts_in(part)

@@ -8,8 +8,6 @@ from functools import partial
 from math import isnan, nan
 from typing import NoReturn
 
-from widgets.models.commit_history import BandReader
-from widgets.models.commit_time import QUIET_MS, TimeAxis
 from widgets.models.samples import (
     Measure,
     Sample,
@@ -22,8 +20,10 @@ from widgets.models.samples import (
 from widgets.palette import LINE_COLOURS
 from widgets.play.frame import Frame
 from widgets.views import svg
+from widgets.views.commit_plot.commit_history import BandReader
 from widgets.views.commit_plot.commit_lines import RecentLines, sampled_lines
 from widgets.views.commit_plot.commit_svg import commit_svg
+from widgets.views.commit_plot.commit_time import QUIET_MS, TimeAxis
 from widgets.views.commit_plot.state import CommitLinesState
 
 WIDTH = 520

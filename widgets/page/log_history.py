@@ -8,10 +8,10 @@ from raftcore.trace.log_view import LogView
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import Index, ServerId
 from raftcore.vocabulary.messages import Entry
-from widgets.models.logs import extent, with_saved_logs
 from widgets.views.base import ViewState
 from widgets.views.log.log_grid import entry_state, log_summary, window
 from widgets.views.log.log_notes import skipped_note, unsettled_notes
+from widgets.views.log.logs import extent, with_saved_logs
 from widgets.views.log.state import NoteState
 
 NO_LINK = -1

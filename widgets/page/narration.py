@@ -6,9 +6,9 @@ from raftcore.trace.run import Run
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvents
 from widgets.play.run_checker import CheckReport
-from widgets.text.narration import beginning
 from widgets.thinning import thinned
 from widgets.views.narration.narration import narration_of, narration_span_ms
+from widgets.views.narration.sentences import beginning
 
 MAX_SENTENCES = 1_000
 """The sentences of a longer run are thinned out."""

@@ -40,7 +40,6 @@ from raftcore.vocabulary.messages import (
     ClientRequest,
     RequestVoteReply,
 )
-from widgets.models.store_rows import KeyRow
 from widgets.page.log_history import LogHistory
 from widgets.page.patches import Patch, patch, rounded
 from widgets.page.store_history import StoreHistory
@@ -60,6 +59,7 @@ from widgets.views.event_feed.line_kinds import KINDS, LineKinds
 from widgets.views.ring.ring import MAX_FLIGHTS, flight, ring_state
 from widgets.views.status.status_line import status_state
 from widgets.views.stores.kv_table import FIRST_REQUEST
+from widgets.views.stores.store_rows import KeyRow
 
 ReplayData: TypeAlias = dict[str, Any]
 T = TypeVar("T")

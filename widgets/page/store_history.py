@@ -7,11 +7,11 @@ from math import inf
 
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary.basic_types import ServerId
-from widgets.models.store_columns import WritePace, store_columns
-from widgets.models.store_rows import KeyRow, key_row
-from widgets.models.stores import StoreKeys
 from widgets.views.stores.kv_table import stores_summary
 from widgets.views.stores.state import RecordedStores
+from widgets.views.stores.store_columns import WritePace, store_columns
+from widgets.views.stores.store_rows import KeyRow, key_row
+from widgets.views.stores.stores import StoreKeys
 
 MAX_KEYS = 2_000
 

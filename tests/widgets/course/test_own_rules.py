@@ -32,7 +32,7 @@ from widgets import Lab, Step, Story
 from widgets.course import try_it
 from widgets.jupyter import cell_outputs
 from widgets.jupyter.dock_pane import dock_pane
-from widgets.text.narration import narrate
+from widgets.views.narration.sentences import narrate
 
 RIGHT = next(function for _, function in solutions("01", "RIGHT"))
 

@@ -4,8 +4,8 @@ import pytest
 
 from raftcore import Cluster
 from widgets.models.series import WINDOW_MS, TimelineSeries
-from widgets.models.timeline import Bar, draw
 from widgets.models.window import Window
+from widgets.views.timeline.drawing import Bar, draw
 
 
 @pytest.fixture(scope="module")

@@ -5,10 +5,10 @@ from random import Random
 import pytest
 
 from raftcore import Cluster, Config
-from widgets.models.store_rows import key_row
-from widgets.models.stores import StoreKeys
 from widgets.page import store_history
 from widgets.page.store_history import StoreHistory
+from widgets.views.stores.store_rows import key_row
+from widgets.views.stores.stores import StoreKeys
 
 
 @pytest.mark.parametrize("seed", range(3))

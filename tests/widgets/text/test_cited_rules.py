@@ -19,7 +19,7 @@ from widgets.play.commands import AskAboutEvent
 from widgets.play.questions import resolve
 from widgets.text.cluster_status import cluster_status
 from widgets.text.events import event_text
-from widgets.text.narration import narrate
+from widgets.views.narration.sentences import narrate
 
 SWITCHES = {
     "pre_vote": r"[Pp]re-?[Vv]ote|hesis 9\.6",

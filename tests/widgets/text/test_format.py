@@ -12,8 +12,8 @@ from raftcore.vocabulary.messages import Entry
 from widgets.text.commands import command_text, entry_text
 from widgets.text.events import event_text
 from widgets.text.format import clip
-from widgets.text.narration import narrate
 from widgets.views.commands.command_bar import request_state
+from widgets.views.narration.sentences import narrate
 
 KEY = "/registry/pods/default/nginx-deployment-66b6c48dd5-4jw2p"
 

@@ -11,8 +11,8 @@ from raftcore import Cluster
 from raftcore.explain import why_no_leader
 from widgets.play.frame import Frame
 from widgets.text.cluster_status import cluster_status
-from widgets.text.narration import narrate
 from widgets.views.drawer.drawer import links_note
+from widgets.views.narration.sentences import narrate
 from widgets.views.ring.ring import links
 
 NUMBER_FIRST = re.compile(r"(?:^|[.?!] |§[\d.]+ )\d")
@@ -29,7 +29,7 @@ def test_no_sentence_of_a_run_begins_with_a_number(seed: int) -> None:
             assert not NUMBER_FIRST.search(text), text
 
 
-@pytest.mark.parametrize("folder", ["widgets/text", "explain"])
+@pytest.mark.parametrize("folder", ["widgets/text", "widgets/views/narration", "explain"])
 def test_no_recorded_wording_begins_a_sentence_with_a_number(folder: str) -> None:
     paths = list((ROOT / "tests" / folder / "golden").glob("*.txt"))
     assert paths

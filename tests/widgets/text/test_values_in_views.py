@@ -14,16 +14,16 @@ from raftcore.vocabulary.events import Applied
 from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.values import encode_value
 from widgets import LivePlot
-from widgets.models.log_layout import LogLayout
 from widgets.models.shapes import Space
-from widgets.models.store_layout import StoreLayout
-from widgets.models.store_rows import key_row, remark
-from widgets.models.stores import StoreKeys
 from widgets.text.commands import entry_text, line_text
 from widgets.text.events import event_text
-from widgets.text.narration import narrate
 from widgets.views.commands.command_bar import request_state
+from widgets.views.log.log_layout import LogLayout
+from widgets.views.narration.sentences import narrate
 from widgets.views.shapes_svg import shapes_svg
+from widgets.views.stores.store_layout import StoreLayout
+from widgets.views.stores.store_rows import key_row, remark
+from widgets.views.stores.stores import StoreKeys
 
 LONG = "Lorem ipsum " * 170
 

@@ -6,11 +6,11 @@ import pytest
 
 from raftcore import Cluster, Config, Recording
 from raftcore.checks import Fate, entry_fate
-from widgets.models.commit_lanes import server_periods
 from widgets.models.series import series_of
-from widgets.models.stores import StoreKeys
+from widgets.views.commit_plot.commit_lanes import server_periods
 from widgets.views.log.log_grid import log_state
 from widgets.views.log.log_svg import log_svg
+from widgets.views.stores.stores import StoreKeys
 
 
 def wipe(cluster: Cluster, *names: str) -> None:

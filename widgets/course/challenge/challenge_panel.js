@@ -5,7 +5,7 @@ import { button, html, setAttributes, setAvailability, setHidden } from "../../j
 import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
 import { Sentence } from "../../js/sentence_row.js";
-import { CHALLENGE } from "../../text/views.js";
+import { CHALLENGE } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

@@ -6,7 +6,7 @@
 
 import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
-import { PREDICTION } from "../../text/views.js";
+import { PREDICTION } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

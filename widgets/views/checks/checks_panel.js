@@ -4,8 +4,8 @@
 import { button, clockText, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { CHECKS } from "../../text/views.js";
 import { makeDifference } from "./difference.js";
+import { CHECKS } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

@@ -27,7 +27,6 @@ from widgets.play.run_checker import LINEARIZABLE, CheckReport, UncheckedLeaseRe
 from widgets.text.error_text import violation_text
 from widgets.text.events import event_text
 from widgets.text.format import clip
-from widgets.text.tooltips import DETERMINISM, LINEARIZABILITY, OWN_INVARIANT, OWN_PROGRAMS
 from widgets.views.base import View
 from widgets.views.checks.state import (
     ChecksState,
@@ -37,6 +36,7 @@ from widgets.views.checks.state import (
     VerdictName,
     ViolationState,
 )
+from widgets.views.checks.tooltips import DETERMINISM, LINEARIZABILITY, OWN_INVARIANT, OWN_PROGRAMS
 
 MAX_VIOLATIONS = 3
 

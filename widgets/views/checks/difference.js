@@ -1,7 +1,7 @@
 // An exercise's feedback: what the user's rule did beside what Raft does, and what both were given.
 
 import { html } from "../../js/nodes.js";
-import { CHECKS } from "../../text/views.js";
+import { CHECKS } from "./texts.js";
 
 /** Lets a long name wrap between its words. @param {string} text */
 function withBreaks(text) {

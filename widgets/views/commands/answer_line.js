@@ -4,8 +4,8 @@
 import { button, html, setAttributes, setHidden, viewOf } from "../../js/nodes.js";
 import { makeDetail, showDetail } from "../../js/popover.js";
 import { TextFitter } from "../../js/text_fitter.js";
-import { COMMANDS } from "../../text/views.js";
 import { refusal } from "./faults.js";
+import { COMMANDS } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

@@ -9,10 +9,10 @@ import {
   setAvailability,
 } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
-import { COMMANDS } from "../../text/views.js";
 import { AnswerLine } from "./answer_line.js";
 import { Dropdown } from "./dropdown.js";
 import { Faults, refusal } from "./faults.js";
+import { COMMANDS } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

@@ -2,7 +2,7 @@
 // between the sides, and then the partition does not name it.
 
 import { button, html, setAttributes } from "../../js/nodes.js";
-import { FAULTS } from "../../text/views.js";
+import { FAULTS } from "./texts.js";
 
 /** @typedef {keyof typeof FAULTS.places} Place */
 

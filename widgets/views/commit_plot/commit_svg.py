@@ -7,7 +7,10 @@ from collections.abc import Iterator
 from math import inf
 
 from raftcore.trace.view import ClusterView
-from widgets.models.commit_labels import (
+from widgets.models.series import Step
+from widgets.palette import SERVER_LINE, term_tint
+from widgets.text.labels import commit_title
+from widgets.views.commit_plot.commit_labels import (
     DIGIT_PX,
     PlacedBar,
     commit_labels,
@@ -18,11 +21,13 @@ from widgets.models.commit_labels import (
     restart_legend,
     text_px,
 )
-from widgets.models.commit_lanes import CommitLane, periods_between, row_count
-from widgets.models.commit_time import TimeAxis, index_range, round_numbers, steps_between
-from widgets.models.series import Step
-from widgets.palette import SERVER_LINE, term_tint
-from widgets.text.labels import commit_title
+from widgets.views.commit_plot.commit_lanes import CommitLane, periods_between, row_count
+from widgets.views.commit_plot.commit_time import (
+    TimeAxis,
+    index_range,
+    round_numbers,
+    steps_between,
+)
 from widgets.views.commit_plot.state import CommitLinesState
 from widgets.views.svg import (
     BAD,

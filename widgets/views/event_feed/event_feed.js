@@ -4,7 +4,7 @@
 import { addOptions, button, clockText, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { EVENTS } from "../../text/views.js";
+import { EVENTS } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

@@ -14,7 +14,7 @@ import { makePopover } from "../../js/popover.js";
 import { defineView } from "../../js/runtime.js";
 import { Sentence } from "../../js/sentence_row.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { FORKS } from "../../text/views.js";
+import { FORKS } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

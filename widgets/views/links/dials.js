@@ -1,7 +1,7 @@
 // The dials: latency, loss and timeouts of the whole cluster, which change while it runs.
 
 import { html, setAttributes } from "../../js/nodes.js";
-import { DIALS } from "../../text/links.js";
+import { DIALS } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /**

@@ -7,11 +7,11 @@
 import { button, html, icon, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { LINKS, SHAPES, shapeText } from "../../text/links.js";
 import { makeDials } from "./dials.js";
 import { makeLinkNumbers, sendChange } from "./link_numbers.js";
 import { allLinks, makeLegend, makeMatrix } from "./matrix.js";
 import { SHAPE_ACTIONS } from "./network_shapes.js";
+import { LINKS, SHAPES, shapeText } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

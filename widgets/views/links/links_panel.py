@@ -3,9 +3,9 @@
 from raftcore.trace.view import ClusterView
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
-from widgets.text.timing import timing_requirement_text
 from widgets.views.base import View
 from widgets.views.links.state import LinksState, TimingState
+from widgets.views.links.timing import timing_requirement_text
 from widgets.views.ring.ring import links
 
 

@@ -6,7 +6,7 @@
 
 import { button, html, reconcile, setAttributes } from "../../js/nodes.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { hearingText, LINKS, sendingText } from "../../text/links.js";
+import { hearingText, LINKS, sendingText } from "./texts.js";
 
 /**
  * What the user can do: open the settings of one direction, or cut or restore several at once.

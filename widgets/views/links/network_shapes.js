@@ -37,7 +37,7 @@ function othersOf({ servers, chosen }) {
 }
 
 /**
- * @type {Record<keyof typeof import("../../text/links.js").SHAPES, (network: Network) =>
+ * @type {Record<keyof typeof import("./texts.js").SHAPES, (network: Network) =>
  *   TimedAction[]>}
  */
 export const SHAPE_ACTIONS = {

@@ -1,10 +1,10 @@
-// Chooses the lines of the list below the logs, in the same order as widgets/models/log_list.py.
+// Chooses the lines of the list below the logs, in the same order as log_list.py.
 //
 // A list that was scrolled has consecutive indexes. At the newest entry, it prefers conflicts and
 // writes, so it may have gaps, and says what each one skips.
 
-import { LOG } from "../../text/views.js";
 import { isBookkeeping, range } from "./log_layout.js";
+import { LOG } from "./texts.js";
 
 /** @import { Line } from "./log_layout.js" */
 /** @import { FittedLine, LogLines } from "./log_lines.js" */

@@ -2,7 +2,7 @@
 // list ends with. Only the entries around it are in the browser.
 
 import { html, setAttributes } from "../../js/nodes.js";
-import { LOG } from "../../text/views.js";
+import { LOG } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { LogLines } from "./log_lines.js" */

@@ -5,7 +5,7 @@ import { button, html, icon, setAttributes, setAvailability } from "../../js/nod
 import { defineView, shareInLab } from "../../js/runtime.js";
 import { Sentence } from "../../js/sentence_row.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { NARRATION } from "../../text/views.js";
+import { NARRATION } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

@@ -10,8 +10,8 @@ from widgets.play.run_checker import ViolationReport
 from widgets.text.cluster_status import why_no_quorum
 from widgets.text.error_text import violation_text
 from widgets.text.format import clip
-from widgets.text.narration import Narration, beginning, narrate
 from widgets.views.base import View
+from widgets.views.narration.sentences import Narration, beginning, narrate
 from widgets.views.narration.state import NarrationState
 
 MAX_LENGTH = 200

@@ -3,7 +3,7 @@
 import { button, html } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
 import { CONTROL_KEYS, SHORTCUTS } from "../../text/keys.js";
-import { HELP } from "../../text/views.js";
+import { HELP } from "./texts.js";
 
 /** @param {string} title @param {{ label: string, about: string }[]} entries */
 function makeList(title, entries) {

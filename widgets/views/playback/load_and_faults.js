@@ -2,8 +2,8 @@
 // starts and stops a nemesis, which causes random faults.
 
 import { html, setAttributes, setAvailability } from "../../js/nodes.js";
-import { PLAYBACK } from "../../text/views.js";
 import { makeSelect } from "./speed.js";
+import { PLAYBACK } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

@@ -2,7 +2,7 @@
 // lab keeps its place in the document, which JupyterLab relies on.
 
 import { button, icon, setAttributes, viewOf } from "../../js/nodes.js";
-import { PLAYBACK } from "../../text/views.js";
+import { PLAYBACK } from "./texts.js";
 
 export class MaximiseButton {
   /** @type {HTMLElement | null} The lab, while it is maximised. */

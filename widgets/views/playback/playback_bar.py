@@ -18,7 +18,7 @@ from raftcore.vocabulary.public import public_class
 from widgets.assets import read_assets
 from widgets.jupyter import busy_kernel, cell_outputs
 from widgets.jupyter.boxes import LayoutLike
-from widgets.models.timeline import finite_end
+from widgets.models.series import finite_end
 from widgets.play.frame import Frame
 from widgets.play.notable_events import NotableEvent
 from widgets.play.player import Player

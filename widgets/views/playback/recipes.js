@@ -5,7 +5,7 @@ import { button, html, icon, setAttributes, setHidden } from "../../js/nodes.js"
 import { makePopover } from "../../js/popover.js";
 import { Sentence } from "../../js/sentence_row.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { RECIPES } from "../../text/views.js";
+import { RECIPES } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

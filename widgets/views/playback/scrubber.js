@@ -5,9 +5,9 @@
 // strip for a fault or a violation.
 
 import { button, clockText, html, setAttributes, setChildren, svg } from "../../js/nodes.js";
-import { SCRUBBER } from "../../text/views.js";
 import { roomFor, TimeWindow } from "../timeline/time_window.js";
 import { BAND, drawOverview, HEIGHT, momentText, nearestMark } from "./overview.js";
+import { SCRUBBER } from "./texts.js";
 
 /** @import { Model, Send } from "../../js/runtime.js" */
 

@@ -2,7 +2,7 @@
 
 import { button, html, setAttributes } from "../../js/nodes.js";
 import { makePopover } from "../../js/popover.js";
-import { SHARE } from "../../text/views.js";
+import { SHARE } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

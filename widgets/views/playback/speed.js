@@ -1,7 +1,7 @@
 // The play button and the speed, for the lab and for an exported page.
 
 import { button, html, icon, setAttributes, viewOf } from "../../js/nodes.js";
-import { PLAYBACK } from "../../text/views.js";
+import { PLAYBACK } from "./texts.js";
 
 /** @import { Attributes } from "../../js/nodes.js" */
 

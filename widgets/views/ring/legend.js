@@ -5,11 +5,11 @@
 // the ring's own CSS classes.
 
 import { button, html, reconcile, setAttributes, svg, termClass, viewOf } from "../../js/nodes.js";
-import { LEGEND, SHAPES } from "../../text/ring.js";
 import { showBeside } from "./geometry.js";
 import { makeHeldMark, makeLostMark, makeMark } from "./marks.js";
 import { isAvailable } from "./server_controls.js";
 import { CROSS_MARK, makeVote, PAUSE_MARK } from "./servers.js";
+import { LEGEND, SHAPES } from "./texts.js";
 import { ARC } from "./timer_arcs.js";
 
 /** @import { Mark } from "./marks.js" */

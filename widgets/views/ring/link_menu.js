@@ -2,9 +2,9 @@
 // delay.
 
 import { button, html, setAttributes } from "../../js/nodes.js";
-import { LINK_MENU } from "../../text/controls.js";
-import { LINKS } from "../../text/links.js";
 import { makeLinkNumbers, sendChange } from "../links/link_numbers.js";
+import { LINKS } from "../links/texts.js";
+import { LINK_MENU } from "./menu_texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { LinkPair } from "./links.js" */

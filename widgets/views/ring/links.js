@@ -3,9 +3,9 @@
 
 import { setAttributes, svg } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { linkText } from "../../text/ring.js";
 import { curveOn, degrees, linkName, pathBetween, pointOn, translateTo } from "./geometry.js";
 import { isAvailable } from "./server_controls.js";
+import { linkText } from "./texts.js";
 
 /** @import { Layout } from "./layout.js" */
 /**

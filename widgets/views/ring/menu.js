@@ -1,8 +1,8 @@
 // The frame of the ring's menus. It opens beside the selection, on top of the whole page.
 
 import { button, html, icon, setAttributes, viewOf } from "../../js/nodes.js";
-import { MENU } from "../../text/controls.js";
 import { showBeside } from "./geometry.js";
+import { MENU } from "./menu_texts.js";
 
 /**
  * What the menu shows, and beside which element. `key` identifies the selection.

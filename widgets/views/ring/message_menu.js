@@ -2,10 +2,11 @@
 // paused.
 
 import { button, html, reconcile, setAttributes, setHidden } from "../../js/nodes.js";
-import { CONTROL_TEXTS, MENU } from "../../text/controls.js";
+import { CONTROL_TEXTS } from "../../text/controls.js";
 import { DELAY_MS } from "../../text/message_actions.js";
-import { arrivalText } from "../../text/ring.js";
+import { MENU } from "./menu_texts.js";
 import { isAvailable } from "./server_controls.js";
+import { arrivalText } from "./texts.js";
 
 /** @import { Command, Send } from "../../js/runtime.js" */
 /** @import { ControlName } from "../../text/controls.js" */

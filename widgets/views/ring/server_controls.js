@@ -4,7 +4,7 @@
 // possible. So `a || b` gives the first reason that applies. `downText` works in the same way for a
 // server that is not running.
 
-import { downText, PAUSED, REFUSALS } from "../../text/controls.js";
+import { downText, PAUSED, REFUSALS } from "./menu_texts.js";
 
 /** @import { Command } from "../../js/runtime.js" */
 /** @import { ControlName } from "../../text/controls.js" */

@@ -2,9 +2,10 @@
 // It shows one short page at a time: the main actions, the groups behind "More", or one group.
 
 import { button, explainRefusal, html, icon, setAttributes, setHidden } from "../../js/nodes.js";
-import { aboutControl, CONTROL_TEXTS, MENU, SELECT_FIRST } from "../../text/controls.js";
-import { conditionText, progressText, votedForText } from "../../text/ring.js";
+import { aboutControl, CONTROL_TEXTS } from "../../text/controls.js";
+import { MENU, SELECT_FIRST } from "./menu_texts.js";
 import { isAvailable, isOffered, MAIN, SECTIONS } from "./server_controls.js";
+import { conditionText, progressText, votedForText } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /** @import { Control } from "./server_controls.js" */

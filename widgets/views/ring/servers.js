@@ -2,8 +2,8 @@
 
 import { reconcile, setAttributes, svg, termClass } from "../../js/nodes.js";
 import { onActivate } from "../../js/runtime.js";
-import { chanceText, SHAPES, serverText } from "../../text/ring.js";
 import { distanceBetween, pathBetween, positionOf, textWidth, translateTo } from "./geometry.js";
+import { chanceText, SHAPES, serverText } from "./texts.js";
 
 /** @import { Point } from "./geometry.js" */
 /** @import { Layout } from "./layout.js" */

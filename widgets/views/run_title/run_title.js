@@ -5,7 +5,7 @@
 import { button, html, icon, setAttributes, setHidden, unitOf } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { RUN_TITLE } from "../../text/views.js";
+import { RUN_TITLE } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 

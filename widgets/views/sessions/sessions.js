@@ -3,7 +3,7 @@
 
 import { html, reconcile, setAttributes } from "../../js/nodes.js";
 import { defineView } from "../../js/runtime.js";
-import { SESSIONS } from "../../text/views.js";
+import { SESSIONS } from "./texts.js";
 
 class Sessions {
   /** @param {HTMLElement} root */

@@ -12,9 +12,9 @@ from raftcore.vocabulary.basic_types import ServerId
 from raftcore.vocabulary.events import ReadServed, ReadStarted
 from widgets.assets import read_assets
 from widgets.play.frame import Frame
-from widgets.text.tooltips import SERVED_READS
 from widgets.views.base import View
 from widgets.views.sessions.state import LeaseState, SessionsState, SessionState
+from widgets.views.sessions.tooltips import SERVED_READS
 
 MAX_ROWS = 6
 MAX_SESSIONS_READ = 200

@@ -7,8 +7,8 @@
 // is less than 1 if it is lost or held.
 
 import { clockText, reconcile, setAttributes, svg } from "../../js/nodes.js";
-import { SPACE_TIME } from "../../text/space_time.js";
 import { roundNumbers } from "../timeline/time_window.js";
+import { SPACE_TIME } from "./texts.js";
 
 /** @import { Cone } from "./causality.js" */
 /**

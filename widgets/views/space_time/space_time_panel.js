@@ -4,9 +4,9 @@
 import { html, setAttributes, unitOf } from "../../js/nodes.js";
 import { defineView, onActivate, shareInLab } from "../../js/runtime.js";
 import { shareTabStop } from "../../js/tab_stop.js";
-import { SPACE_TIME } from "../../text/space_time.js";
 import { causesOf, coneOf, effectsOf } from "./causality.js";
 import { Drawing } from "./drawing.js";
+import { SPACE_TIME } from "./texts.js";
 
 /** @import { Send } from "../../js/runtime.js" */
 /**

@@ -2,7 +2,7 @@
 
 from bisect import bisect_left
 
-from widgets.models.stores import place_of
+from widgets.views.stores.stores import place_of
 
 
 class KeyOrder:

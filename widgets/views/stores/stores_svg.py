@@ -4,9 +4,9 @@ from collections.abc import Sequence
 
 from raftcore.trace.view import ClusterView
 from widgets.models.shapes import Space
-from widgets.models.store_layout import StoreLayout
-from widgets.models.stores import StoreKeys
 from widgets.views.shapes_svg import TEXT_PX, shapes_svg
+from widgets.views.stores.store_layout import StoreLayout
+from widgets.views.stores.stores import StoreKeys
 
 WIDTH = 410
 LINES = 14

@@ -1,4 +1,4 @@
-// Draws the shapes of models/timeline.py as SVG.
+// Draws the shapes of drawing.py as SVG.
 //
 // A bar is a span of time, and a point is a single moment. A bar's `end_ms` is null while it lasts.
 // Its `labels` are alternatives, of which the first that fits is shown. A label may reach

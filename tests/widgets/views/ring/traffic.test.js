@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bundle } from "../../../../widgets/views/ring/traffic.js";
+
+/** As much of a message as `bundle` uses. @returns {any} */
+const flying = (id, x, source = "S1", target = "S2") => ({
+  flight: { id, source, target },
+  node: null,
+  point: { x, y: 0 },
+});
+
+test("messages that can't be told apart are bundled behind the first one", () => {
+  const all = [flying(1, 10), flying(2, 14), flying(3, 40), flying(4, 12)];
+  bundle(all);
+  assert.deepEqual(
+    all.map(({ hides }) => hides),
+    [[2, 4], undefined, [], undefined],
+  );
+});
+
+test("messages on different ways are not bundled", () => {
+  const all = [flying(1, 10), flying(2, 10, "S2", "S1"), flying(3, 10, "S1", "S3")];
+  bundle(all);
+  assert.ok(all.every(({ hides }) => hides?.length === 0));
+});

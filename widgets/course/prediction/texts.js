@@ -1,0 +1,16 @@
+// The texts of a prediction.
+
+export const PREDICTION = {
+  title: "Predict",
+  titleWithPicture: "Predict: about the cluster above, not the lab's",
+  answer: "Answer",
+  show: "Show it",
+  again: "Another one",
+  againTitle: "The same question about another cluster",
+  hints: {
+    choice: "",
+    several: "Choose all that apply.",
+    number: "",
+    order: "Click them in the order in which they happen.",
+  },
+};

@@ -1,0 +1,14 @@
+// The texts of the lab as a whole.
+
+export const SPLITTERS = {
+  row: "height of the top row",
+  column: "width of the left column",
+  about: "Drag to resize. Double-click to reset.",
+};
+
+export const LAB = {
+  kernelStopped: "The kernel stopped. Run the cell again for a new lab.",
+  kernelSilent:
+    "The kernel does not answer. The lab will continue when it does. Check your network. " +
+    "If one of your rules never returns, restart the kernel, which loses the run.",
+};

@@ -1,0 +1,18 @@
+"""The tooltips of the checks panel."""
+
+LINEARIZABILITY = (
+    "Linearizable: each operation seems to happen at one moment between its call and its answer, "
+    "on one copy of the store. "
+    "It is checked at each pause. Lease reads are checked only while clocks differ by at most "
+    "max_clock_drift and no server is "
+    "made to time out early: otherwise Raft does not guarantee them (thesis 6.4.1)."
+)
+OWN_PROGRAMS = "None of your client programs fails an assert or ends with an exception."
+OWN_INVARIANT = (
+    "Your own invariant, which Raft does not guarantee. It is checked after each change of the "
+    "store, unless it reads a missing key."
+)
+DETERMINISM = (
+    "Each of your commands must have the same result on every server. Raft guarantees only that "
+    "they run in the same order. After the first difference, stores and answers are not checked."
+)

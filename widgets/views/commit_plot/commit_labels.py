@@ -1,0 +1,186 @@
+"""Fits the texts of a commit plot in pictures and figures, as plot_labels.js does in the lab.
+
+Lengths are in pixels, for text of 11 pixels, and y grows downwards.
+"""
+
+from collections.abc import Callable, Collection, Iterator, Mapping
+from itertools import pairwise
+
+from msgspec import Struct
+
+from raftcore.vocabulary.basic_types import Index, ServerId
+from widgets.models.shapes import Space
+from widgets.views.commit_plot.commit_lanes import LanePeriod, end_of
+
+ROW_PX = 12
+DIGIT_PX = 8
+NAMES_PX = 64
+PADDING_PX = 2
+MIN_BAR_PX = 3
+CLEARANCE_PX = 12
+"""A label beside a bar stays this far from other bars, and from the lane's commit index."""
+
+MARKS = {"leads": "L", "down": "✕"}
+"""For bars that have no room for a word. The ring has the same marks."""
+
+text_px = Space(width_px=0, text_px=11, lines=1).measure
+
+
+class LabelRow(Struct):
+    """A row of a label at the end of the lines. Without a number, it continues the row above."""
+
+    number: str
+    names: str
+    y: float = 0.0
+
+
+class PlacedBar(Struct):
+    """A lane's bar with the label that fits, or "". The label begins at `label_x`."""
+
+    period: LanePeriod
+    left: float
+    right: float
+    label: str = ""
+    label_x: float = 0.0
+
+    @property
+    def contains_label(self) -> bool:
+        return self.left <= self.label_x < self.right
+
+
+def commit_labels(
+    commits: Mapping[ServerId, Index],
+    server_count: int,
+    y: Callable[[Index], float],
+    limits: tuple[float, float],
+) -> Iterator[LabelRow]:
+    """The labels at the ends of the lines, between the top and the bottom in `limits`.
+
+    Lines that are less than a row apart form a bundle. Its label reaches at most halfway to the
+    next bundle, so that it never stands beside another line.
+    """
+    bundles: list[list[Index]] = []
+    for index in sorted(set(commits.values()), reverse=True):
+        if bundles and y(index) - y(bundles[-1][-1]) < ROW_PX:
+            bundles[-1].append(index)
+        else:
+            bundles.append([index])
+    borders = [(y(upper[-1]) + y(lower[0])) / 2 for upper, lower in pairwise(bundles)]
+    rooms = pairwise([limits[0], *borders, limits[1]])
+    for bundle, (top, bottom) in zip(bundles, rooms, strict=False):
+        labels = [_label_rows(index, commits, server_count) for index in bundle]
+        largest_label = max(labels, key=len)
+        if sum(map(len, labels)) * ROW_PX > bottom - top and _is_majority(largest_label, commits):
+            largest_label[:] = [LabelRow(largest_label[0].number, "most")]
+        rows = [row for label in labels for row in label]
+        if len(rows) * ROW_PX > bottom - top:
+            rows = [LabelRow(row.number, "") if others else row for row, *others in labels]
+        if len(rows) * ROW_PX > bottom - top:
+            rows = [LabelRow(range_text(bundle), "")]
+        first_y = min(y(bundle[0]), bottom - (len(rows) - 0.5) * ROW_PX)
+        for place, row in enumerate(rows):
+            yield LabelRow(row.number, row.names, first_y + place * ROW_PX)
+
+
+def _is_majority(label: list[LabelRow], commits: Mapping[ServerId, Index]) -> bool:
+    return sum(len(row.names.split()) for row in label) > len(commits) / 2
+
+
+def _label_rows(index: Index, commits: Mapping[ServerId, Index], count: int) -> list[LabelRow]:
+    names = [name for name in commits if commits[name] == index]
+    if len(names) == count > 1:
+        return [LabelRow(str(index), "all")]
+    per_row = 2 if any(len(name) > len("S9") for name in names) else 3
+    return [
+        LabelRow("" if start else str(index), " ".join(names[start : start + per_row]))
+        for start in range(0, len(names), per_row)
+    ]
+
+
+def labels_px(highest_index: float) -> int:
+    """The width of the labels at the ends of the lines, with the gap before them."""
+    return DIGIT_PX * len(f"{highest_index:.0f}") + NAMES_PX
+
+
+def range_text(indexes: Collection[Index]) -> str:
+    """The commit indexes of some running servers; "down" if there are none.
+
+    >>> range_text([4, 4]), range_text([7, 4, 5])
+    ('4', '4–7')
+    """
+    if not indexes:
+        return "down"
+    return str(min(indexes)) if len(set(indexes)) == 1 else f"{min(indexes)}–{max(indexes)}"
+
+
+def place_bars(
+    bars: list[LanePeriod], x: Callable[[float], float], width: float, now_ms: float
+) -> list[PlacedBar]:
+    """A lane's bars with their labels. `x` gives a moment's place, from 0 to `width`."""
+    placed_bars: list[PlacedBar] = []
+    for bar in bars:
+        left = min(x(bar["begin_ms"]), width - MIN_BAR_PX)
+        right = max(x(end_of(bar)), left + MIN_BAR_PX)
+        if placed_bars:  # The previous bar may have been widened, and must stay visible.
+            left = min(max(left, placed_bars[-1].right), right - MIN_BAR_PX)
+        labels = _timed_labels(bar, now_ms) if bar["is_timed"] and left > 0 else bar["labels"]
+        room = right - left - 2 * PADDING_PX
+        label = next((label for label in labels if text_px(label) <= room), "")
+        placed_bars.append(PlacedBar(bar, left, right, label, left + PADDING_PX))
+    _label_short_bars(placed_bars, width)
+    return placed_bars
+
+
+def _timed_labels(bar: LanePeriod, now_ms: float) -> list[str]:
+    duration = duration_text(min(end_of(bar), now_ms) - bar["begin_ms"])
+    endings = f" for {duration}", f" {duration}", ""
+    return [label + ending for label in bar["labels"] for ending in endings]
+
+
+def _label_short_bars(bars: list[PlacedBar], width: float) -> None:
+    """Point at a bar without a label from where the lane is empty, or else mark it."""
+    limits = [*(bar.left for bar in bars[1:]), width]
+    free_x = 0.0
+    for bar, limit in zip(bars, limits, strict=False):
+        if not bar.label:
+            _label_short_bar(bar, free_x, limit - CLEARANCE_PX)
+        free_x = max(bar.right, bar.label_x + text_px(bar.label)) + CLEARANCE_PX
+
+
+def _label_short_bar(bar: PlacedBar, free_x: float, limit: float) -> None:
+    label = bar.period["labels"][-1]
+    # Beside its bar, "leads" would stand at a time in which the server did not lead.
+    label_before = "elected ▸" if label == "leads" else f"{label} ▸"
+    label_after = "◂ led" if label == "leads" else f"◂ {label}"
+    before_x = bar.left - text_px(label_before) - PADDING_PX
+    mark = MARKS.get(bar.period["kind"])
+    # A sliver's label would seem to belong to the bar that it follows.
+    is_sliver = bar.right < free_x
+    if before_x >= free_x:
+        bar.label = label_before
+        bar.label_x = before_x
+    elif not is_sliver and bar.right + PADDING_PX + text_px(label_after) <= limit:
+        bar.label = label_after
+        bar.label_x = bar.right + PADDING_PX
+    elif mark and text_px(mark) + PADDING_PX <= bar.right - bar.left:
+        bar.label = mark
+        bar.label_x = (bar.left + bar.right - text_px(mark)) / 2
+
+
+def duration_text(duration_ms: float) -> str:
+    """A duration with about two digits.
+
+    >>> duration_text(42), duration_text(2_140), duration_text(58_200)
+    ('42 ms', '2.1 s', '58 s')
+    """
+    if duration_ms < 100:
+        return f"{duration_ms:.0f} ms"
+    decimals = 1 if duration_ms < 10_000 else 0
+    return f"{duration_ms / 1000:.{decimals}f} s"
+
+
+def restart_legend(indexes: Collection[Index]) -> str:
+    """What the rings mean, if servers have restarted with these commit indexes."""
+    if not indexes:
+        return ""
+    return "○ restart" if any(indexes) else "○ restart at 0"

@@ -1,0 +1,161 @@
+"""The list below the logs, in the lab and in every picture: one line for each distinct entry.
+
+Committed entries have no note. Any other entry has a note that explains its state, such as "on 2 of
+5; not committed". An entry's fate says what will become of it: it is safe, it will be overwritten,
+or it is open, which means that it can still be either committed or lost.
+"""
+
+from collections.abc import Iterable, Sequence
+
+from msgspec import Struct
+
+from raftcore.explain.fates import Fate, entry_fate, open_note
+from raftcore.trace.log_view import LogView
+from raftcore.trace.view import ClusterView, ServerView
+from raftcore.vocabulary.basic_types import Index, ServerId
+from raftcore.vocabulary.messages import Entry
+from raftcore.vocabulary.quorum import majority
+from raftcore.vocabulary.wording import counted
+from widgets.models.log_search import first_conflict, holds
+from widgets.text.commands import server_ranges
+from widgets.views.log.logs import is_bookkeeping, loss_text, marked_fate, most_up_to_date
+
+SKIPPED_NOTE = "skipped as a repeat"
+
+
+class LogLine(Struct, frozen=True):
+    """An entry, and the servers whose logs hold it at this index.
+
+    Attributes:
+        fate: The entry's fate, or None if it is ordinary (see `marked_fate`).
+        note: What is special about it, or "" if it is simply committed.
+    """
+
+    index: Index
+    entry: Entry
+    holders: tuple[ServerId, ...]
+    fate: Fate | None
+    note: str
+
+
+def log_lines(view: ClusterView, indexes: Iterable[Index]) -> list[LogLine]:
+    """The lines of these indexes. Of entries that conflict, the one of the latest term is first."""
+    return [
+        _line(view, index, holders) for index in indexes for holders in _holder_groups(view, index)
+    ]
+
+
+def _holder_groups(view: ClusterView, index: Index) -> list[list[ServerView]]:
+    """The servers that hold an entry at this index, grouped by that entry."""
+    groups: dict[object, list[ServerView]] = {}
+    for server in view.servers.values():
+        if holds(server.log, index):
+            entry = server.log[index]
+            is_lost = view.commit_record.is_lost(server.log, index)
+            groups.setdefault((entry.term, entry.command, is_lost), []).append(server)
+    return sorted(groups.values(), key=lambda group: -group[0].log[index].term)
+
+
+def _line(view: ClusterView, index: Index, holders: Sequence[ServerView]) -> LogLine:
+    fate = marked_fate(view, holders[0], index)
+    names = tuple(server.id for server in holders)
+    return LogLine(index, holders[0].log[index], names, fate, _note(view, index, holders, fate))
+
+
+def _note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: Fate | None) -> str:
+    if fate is Fate.SKIPPED:
+        return SKIPPED_NOTE
+    if fate:
+        names = server_ranges(server.id for server in holders)
+        return f"{names}: {_fate_note(view, index, holders, fate)}"
+    if any(server.known_committed >= index for server in holders):
+        return ""
+    if entry_fate(view, holders[0].id, index) is Fate.COMMITTED:
+        return ""
+    # Without the history of entries, we can't rule out that a server committed this entry and
+    # forgot that in a restart.
+    status = "not committed" if view.entry_history else "not known to be committed"
+    if any(server.log.base_index >= index for server in view.servers.values()):
+        return status  # a snapshot may hold the same entry, so its copies can't be counted
+    voters = view.configuration.all_voters
+    copies = sum(server.id in voters and index <= kept_until(server) for server in holders)
+    if view.entry_history and copies >= majority(len(voters)):
+        # A majority is not enough: the leader of the entry's term has to know of it (§5.3).
+        for leader in view.leaders:
+            if leader.current_term == holders[0].log[index].term:
+                status = f"{leader.id} awaits confirmation"
+    return f"on {copies} of {len(voters)}; {status}"
+
+
+def _fate_note(view: ClusterView, index: Index, holders: Sequence[ServerView], fate: Fate) -> str:
+    if fate is Fate.OPEN:
+        return open_note(view, index, holders[0].log[index].term)
+    if fate is Fate.LOST:
+        return "committed, then lost"
+    if fate is Fate.SAFE:
+        return "safe, can't be lost"
+    return loss_text(view, [(server.id, index) for server in holders])
+
+
+def request_id(entry: Entry) -> str:
+    """What an entry has in common with its client's retries; "" if it is not a client's command."""
+    if not entry.client_id or is_bookkeeping(entry):
+        return ""
+    return f"{entry.client_id} {entry.sequence_num}"
+
+
+def loss_note(view: ClusterView, server: ServerView) -> str:
+    """The note after a log whose last entry will never be committed; otherwise ""."""
+    term, index = server.log.end
+    history = view.entry_history
+    is_outdated = index > 0 and history is not None and term < history.safe_term
+    if is_outdated and entry_fate(view, server.id, index) is Fate.WILL_BE_OVERWRITTEN:
+        return loss_text(view, [(server.id, index)])
+    return ""
+
+
+def first_loss(view: ClusterView, server: ServerView) -> Index | None:
+    """The index of the server's first entry that will never be committed, if that is known."""
+    if not loss_note(view, server):
+        return None
+    reference = most_up_to_date(view)
+    index = first_conflict(server.log, reference)
+    # If the logs also differ before that index, a snapshot hides where the conflict begins.
+    if index and server.log.term_at(index - 1) == reference.term_at(index - 1):
+        return index
+    return None
+
+
+def kept_until(server: ServerView) -> Index:
+    """The last index that a server is sure to have. A crash may have lost what was not synced."""
+    if server.alive:
+        return server.log.last_index
+    return min(server.synced_index, server.log.last_index)
+
+
+def end_text(view: ClusterView, server: ServerView) -> str:
+    """The text for a row whose log ends far before the last index shown."""
+    term, last_index = server.log.end
+    end = f"ends at {last_index}, term {term or 'unknown'}" if last_index else "empty"
+    if view.commit_record.lost:  # the most up-to-date log may not be the one to catch up with
+        return end
+    lag = _lag_text(server, most_up_to_date(view))
+    return f"{end}: {lag}" if lag else end
+
+
+def _lag_text(server: ServerView, reference: LogView) -> str:
+    """A text such as "3 entries behind" the reference log, or "" if the server is not behind."""
+    log = server.log
+    conflict = first_conflict(log, reference)
+    last_shared_index = conflict - 1 if conflict else min(log.last_index, reference.last_index)
+    count = reference.last_index - last_shared_index
+    if not count:
+        return ""
+    lag = f"{counted(count, 'entry', 'entries')} behind"
+    if last_shared_index <= max(server.known_committed, log.base_index):
+        return lag
+    reference_term = reference.term_at(max(last_shared_index, reference.base_index))
+    if log.term_at(last_shared_index) == reference_term:
+        return lag
+    # The logs may diverge earlier, among the entries that the reference has compacted.
+    return f"at least {lag}"

@@ -1,0 +1,158 @@
+"""Narration: what has just happened, in a sentence or two, with the section of the Raft paper.
+
+The events of one simulated time form a `Moment`. `SENTENCES` picks its most important event, and a
+function in one of the other modules describes it. That function also looks at the neighbouring
+events, so that one sentence can cover the vote that arrives, the majority, and the new leader.
+"""
+
+from collections.abc import Callable
+from typing import Any
+
+from msgspec.structs import replace
+
+from raftcore.trace.trace import Trace
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary import events
+from raftcore.vocabulary.actions import CreateServer, SetLink, Submit
+from raftcore.vocabulary.facts import Facts
+from raftcore.vocabulary.wording import counted
+from widgets.text.commands import command_text, done_text
+from widgets.views.narration.sentences import (
+    clients,
+    deliveries,
+    elections,
+    faults,
+    opaque,
+    replication,
+)
+from widgets.views.narration.sentences.moment import EventContext, Moment, Narration
+
+__all__ = ["Narration", "beginning", "narrate"]
+
+MAX_MOMENTS = 50
+"""How many moments to search backwards for an event worth narrating."""
+
+MAX_ACTIONS = 2
+"""The maximum number of simultaneous actions to name. A new network shape takes many actions."""
+
+SENTENCES: tuple[tuple[type, Callable[[Any, EventContext], Narration | None]], ...] = (
+    (events.Halted, faults.halted),
+    (events.Crashed, faults.crashed),
+    (events.Restarted, faults.restarted),
+    (events.RoleChanged, elections.term_lowered),
+    (events.VoteCleared, elections.vote_cleared),
+    (events.RoleChanged, elections.leader_elected),
+    (events.RoleChanged, elections.leadership_lost),
+    (events.Created, faults.created),
+    (events.TransferStarted, elections.transfer_started),
+    (events.SnapshotInstalled, replication.snapshot_installed),
+    (events.SnapshotTaken, replication.snapshot_taken),
+    (events.LogTruncated, replication.truncated),
+    (events.MembershipChangeEnded, replication.membership_change_ended),
+    (events.ConfigurationChanged, replication.configuration_used),
+    (events.VoteDenied, elections.vote_refused),
+    (events.AppendRefused, replication.append_refused),
+    (events.RoleChanged, elections.election_started),
+    (events.PreVoteStarted, elections.pre_vote_started),
+    (events.PreVoteWithdrawn, elections.pre_vote_withdrawn),
+    (events.Invoked, clients.invoked),
+    (events.Acted, faults.acted),
+    (events.TransferEnded, elections.transfer_ended),
+    (events.Committed, replication.committed),
+    (events.VoteGranted, elections.vote_given),
+    (events.VoteCounted, elections.vote_counted),
+    (events.Completed, clients.completed),
+    (events.EntriesAppended, replication.appended),
+    (events.ReadServed, clients.read_served),
+    (events.ReadStarted, clients.read_started),
+    (events.SessionExpired, clients.session_expired),
+    (events.LeaderRecognized, elections.leader_recognized),
+    (events.RoleChanged, elections.term_entered),
+    (events.ProgressChanged, replication.not_committed),
+    (events.Synced, replication.synced),
+    (events.MessageDropped, deliveries.dropped),
+    (events.MessageDelivered, deliveries.delivered),
+    (events.MessageSent, deliveries.sent),
+)
+"""In order of priority: the first function that returns a sentence narrates the moment."""
+
+
+def beginning(view: ClusterView) -> Narration:
+    """The narration to show while nothing has happened yet."""
+    if view.known < Facts.FIGURE_2:
+        return Narration(
+            "These servers report only their term, whether they lead, and what they apply."
+        )
+    return Narration(
+        "All servers start as followers. The first whose timer runs out asks for votes. §5.2"
+    )
+
+
+def narrate(trace: Trace, position: int) -> Narration:
+    """The latest thing worth telling among the first `position` events.
+
+    The cost does not depend on the length of the run.
+    """
+    end = position
+    for _ in range(MAX_MOMENTS):
+        if end <= 0:
+            break
+        moment = Moment(trace, end)
+        narration = _narrate_moment(moment)
+        if narration is not None:
+            return replace(narration, text=_with_other_actions(narration.text, moment))
+        end = moment.first
+    if end > 0:
+        return Narration("Nothing notable has happened for a while.")
+    return beginning(trace.view_after(position))
+
+
+def _with_other_actions(text: str, moment: Moment) -> str:
+    """Add the other actions at the same time, so that no fault is overlooked."""
+    first_event = moment.events[0]
+    omitted_types: tuple[type, ...] = (CreateServer,)
+    if isinstance(first_event, events.Acted) and isinstance(first_event.action, SetLink):
+        omitted_types += (SetLink,)  # the main sentence covers all changes of links
+    other_actions = [
+        action for action in moment.other_actions if not isinstance(action, omitted_types)
+    ]
+    if not other_actions:
+        return text
+    named_actions = other_actions[-MAX_ACTIONS:]
+    # Clients' commands may come before or after the narrated action. All other actions precede it.
+    earlier_texts = [
+        done_text(action) for action in named_actions if not isinstance(action, Submit)
+    ]
+    command_texts = [_submit_text(action) for action in named_actions if isinstance(action, Submit)]
+    text = text.removesuffix(".")
+    if earlier_texts:
+        text += f". Just before: {', '.join(earlier_texts)}"
+    if command_texts:
+        text += f". At the same time: {', '.join(command_texts)}"
+    unnamed_count = len(other_actions) - len(named_actions)
+    if unnamed_count:
+        text += f", and {counted(unnamed_count, 'more action')}"
+    return f"{text}."
+
+
+def _submit_text(action: Submit) -> str:
+    return f"{action.client} asks to {command_text(action.command)}"
+
+
+def _narrate_moment(moment: Moment) -> Narration | None:
+    """The first sentence in SENTENCES that applies, for the latest event to which it applies."""
+    kinds = set(map(type, moment.events))
+    for kind, default_sentence in SENTENCES:
+        if kind not in kinds:
+            continue
+        sentence_of = default_sentence
+        # Another Raft may report too little for the usual sentence, so use a more cautious one.
+        if default_sentence in opaque.REPLACEMENTS and moment.after.known < Facts.FIGURE_2:
+            sentence_of = opaque.REPLACEMENTS[default_sentence]
+        for place in reversed(range(len(moment.events))):
+            event = moment.events[place]
+            if type(event) is kind:
+                narration = sentence_of(event, EventContext(moment, place))
+                if narration is not None:
+                    return narration
+    return None

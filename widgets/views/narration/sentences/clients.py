@@ -1,0 +1,84 @@
+"""Clients in sentences: their commands, reads and answers.
+
+Each function narrates one type of event. Its `context` has the other events of the same moment, and
+the cluster's state. `uses(rule)` is false if the user has replaced that rule.
+"""
+
+from raftcore.statemachine.display_text import key_text, value_text
+from raftcore.vocabulary import events
+from raftcore.vocabulary.commands import Call, Get, ReadMode
+from widgets.text.commands import command_text
+from widgets.text.format import clip
+from widgets.views.narration.sentences.moment import EventContext, Narration
+
+READS = {
+    ReadMode.LEASE: "at once, since its lease has not ended. Thesis 6.4.1",
+    ReadMode.STALE: "from its own store, which may be out of date. Thesis 6.4",
+}
+"""How a server answers a read of this mode."""
+
+
+def completed(event: events.Completed, context: EventContext) -> Narration:
+    """A client knows the outcome of its command, or has given up."""
+    command = command_text(event.command, 18)
+    if event.ok is None:
+        if event.attempts == 0:
+            reason = f"it could not open a session, and never sent “{command}”"
+        else:
+            reason = f"nobody told it whether “{command}” was carried out"
+        text = f"{event.client} gives up after {event.latency_ms:,.0f} ms: {reason}. §8"
+    elif isinstance(event.command, Get):
+        value = "has no value" if event.value is None else f"is {value_text(event.value, 30)}"
+        text = f"{event.client} is told that {key_text(event.command.key)} {value}. §8"
+    else:
+        outcome = "was carried out" if event.ok else "failed and changed nothing"
+        if isinstance(event.command, Call) and event.value is not None:
+            if event.ok:
+                outcome = f"returned {value_text(event.value, 40)}"
+            elif event.value:
+                outcome += f": {clip(event.value, 40)}"
+        text = f"{event.client} is told that “{command}” {outcome}. §8"
+    return Narration(text, (event.client,))
+
+
+def invoked(event: events.Invoked, context: EventContext) -> Narration:
+    request = next(iter(context.later(events.MessageSent, event.client)), None)
+    command = command_text(event.command, 18)
+    if request is None:
+        return Narration(f"{event.client} wants to {command}. §8", (event.client,))
+    return Narration(
+        f"{event.client} asks {request.target} to {command}. §8",
+        (event.client, request.target),
+        request.id,
+    )
+
+
+def read_started(event: events.ReadStarted, context: EventContext) -> Narration | None:
+    """A leader has to confirm its leadership before it answers a read."""
+    if not context.after.uses("answer_read", "is_quorum"):
+        return None
+    text = (
+        f"Before {event.server} answers {event.client}'s read, "
+        "a majority must confirm that it still leads. Thesis 6.4"
+    )
+    return Narration(text, (event.server, event.client))
+
+
+def read_served(event: events.ReadServed, context: EventContext) -> Narration:
+    # Without a lease, a lease read waits for a majority too.
+    has_waited = (event.client, event.sequence_num) in context.server(event.server).reads
+    mode = ReadMode.READ_INDEX if has_waited else event.mode
+    explanation = READS.get(mode, "after a majority has confirmed that it still leads. Thesis 6.4")
+    if not context.after.uses("answer_read", "is_quorum"):
+        explanation = f"as of entry {event.index}. §8"
+    return Narration(
+        f"{event.server} answers {event.client}'s read {explanation}", (event.server, event.client)
+    )
+
+
+def session_expired(event: events.SessionExpired, context: EventContext) -> Narration:
+    text = (
+        f"{event.server} forgets the session of {event.client}, which was inactive for too long. "
+        "Thesis 6.3"
+    )
+    return Narration(text, (event.server, event.client))

@@ -1,0 +1,238 @@
+"""Sentences for messages that are sent, lost, or delivered without a more notable effect.
+
+A function's `context` has the other events of the same moment, and the cluster's state. A server's
+`node` is set if it runs another Raft, whose reasoning the lab can't know.
+"""
+
+from math import inf
+
+from raftcore.vocabulary import events
+from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.extension_messages import (
+    InstallSnapshot,
+    InstallSnapshotReply,
+    PreVote,
+    PreVoteReply,
+    TimeoutNow,
+)
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    ClientRequest,
+    Message,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.wording import counted
+from widgets.text.commands import command_text
+from widgets.text.messages import message_name
+from widgets.views.narration.sentences.moment import EventContext, Narration
+
+DROPS = {
+    Reason.LINK_CUT: "the link is cut",
+    Reason.SERVER_DOWN: "{target} is down",
+    Reason.SERVER_FULL: "{target}'s inbox is full",
+    Reason.SENDER_DOWN: "its sender lost power",
+    Reason.QUEUE_FULL: "the queue for {target} is full",
+}
+
+SECTIONS: dict[type[Message], str] = {
+    RequestVote: "§5.2",
+    RequestVoteReply: "§5.2",
+    PreVote: "Thesis 9.6",
+    PreVoteReply: "Thesis 9.6",
+    AppendEntries: "§5.3",
+    AppendEntriesReply: "§5.3",
+    InstallSnapshot: "§7",
+    InstallSnapshotReply: "§7",
+    TimeoutNow: "Thesis 3.10",
+    ClientRequest: "§8",
+    ClientReply: "§8",
+}
+"""The section of the paper or the thesis that describes each type of message."""
+
+
+def section(message: Message) -> str:
+    """The section that describes this message, or "". Heartbeats belong to elections."""
+    if isinstance(message, AppendEntries) and not message.entries:
+        return "§5.2"
+    return SECTIONS.get(type(message), "")
+
+
+def delivered(event: events.MessageDelivered, context: EventContext) -> Narration:
+    target = context.before.servers.get(event.target)
+    if target is not None and target.paused:
+        name = message_name(event.message)
+        text = f"{event.source}'s {name} waits at {event.target}, which is paused."
+    else:
+        text = _arrival(event, context)
+    return Narration(
+        f"{text} {section(event.message)}".rstrip(), (event.target, event.source), event.id
+    )
+
+
+def _arrival(event: events.MessageDelivered, context: EventContext) -> str:
+    source = event.source
+    target = event.target
+    message = event.message
+    match message:
+        case AppendEntries(entries=()) if _restarts_timer(context, target):
+            return f"{source}'s heartbeat reaches {target}, which restarts its election timer."
+        case AppendEntriesReply() | InstallSnapshotReply():
+            return _follower_reply(event, context)
+        case RequestVoteReply(vote_granted=granted) | PreVoteReply(vote_granted=granted):
+            return _vote_arrival(event, context, granted)
+        case PreVote(next_term=term) if _grants_pre_vote(context, target):
+            return f"{target} would vote for {source} in term {term}, and says so."
+        case TimeoutNow():
+            return f"{source}'s TimeoutNow reaches {target}, and changes nothing."
+        case InstallSnapshot():
+            return _snapshot_arrival(event, context, message)
+        case ClientRequest():
+            return _request_arrival(event, context)
+        case ClientReply():
+            return _client_reply(event, message)
+    return f"{source}'s {message_name(message)} reaches {target}."
+
+
+def _snapshot_arrival(
+    event: events.MessageDelivered, context: EventContext, piece: InstallSnapshot
+) -> str:
+    source = event.source
+    target = event.target
+    if not piece.data and not piece.done:
+        return f"{source}'s heartbeat asks how much of the snapshot {target} has."
+    receiver = context.server(target)
+    if not receiver.node and context.before.uses("answer_install_snapshot"):
+        index = piece.last_included_index
+        if piece.term < receiver.current_term:
+            return f"{target} refuses {source}'s snapshot, since term {piece.term} is over."
+        if index <= receiver.commit_index:
+            return f"{target} ignores {source}'s snapshot: it has already committed entry {index}."
+    return f"A piece of {source}'s snapshot reaches {target}."
+
+
+def _restarts_timer(context: EventContext, server: str) -> bool:
+    return any(timer.deadline_ms < inf for timer in context.later(events.TimerSet, server))
+
+
+def _follower_reply(event: events.MessageDelivered, context: EventContext) -> str:
+    follower = event.source
+    leader = event.target
+    reply = event.message
+    if context.server(leader).node:  # the lab can't know what another Raft concludes
+        refuses = isinstance(reply, AppendEntriesReply) and not reply.success
+        return f"{follower}'s {'refusal' if refuses else 'reply'} reaches {leader}."
+    changes = context.later(events.ProgressChanged, leader)
+    progress = next((change for change in changes if change.follower == follower), None)
+    match reply:
+        case AppendEntriesReply(success=True, match_index=match) if progress and match:
+            return f"{leader} learns that {follower}'s log matches its own up to entry {match}."
+        case AppendEntriesReply(success=False) if progress:
+            next_step = f"sends entry {progress.next_index} next"
+            if context.before.config.is_overload_protected:  # The next probe may have no entries.
+                next_step = f"goes back to entry {progress.next_index}"
+            return f"{leader} learns that {follower} refused its message, and {next_step}."
+        case AppendEntriesReply(success=False) | InstallSnapshotReply(reason=Reason.STALE_TERM):
+            return f"{leader} learns that {follower} refused its message."
+        case InstallSnapshotReply(installed=True, last_included_index=index):
+            return f"{leader} learns that {follower} has everything up to entry {index}."
+        case InstallSnapshotReply(offset=offset):
+            return f"{leader} learns that {follower} has {counted(offset, 'byte')} of its snapshot."
+    if context.later(events.QuorumHeard, leader) and context.after.uses("is_quorum"):
+        return f"{follower}'s reply reaches {leader}: a majority still follows {leader}."
+    receiver = context.server(leader)
+    if receiver.role is Role.LEADER and receiver.current_term == getattr(reply, "term", 0):
+        return f"{follower}'s reply reaches {leader}: {follower} still follows {leader}."
+    return f"{follower}'s reply reaches {leader}, and brings nothing new."
+
+
+def _vote_arrival(event: events.MessageDelivered, context: EventContext, granted: bool) -> str:
+    source = event.source
+    target = event.target
+    vote_kind = "pre-vote" if isinstance(event.message, PreVoteReply) else "vote"
+    if not granted:
+        verb = "would not vote" if vote_kind == "pre-vote" else "has not voted"
+        return f"{target} learns that {source} {verb} for it."
+    leads = target in context.before.servers and context.server(target).role is Role.LEADER
+    if not leads and context.server(target).node:
+        return f"{source}'s {vote_kind} reaches {target}."
+    reason = "already leads" if leads else "no longer counts it"
+    return f"{source}'s {vote_kind} reaches {target}, which {reason}."
+
+
+def _grants_pre_vote(context: EventContext, voter: str) -> bool:
+    replies = (event.message for event in context.later(events.MessageSent, voter))
+    return any(isinstance(reply, PreVoteReply) and reply.vote_granted for reply in replies)
+
+
+def _request_arrival(event: events.MessageDelivered, context: EventContext) -> str:
+    """A client's request arrives. A server that does not lead redirects the client (§8)."""
+    client = event.source
+    server = event.target
+    for send_event in context.later(events.MessageSent, server):
+        reply = send_event.message
+        if (
+            send_event.target == client
+            and isinstance(reply, ClientReply)
+            and reply.reason is Reason.NOT_LEADER
+        ):
+            advice = f"ask {reply.leader_id}" if reply.leader_id else "try again"
+            return f"{server} does not lead, and tells {client} to {advice}."
+    return f"{client}'s request reaches {server}."
+
+
+def _client_reply(event: events.MessageDelivered, reply: ClientReply) -> str:
+    """The sentence for a reply that does not complete the client's command."""
+    server = event.source
+    client = event.target
+    if reply.is_answer:
+        if reply.sequence_num < 0:  # the reply to a request to open a session
+            return f"{client} has a session now."
+        return f"{server}'s reply reaches {client}, which already has its result."
+    if reply.leader_id:
+        return f"{client} learns from {server} that {reply.leader_id} leads."
+    if reply.reason is Reason.NOT_LEADER:
+        return f"{client} learns that {server} does not lead."
+    return (
+        f"{server} gives {client} no result: {reply.reason.value if reply.reason else 'no reason'}."
+    )
+
+
+def dropped(event: events.MessageDropped, context: EventContext) -> Narration:
+    link = context.before.links.get(
+        (event.source, event.target), context.before.config.healthy_link
+    )
+    if event.reason is Reason.LOST:
+        reason_suffix = ": the link loses some messages" if link.loss else ""
+    elif event.reason is Reason.LINK_CUT and link.up:
+        reason_suffix = ": the link was cut when it was sent"
+    else:
+        template = DROPS.get(event.reason, event.reason.value)
+        reason_suffix = f": {template.format(target=event.target)}"
+    name = message_name(event.message)
+    text = f"{event.source}'s {name} to {event.target} is lost{reason_suffix}. §5.5"
+    return Narration(text, (event.source, event.target), event.id)
+
+
+def sent(event: events.MessageSent, context: EventContext) -> Narration:
+    """A server or client sends a message unprompted, such as a leader's heartbeat."""
+    if isinstance(event.message, AppendEntries) and not event.message.entries:
+        return Narration(
+            f"{event.source} sends heartbeats, so that no other server starts an election. §5.2",
+            (event.source,),
+        )
+    if isinstance(event.message, ClientRequest):
+        command = command_text(event.message.command, 18)
+        return Narration(
+            f"{event.source} asks {event.target} to {command}. §8",
+            (event.source, event.target),
+            event.id,
+        )
+    text = (
+        f"{event.source} sends {event.target} its {message_name(event.message)}. "
+        f"{section(event.message)}"
+    ).rstrip()
+    return Narration(text, (event.source, event.target), event.id)

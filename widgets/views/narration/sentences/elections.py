@@ -1,0 +1,295 @@
+"""Elections in sentences: pre-votes, votes, refusals, new leaders and lost leaderships.
+
+Each public function narrates one event, or returns None if its sentence does not apply. Its
+`context` has the other events of the same moment, and `context.server(name)` is a server's state
+before the event. A node is a server that runs another Raft, and may report less about itself.
+"""
+
+from raftcore.explain.node_reasons import known_reason, why_node_refused
+from raftcore.trace.view import ServerView
+from raftcore.vocabulary import events
+from raftcore.vocabulary.basic_types import Role, ServerId
+from raftcore.vocabulary.extension_messages import PreVote, TimeoutNow
+from raftcore.vocabulary.messages import RequestVote
+from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.wording import join_with_and
+from widgets.views.narration.sentences.moment import EventContext, Narration, count_text
+
+
+def leader_elected(event: events.RoleChanged, context: EventContext) -> Narration | None:
+    if event.role is not Role.LEADER:
+        return None
+    winner = context.server(event.server)
+    vote = context.earlier(events.VoteCounted, event.server)
+    sentence = f"{event.server} leads term {event.term}. §5.2"
+    if vote is None or vote.pre_vote or vote.voter == event.server:
+        if winner.configuration.all_voters == (event.server,):
+            sentence = f"{event.server} is the only voter and needs no other vote. {sentence}"
+        return Narration(sentence, (event.server,))
+    votes = count_text(winner.configuration, winner.votes)
+    return Narration(
+        f"{vote.voter}'s vote reaches {event.server}: {votes}. {sentence}",
+        (event.server, vote.voter),
+    )
+
+
+def leadership_lost(event: events.RoleChanged, context: EventContext) -> Narration | None:
+    name = event.server
+    leader = context.server(event.server)
+    cause = context.delivery(event.server)
+    if leader.role is not Role.LEADER or event.role is Role.LEADER:
+        return None
+    if event.term > leader.current_term:
+        return _later_term(event, cause, consequence=" and steps down")
+    if name not in leader.configuration.all_voters:
+        return Narration(f"{name} is no longer a voter and steps down. §6", (name,))
+    if leader.node or not context.before.uses("has_lost_majority", "is_quorum"):
+        return Narration(f"{name} steps down, and does not report why.", (name,))
+    if cause is None and context.before.config.check_quorum:
+        return Narration(
+            f"No majority has answered {name} within an election timeout: it steps down. "
+            "Thesis 6.2",
+            (name,),
+        )
+    return Narration(f"{name} steps down. §5.2", (name,))
+
+
+def _later_term(
+    event: events.RoleChanged, cause: events.MessageDelivered | None, consequence: str = ""
+) -> Narration:
+    """A server learns of a later term.
+
+    There is no `cause` if the message arrived earlier and had to wait, for example for the disk.
+    """
+    name = event.server
+    ending = f"of the later term {event.term}{consequence}. §5.1"
+    if cause is None:
+        return Narration(f"{name} learns {ending}", (name,))
+    return Narration(f"{name} learns from {cause.source} {ending}", (name, cause.source), cause.id)
+
+
+def election_started(event: events.RoleChanged, context: EventContext) -> Narration | None:
+    if event.role is not Role.CANDIDATE:
+        return None
+    name = event.server
+    vote = context.earlier(events.VoteCounted, event.server)
+    cause = context.delivery(event.server)
+    predicate = f"becomes a candidate in term {event.term}. §5.2"
+    if cause and isinstance(cause.message, TimeoutNow):
+        old_leader = cause.source
+    else:
+        old_leader = _waiting_transfer(name, context)
+    if old_leader:
+        return Narration(
+            f"{old_leader} transfers its leadership: {name} {predicate}",
+            (name, old_leader),
+            cause.id if cause else 0,
+        )
+    if vote is not None and vote.pre_vote and vote.voter != name:
+        server = context.server(name)
+        count = count_text(server.configuration, server.pre_votes)
+        return Narration(
+            f"{vote.voter}'s pre-vote reaches {name}: {count}. {name} {predicate}",
+            (name, vote.voter),
+        )
+    rivals = context.same_kind(
+        lambda change: change.role is Role.CANDIDATE and change.term == event.term
+    )
+    if not _have_timed_out(rivals, context):
+        return Narration(f"{name} {predicate}", (name,))
+    if len(rivals) > 1:
+        text = (
+            f"{_timeouts_text(rivals)} become candidates in term {event.term}, "
+            "and may split the vote. §5.2"
+        )
+        return Narration(text, rivals)
+    return Narration(f"{name}'s election timer runs out: it {predicate}", (name,))
+
+
+def _have_timed_out(names: tuple[ServerId, ...], context: EventContext) -> bool:
+    """Whether all these servers are known to have timed out. A node may not report it."""
+    view_before = context.moment.trace.view_after(context.moment.first)
+    nodes = [
+        server for server in view_before.servers.values() if server.id in names and server.node
+    ]
+    # `timer_ms` is the timer's start and deadline. Built-in servers need no such check.
+    return all(node.timer_ms and node.timer_ms[1] <= context.after.at_ms for node in nodes)
+
+
+def _waiting_transfer(name: ServerId, context: EventContext) -> ServerId:
+    """The sender of a TimeoutNow that was queued at this server; "" if its own timer expired."""
+    timer_ms = context.server(name).timer_ms
+    now_ms = context.after.at_ms
+    # An election that starts before the timer's deadline must have another cause.
+    is_early = timer_ms is not None and timer_ms[1] > now_ms
+    if is_early:
+        for leader in context.before.leaders:
+            if leader.transfer and leader.transfer.target == name:
+                return leader.id
+    return ""
+
+
+def _timeouts_text(names: tuple[ServerId, ...]) -> str:
+    """The beginning of a sentence about servers whose timeouts end together."""
+    return (
+        f"The election timers of {join_with_and(names)} run out: "
+        f"{'both' if len(names) == 2 else 'all'}"
+    )
+
+
+def vote_given(event: events.VoteGranted, context: EventContext) -> Narration | None:
+    if event.candidate == event.server:
+        return None
+    return Narration(
+        f"{event.server} votes for {event.candidate} in term {event.term}. §5.2",
+        (event.server, event.candidate),
+    )
+
+
+def term_lowered(event: events.RoleChanged, context: EventContext) -> Narration | None:
+    """A server has gone back to an earlier term."""
+    if event.term >= context.server(event.server).current_term:
+        return None
+    text = f"{event.server} goes back to term {event.term}, which Raft forbids. §5.1"
+    return Narration(text, (event.server,))
+
+
+def vote_cleared(event: events.VoteCleared, context: EventContext) -> Narration:
+    """A node has taken back its vote, which Raft forbids."""
+    candidate = "itself" if event.candidate == event.server else event.candidate
+    return Narration(
+        f"{event.server} forgets that it has voted for {candidate} in term {event.term}. §5.2",
+        (event.server,),
+    )
+
+
+def vote_counted(event: events.VoteCounted, context: EventContext) -> Narration | None:
+    """A vote or pre-vote has arrived that decides nothing yet."""
+    candidate = context.server(event.server)
+    voters = candidate.pre_votes if event.pre_vote else candidate.votes
+    count = count_text(candidate.configuration, {*voters, event.voter})
+    vote_kind = "pre-vote" if event.pre_vote else "vote"
+    section = "Thesis 9.6" if event.pre_vote else "§5.2"
+    return Narration(
+        f"{event.voter}'s {vote_kind} reaches {event.server}: {count}. {section}",
+        (event.server, event.voter),
+    )
+
+
+def pre_vote_started(event: events.PreVoteStarted, context: EventContext) -> Narration:
+    """A server asks the others whether it would win."""
+    rivals = context.same_kind(lambda pre_vote: pre_vote.term == event.term)
+    if not _have_timed_out(rivals, context):
+        text = f"{event.server} asks who would vote for it in term {event.term}. Thesis 9.6"
+        return Narration(text, (event.server,))
+    if len(rivals) > 1:
+        opening = _timeouts_text(rivals)
+        text = f"{opening} ask who would vote for them in term {event.term}. Thesis 9.6"
+        return Narration(text, rivals)
+    text = (
+        f"{event.server}'s election timer runs out: it asks who would vote for it in term "
+        f"{event.term}. Thesis 9.6"
+    )
+    return Narration(text, (event.server,))
+
+
+def pre_vote_withdrawn(event: events.PreVoteWithdrawn, _: EventContext) -> Narration:
+    """A server withdraws its pre-vote in favour of another server."""
+    text = (
+        f"{event.candidate} asks for pre-votes too, so {event.server} withdraws: "
+        "two candidates might split the vote. §5.2"
+    )
+    return Narration(text, (event.server, event.candidate))
+
+
+def vote_refused(event: events.VoteDenied, context: EventContext) -> Narration:
+    vote_text = "a pre-vote" if event.pre_vote else "its vote"
+    if known_reason(context.before, event.reason) is Reason.UNKNOWN:
+        text = why_node_refused(context.moment.trace, context.position)
+    else:
+        text = (
+            f"{event.server} refuses {event.candidate} {vote_text}: {_why_refused(event, context)}"
+        )
+    cause = context.delivery(event.server)
+    return Narration(text, (event.server, event.candidate), cause.id if cause else 0)
+
+
+def _why_refused(event: events.VoteDenied, context: EventContext) -> str:
+    voter = context.server(event.server)
+    match event.reason:
+        case Reason.LOG_BEHIND:
+            return _compare_logs(event, voter, context)
+        case Reason.ALREADY_VOTED if voter.voted_for:
+            candidate = "itself" if voter.voted_for == voter.id else voter.voted_for
+            return f"{voter.id} has voted for {candidate} in term {voter.current_term}. §5.2"
+        case Reason.STALE_TERM:
+            return f"{voter.id} is already in term {voter.current_term}. §5.1"
+        case Reason.LEADER_HEARD:
+            return f"{_leader_activity(voter)}. Thesis 4.2.3"
+    return f"{event.reason.value}."
+
+
+def _compare_logs(event: events.VoteDenied, voter: ServerView, context: EventContext) -> str:
+    """A sentence on why the voter's log is more up to date than the candidate's (§5.4.1)."""
+    cause = context.delivery(event.server)
+    if cause is None or not isinstance(cause.message, PreVote | RequestVote):
+        return "its own log is more up to date. §5.4.1"
+    candidate_term = cause.message.last_log_term
+    candidate_index = cause.message.last_log_index
+    own_term, own_index = voter.log.end
+    if not candidate_index:
+        return f"{event.candidate}'s log is empty, and {voter.id}'s is not. §5.4.1"
+    if candidate_term != own_term:
+        return (
+            f"{event.candidate}'s last entry is of term {candidate_term}, "
+            f"and {voter.id}'s of term {own_term}. §5.4.1"
+        )
+    return (
+        f"{event.candidate}'s log ends at entry {candidate_index}, "
+        f"and {voter.id}'s at entry {own_index}. §5.4.1"
+    )
+
+
+def _leader_activity(voter: ServerView) -> str:
+    """Why a server believes that there is a leader."""
+    if voter.role is Role.LEADER:
+        return f"{voter.id} itself leads"
+    activity = f"heard from {voter.leader}" if voter.leader else "started, or heard from a leader,"
+    return f"{voter.id} {activity} less than an election timeout ago"
+
+
+def transfer_started(event: events.TransferStarted, context: EventContext) -> Narration:
+    text = (
+        f"{event.server} transfers its leadership to {event.target}, "
+        "and accepts no commands meanwhile. Thesis 3.10"
+    )
+    return Narration(text, (event.server, event.target))
+
+
+def transfer_ended(event: events.TransferEnded, context: EventContext) -> Narration:
+    if event.done:
+        outcome = f"is complete: {event.target} leads now"
+    else:
+        outcome = f"has failed: {event.target} did not become leader"
+    return Narration(
+        f"{event.server}'s transfer of leadership {outcome}. Thesis 3.10",
+        (event.server, event.target),
+    )
+
+
+def leader_recognized(event: events.LeaderRecognized, context: EventContext) -> Narration | None:
+    if event.leader == event.server:
+        return None
+    return Narration(
+        f"{event.server} learns that {event.leader} leads term {event.term}. §5.2",
+        (event.server, event.leader),
+    )
+
+
+def term_entered(event: events.RoleChanged, context: EventContext) -> Narration:
+    """A server has learned of a later term, or has given up its candidacy."""
+    name = event.server
+    cause = context.delivery(event.server)
+    if event.term > context.server(name).current_term:
+        return _later_term(event, cause)
+    return Narration(f"{name} is a follower in term {event.term}. §5.1", (name,))

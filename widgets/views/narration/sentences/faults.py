@@ -1,0 +1,314 @@
+"""Sentences for crashes, restarts, and the actions of a user, a scenario or a random run.
+
+Each function narrates one type of event or action. Its `context` gives the cluster before and after
+the event, and the other events of the same simulated time (the "moment"). Most sentences end with
+the section or figure of the Raft paper that applies.
+"""
+
+from collections.abc import Callable
+from typing import Any
+
+from raftcore.staging import HOLDING_DELAY_MS
+from raftcore.trace.view import ClusterView
+from raftcore.vocabulary import actions, events
+from raftcore.vocabulary.basic_types import Role
+from raftcore.vocabulary.wording import counted, entries_text, join_with_and
+from widgets.text.commands import action_text, command_text, timing_text
+from widgets.text.faults import CUT, cut_links, disk_fault_texts, link_fault_texts
+from widgets.text.format import clip
+from widgets.text.messages import message_name
+from widgets.views.narration.sentences.moment import EventContext, Narration
+
+
+def crashed(event: events.Crashed, context: EventContext) -> Narration:
+    server = context.server(event.server)
+    subject = event.server
+    if server.role is Role.LEADER:
+        subject += f", the leader of term {server.current_term},"
+    if not event.power_loss:
+        text = (
+            f"The process of {subject} ends. Its disk keeps everything that was written. Figure 2"
+        )
+        return Narration(text, (event.server,))
+    if server.disk and server.disk.loses_writes:
+        disk_text = "may lose even what was synced"
+    else:
+        disk_text = "keeps what was synced"
+    return Narration(f"{subject} crashes. Its disk {disk_text}. Figure 2", (event.server,))
+
+
+def halted(event: events.Halted, context: EventContext) -> Narration:
+    reason, _, _ = event.reason.partition(":")
+    return Narration(f"{event.server} halts: {clip(reason, 80)}. Figure 2", (event.server,))
+
+
+def restarted(event: events.Restarted, context: EventContext) -> Narration:
+    """A server runs again, with what its disk has kept."""
+    last_index = event.kept_index + len(event.entries)
+    server = context.server(event.server)
+    if server.wiped:
+        text = (
+            f"{event.server} restarts with a wiped disk. It has forgotten its term, vote and log, "
+            "which Raft assumes never happens. Figure 2"
+        )
+        return Narration(text, (event.server,))
+    log = f"its log up to entry {last_index}" if last_index else "an empty log"
+    if last_index < server.log.last_index:
+        verb = "was" if last_index + 1 == server.log.last_index else "were"
+        synced_clause = f", which {verb} synced," if last_index < server.synced_index else ""
+        log += f"; {entries_text(last_index + 1, server.log.last_index)}{synced_clause} {verb} lost"
+    text = (
+        f"{event.server} restarts as a follower. Its disk kept term {event.current_term} and "
+        f"{log}. Figure 2"
+    )
+    return Narration(text, (event.server,))
+
+
+def created(event: events.Created, context: EventContext) -> Narration:
+    """A server has been added to the run, but not to the cluster."""
+    return Narration(
+        f"{event.server} is new. It has an empty disk and belongs to no cluster yet. §6",
+        (event.server,),
+    )
+
+
+# ---- actions
+
+
+def acted(event: events.Acted, context: EventContext) -> Narration | None:
+    """The sentence for an action, used when none of its consequences has a more important one."""
+    action = event.action
+    narrate_action = ACTIONS.get(type(action))
+    if narrate_action is not None:
+        return narrate_action(action, context)
+    if isinstance(action, actions.MessageAction):
+        return _message_changed(action, context)
+    names = (getattr(action, field, None) for field in ("server", "source", "target", "client"))
+    return Narration(
+        f"Action: {action_text(action)}.", tuple(name for name in names if isinstance(name, str))
+    )
+
+
+def _partitioned(action: actions.Partition, context: EventContext) -> Narration:
+    named_endpoints = {name for group in action.groups for name in group}
+    servers = context.before.servers
+    cut_directions = {ends for ends, link in context.before.links.items() if not link.up}
+    affected_endpoints = named_endpoints.union(*cut_directions)
+    affects_clients = any(name not in servers for name in affected_endpoints)
+    # A group splits the servers if it has some of them, but not all.
+    splits_servers = any(
+        0 < len(servers.keys() & set(group)) < len(servers) for group in action.groups
+    )
+    if affects_clients and not splits_servers:
+        text = actions.describe_partition(action, servers, cut_directions)
+        return Narration(f"{_capitalised(text)}. §8")
+    other_servers = tuple(name for name in servers if name not in named_endpoints)
+    sides = [" ".join(group) for group in (*action.groups, other_servers) if group]
+    if len(sides) == 1:
+        return Narration("All servers can reach each other again. §5.3")
+    rule = " Only a majority can elect a leader." if context.after.uses("is_quorum") else ""
+    return Narration(f"The network is split: {' | '.join(sides)}.{rule} §5.2")
+
+
+def _isolated(action: actions.Isolate, context: EventContext) -> Narration:
+    rule = " Only a majority can elect and commit." if context.after.uses("is_quorum") else ""
+    return Narration(f"{action.describe()}.{rule} §5.2", (action.server,))
+
+
+def _healed(action: actions.Heal, context: EventContext) -> Narration:
+    return Narration(
+        f"{_capitalised(action.describe())}: a leader can send what others have missed. §5.3"
+    )
+
+
+def _link_changed(action: actions.SetLink, context: EventContext) -> Narration:
+    other_actions = [
+        other_action
+        for other_action in context.moment.other_actions
+        if isinstance(other_action, actions.SetLink)
+    ]
+    if other_actions:
+        return _links_changed(action, other_actions, context)
+    changes = context.later(events.LinkChanged, action.source)
+    if not changes:
+        return Narration(
+            f"The link from {action.source} to {action.target} stays as it is. §5.5",
+            (action.source, action.target),
+        )
+    config = context.after.config
+    faults = ", ".join(
+        link_fault_texts(changes[-1].link, config.healthy_link, bool(config.regions))
+    )
+    if faults == CUT:
+        state = "is cut"
+    elif faults:
+        state = f"has changed: {faults}"
+    else:
+        state = "works like the others again"
+    return Narration(
+        f"The link from {action.source} to {action.target} {state}. §5.5",
+        (action.source, action.target),
+    )
+
+
+def _links_changed(
+    action: actions.SetLink, other_actions: list[actions.SetLink], context: EventContext
+) -> Narration:
+    """Narrate changes to several directions: both of one link, or a new shape of the network."""
+    ends = (action.source, action.target)
+    directions = {ends, *((other.source, other.target) for other in other_actions)}
+    links = [context.after.links[pair] for pair in directions if pair in context.after.links]
+    cut_count = sum(not link.up for link in links)
+    is_one_link = directions == {ends, (action.target, action.source)}
+    are_directions_alike = cut_count != 1  # Of two directions, both are cut or neither is.
+    if is_one_link and are_directions_alike:
+        healthy = context.after.config.healthy_link
+        if cut_count:
+            state = "is cut"
+        elif any(link_fault_texts(link, healthy) for link in links):
+            state = "has changed"
+        else:
+            state = "works again"
+        return Narration(
+            f"The link between {min(ends)} and {max(ends)} {state} in both directions. §5.5", ends
+        )
+    # Delivery by hand works by giving links a very long delay.
+    holding_count = sum(link.delay_ms == HOLDING_DELAY_MS for link in links)
+    if holding_count == len(directions):
+        senders = join_with_and(sorted({source for source, _ in directions}))
+        return Narration(f"From now on, messages from {senders} wait until you deliver them.")
+    return Narration(_links_counted(directions, context.after))
+
+
+def _links_counted(directions: set[tuple[str, str]], view: ClusterView) -> str:
+    """A sentence that counts the changed links. Both directions of a link count as one."""
+    links = {frozenset(ends) for ends in directions}
+    cut_count = len(links & cut_links(view))
+    state = f"{cut_count or 'none'} {'are' if cut_count > 1 else 'is'} cut now"
+    return f"The network has changed on {counted(len(links), 'link')}: {state}. §5.5"
+
+
+def _submitted(action: actions.Submit, context: EventContext) -> Narration:
+    """Narrate a command that waits because its client is busy."""
+    text = f"{action.client} will {command_text(action.command)} after its current command. §8"
+    return Narration(text, (action.client,))
+
+
+def _timing_changed(action: actions.SetConfig, context: EventContext) -> Narration:
+    text = f"From now on: {timing_text(action)}."
+    if action.delay_ms and context.after.config.round_trips_ms:
+        text += " Between regions, the distance is added."
+    return Narration(f"{text} §5.6")
+
+
+def _timers_set(action: actions.SetTimers, context: EventContext) -> Narration:
+    times = ", ".join(f"{server}'s in {ms:,.0f} ms" for server, ms in action.remaining_ms.items())
+    return Narration(f"Election timers will run out: {times}. §5.2", tuple(action.remaining_ms))
+
+
+def _timed_out(action: actions.TimeOut, context: EventContext) -> Narration:
+    """Narrate a timeout that started no election.
+
+    That happens if the server is waiting for its disk, or is not a voter.
+    """
+    return Narration(f"{action.describe()}. §5.2", (action.server,))
+
+
+def _paused(action: actions.Pause, context: EventContext) -> Narration:
+    return Narration(
+        f"{action.describe()}. The others can't tell that from a crash. §5.5",
+        (action.server,),
+    )
+
+
+def _resumed(action: actions.Resume, context: EventContext) -> Narration:
+    return Narration(
+        (
+            f"{action.server} continues with the messages that were waiting. "
+            "Another server may lead by now. §5.1"
+        ),
+        (action.server,),
+    )
+
+
+def _clock_changed(action: actions.SetClockRate, context: EventContext) -> Narration:
+    text = f"{action.server}'s clock runs at {action.rate:g}× from now on. §5.6"
+    return Narration(text, (action.server,))
+
+
+def _disk_changed(action: actions.SetDisk, context: EventContext) -> Narration:
+    changes = context.later(events.DiskChanged, action.server)
+    disk = changes[-1].disk if changes else None
+    if disk is None:
+        return Narration(f"{action.server}'s disk stays as it is. Figure 2", (action.server,))
+    faults = ", ".join(disk_fault_texts(disk, context.after.config.sync_ms))
+    state = f"has changed: {faults}" if faults else "works normally"
+    return Narration(f"{action.server}'s disk {state}. Figure 2", (action.server,))
+
+
+def _bit_flipped(action: actions.FlipBit, context: EventContext) -> Narration:
+    text = (
+        f"{_capitalised(action.describe())}. A checksum reveals it when {action.server} restarts."
+    )
+    return Narration(f"{text} Figure 2", (action.server,))
+
+
+def _wiped(action: actions.Wipe, context: EventContext) -> Narration:
+    text = f"{_capitalised(action.describe())}: its term, vote and log are gone. Figure 2"
+    return Narration(text, (action.server,))
+
+
+def _membership_requested(action: actions.ChangeMembership, context: EventContext) -> Narration:
+    return Narration(
+        f"The leader is asked to change the voters to {' '.join(action.voters)}. §6", action.voters
+    )
+
+
+def _message_changed(action: actions.MessageAction, context: EventContext) -> Narration | None:
+    """Narrate an action on a message, such as dropping or delaying it.
+
+    Returns None if the message was delivered in this moment, because the sentence about the
+    delivery matters more.
+    """
+    if any(
+        isinstance(event, events.MessageDelivered) and event.id == action.message
+        for event in context.moment.events
+    ):
+        return None
+    section = (
+        "§5.5" if isinstance(action, actions.DropMessage | actions.DuplicateMessage) else "§5.6"
+    )
+    send_event = context.before.messages.get(action.message)
+    if send_event is None:
+        return Narration(f"{action.describe('A message')}. {section}", (), action.message)
+    text = action.describe(
+        f"{send_event.source}'s {message_name(send_event.message)} to {send_event.target}"
+    )
+    return Narration(f"{text}. {section}", (send_event.source, send_event.target), action.message)
+
+
+def _capitalised(sentence: str) -> str:
+    return sentence[0].upper() + sentence[1:]
+
+
+ACTIONS: dict[type, Callable[[Any, EventContext], Narration]] = {
+    actions.Partition: _partitioned,
+    actions.Isolate: _isolated,
+    actions.Heal: _healed,
+    actions.SetLink: _link_changed,
+    actions.SetConfig: _timing_changed,
+    actions.SetTimers: _timers_set,
+    actions.Submit: _submitted,
+    actions.TimeOut: _timed_out,
+    actions.Pause: _paused,
+    actions.Resume: _resumed,
+    actions.SetClockRate: _clock_changed,
+    actions.SetDisk: _disk_changed,
+    actions.FlipBit: _bit_flipped,
+    actions.Wipe: _wiped,
+    actions.ChangeMembership: _membership_requested,
+}
+"""For each type of action, the function that narrates it.
+
+`acted` has a fallback for the actions that are not listed.
+"""

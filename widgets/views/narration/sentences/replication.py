@@ -1,0 +1,330 @@
+"""The log in sentences: entries, commits, refusals, truncations and snapshots.
+
+Each public function narrates one type of event, or returns None if there is nothing to say. Its
+`context` gives the cluster before and after the event, and the other events of the same simulated
+time. A sentence gives Raft's reason for a step only if that reason is known to apply. It may not
+apply if the server runs another Raft implementation (`server.node` names it), or if the user has
+replaced one of the built-in rules (`uses` checks that).
+"""
+
+from raftcore.explain.node_reasons import known_reason, why_node_refused
+from raftcore.trace.view import ServerView
+from raftcore.vocabulary import events
+from raftcore.vocabulary.basic_types import Index, Role, ServerId
+from raftcore.vocabulary.commands import OpenSession
+from raftcore.vocabulary.membership import Configuration
+from raftcore.vocabulary.messages import (
+    AppendEntries,
+    AppendEntriesReply,
+    ClientReply,
+    Entry,
+    RequestVote,
+    RequestVoteReply,
+)
+from raftcore.vocabulary.reasons import Reason
+from raftcore.vocabulary.wording import entries_text, join_with_and
+from widgets.text.commands import command_text
+from widgets.text.quorums import quorums, tally
+from widgets.views.narration.sentences.moment import EventContext, Narration, count_text
+
+
+def committed(event: events.Committed, context: EventContext) -> Narration | None:
+    """A leader has committed entries by counting replicas, or a follower has learned of it."""
+    name = event.server
+    server = context.server(event.server)
+    if event.index == server.commit_index:
+        return None
+    if event.index < server.commit_index:
+        text = f"{name} lowers its commitIndex from {server.commit_index} to {event.index}."
+        return Narration(f"{text} Figure 2", (name,))
+    if event.index > server.log.last_index:
+        text = f"{name} commits up to {event.index}, but its log ends at {server.log.last_index}."
+        return Narration(f"{text} Figure 2", (name,))
+    entries = entries_text(server.commit_index + 1, event.index)
+    if server.role is Role.LEADER:
+        return Narration(
+            _leader_commit_text(event, server, context),
+            (name, *_answered_clients(name, context)),
+            entry=event.index,
+        )
+    cause = context.delivery(name)
+    append_event = context.earlier(events.EntriesAppended, name)
+    source = f" from {cause.source}" if cause else ""
+    predicate = f"learns{source}"
+    if append_event and append_event.entries:
+        predicate = f"appends {_appended_text(append_event)}{source}, and learns"
+    verb, pronoun = ("is", "it") if event.index == server.commit_index + 1 else ("are", "them")
+    applies_clause = f", and applies {pronoun}" if _applies(event, context) else ""
+    senders = (cause.source,) if cause else ()
+    return Narration(
+        f"{name} {predicate} that {entries} {verb} committed{applies_clause}. §5.3",
+        (name, *senders),
+        entry=event.index,
+    )
+
+
+def _leader_commit_text(event: events.Committed, leader: ServerView, context: EventContext) -> str:
+    """The sentence for a leader's commit.
+
+    For example: "S2 commits entry 4: it knows that 3 of 5 have it. It applies it. §5.3".
+    """
+    first_index = leader.commit_index + 1
+    last_index = event.index
+    count = count_text(leader.configuration, _known_holders(leader, last_index))
+    clients = _answered_clients(leader.id, context)
+    answers_clause = f" and answers {join_with_and(clients)}" if clients else ""
+    entries = entries_text(first_index, last_index)
+    if leader.configuration.all_voters == (leader.id,):
+        return f"{leader.id}, the only voter, commits {entries}{answers_clause}. §5.3"
+    pronoun = "it" if first_index == last_index else "them"
+    applies_sentence = f" It applies {pronoun}{answers_clause}." if _applies(event, context) else ""
+    if not _uses_raft_commit_rule(leader, context):
+        return f"{leader.id} commits {entries}.{applies_sentence} §5.3"
+    opening = f"{leader.id} commits {entries}: it knows that {count} have"
+    term = leader.current_term
+    # Entries of earlier terms are committed only along with one of the leader's own term.
+    if leader.log.term_at(first_index) < term and leader.log.term_at(last_index) == term:
+        return f"{opening} entry {last_index}, of its own term. §5.4.2"
+    return f"{opening} {pronoun}.{applies_sentence} §5.3"
+
+
+def _uses_raft_commit_rule(leader: ServerView, context: EventContext) -> bool:
+    """Whether the leader is known to commit by Raft's own rule."""
+    return not leader.node and context.after.uses("advance_commit_index", "is_quorum")
+
+
+def _applies(event: events.Committed, context: EventContext) -> bool:
+    """Whether the server applies the entries at once. It does not while it waits for its disk."""
+    return context.after.servers[event.server].last_applied >= event.index
+
+
+def _known_holders(leader: ServerView, index: Index) -> set[ServerId]:
+    """The servers that the leader knows to have stored this entry."""
+    followers = {
+        name for name, progress in leader.progress.items() if progress.match_index >= index
+    }
+    return followers | ({leader.id} if leader.synced_index >= index else set())
+
+
+def not_committed(event: events.ProgressChanged, context: EventContext) -> Narration | None:
+    """A leader has learned that a majority has an entry of an earlier term.
+
+    That is not enough to commit it (Figure 8).
+    """
+    leader = context.after.servers[event.server]
+    if not _uses_raft_commit_rule(leader, context):
+        return None
+    index = event.match_index
+    is_uncommitted_old_entry = (
+        leader.commit_index < index <= leader.log.last_index
+        and leader.log.term_at(index) < leader.current_term
+    )
+    # An earlier leader may have committed it already.
+    is_committed = any(server.known_committed >= index for server in context.after.servers.values())
+    if not is_uncommitted_old_entry or is_committed or context.delivery(leader.id) is None:
+        return None
+    groups = quorums(leader.configuration, _known_holders(leader, index))
+    if not all(group.is_met for group in groups):
+        return None
+    text = (
+        f"{leader.id} knows that {tally(groups)} have entry {index}, but can't commit it: "
+        "it is from an older term. §5.4.2"
+    )
+    return Narration(text, (leader.id, event.follower), entry=index)
+
+
+def _answered_clients(leader: ServerId, context: EventContext) -> tuple[str, ...]:
+    """The clients to which the leader sends a result later in this moment."""
+    replies = [
+        event
+        for event in context.later(events.MessageSent, leader)
+        if isinstance(event.message, ClientReply) and event.message.is_answer
+    ]
+    return tuple(dict.fromkeys(event.target for event in replies))
+
+
+def truncated(event: events.LogTruncated, context: EventContext) -> Narration | None:
+    """A follower has deleted entries that conflict with the leader's."""
+    name = event.server
+    cause = context.delivery(event.server)
+    old_last_index = context.server(name).log.last_index
+    if old_last_index <= event.last_index:
+        return None
+    entries = entries_text(event.last_index + 1, old_last_index)
+    # Blame a conflict only under the built-in rule. Another Raft or a user's rule may delete
+    # entries without one.
+    if (
+        cause is None
+        or context.server(name).node
+        or not context.after.uses("answer_append_entries")
+    ):
+        return Narration(f"{name} deletes {entries}. §5.3", (name,), entry=event.last_index + 1)
+    text = f"{name} deletes {entries}: the log of {cause.source}, its leader, differs there. §5.3"
+    return Narration(text, (name, cause.source), cause.id, event.last_index + 1)
+
+
+def append_refused(event: events.AppendRefused, context: EventContext) -> Narration:
+    name = event.server
+    prev_index = event.prev_log_index
+    reasons = {
+        Reason.STALE_TERM: (
+            f"{event.leader} sent it in term {event.term}, and {name} is in term "
+            f"{context.server(name).current_term}. §5.1"
+        ),
+        Reason.LOG_GAP: f"it continues after entry {prev_index}, which {name} lacks. §5.3",
+        Reason.LOG_CONFLICT: (
+            f"it continues after entry {prev_index}, "
+            f"which has a different term in {name}'s log. §5.3"
+        ),
+    }
+    explanation = reasons.get(event.reason, f"{event.reason.value}.")
+    if known_reason(context.before, event.reason) is Reason.UNKNOWN:
+        text = why_node_refused(context.moment.trace, context.position)
+    else:
+        text = f"{name} refuses {event.leader}'s AppendEntries: {explanation}"
+    cause = context.delivery(name)
+    return Narration(text, (name, event.leader), cause.id if cause else 0)
+
+
+def appended(event: events.EntriesAppended, context: EventContext) -> Narration | None:
+    name = event.server
+    entries = event.entries
+    if not entries:  # a custom rule may replace the end of a log with nothing
+        return None
+    cause = context.delivery(event.server)
+    last_index = event.first_index + len(entries) - 1
+    description = _appended_text(event)
+    server = context.server(name)
+    if server.role is Role.LEADER:
+        pronoun = "them"
+        if len(entries) == 1:
+            description = f"{_command(entries[0])} as {description}"
+            pronoun = "it"
+        copy_clause = ""
+        if len(server.configuration.members) > 1 and not server.node:
+            copy_clause = f", and starts to copy {pronoun} to the others"
+        return Narration(
+            f"{name} appends {description}{copy_clause}. §5.3", (name,), entry=last_index
+        )
+    source = f" from {cause.source}" if cause else ""
+    label = f" ({_command(entries[0])})" if len(entries) == 1 else ""
+    return Narration(
+        f"{name} appends {description}{label}{source}. §5.3",
+        (name, cause.source) if cause else (name,),
+        entry=last_index,
+    )
+
+
+def _appended_text(event: events.EntriesAppended) -> str:
+    return entries_text(event.first_index, event.first_index + len(event.entries) - 1)
+
+
+def _command(entry: Entry) -> str:
+    """Describe a log entry by its command and its client."""
+    if entry.command is None:
+        return "a no-op"
+    if isinstance(entry.command, Configuration):
+        return "a configuration"
+    if isinstance(entry.command, OpenSession):
+        return f"a session for {entry.client_id}"
+    return f"{entry.client_id}'s “{command_text(entry.command, 18)}”"
+
+
+def synced(event: events.Synced, context: EventContext) -> Narration:
+    """A disk has synced, so the server may send the messages that waited for it (Figure 2)."""
+    name = event.server
+    last_index = event.last_index
+    messages = context.later(events.MessageSent, name)
+    # Another Raft may send what it has not saved, so its messages say nothing about its disk.
+    if messages and not context.server(name).node:
+        narration = _sent_after_sync(event, messages[0])
+        if narration is not None:
+            return narration
+    content = f"its log up to entry {last_index}" if last_index else "its term and vote"
+    return Narration(f"{name} has stored {content} on disk. Figure 2", (name,), entry=last_index)
+
+
+def _sent_after_sync(event: events.Synced, send_event: events.MessageSent) -> Narration | None:
+    """The sentence for a sync and the message that waited for it; None for other messages."""
+    name = event.server
+    match send_event.message:
+        case RequestVote(term=term):
+            text = (
+                f"{name} has stored its vote for itself, and asks the others for theirs in "
+                f"term {term}. §5.2"
+            )
+            return Narration(text, (name,))
+        case RequestVoteReply(vote_granted=True):
+            text = f"{name} has stored its vote, and sends it to {send_event.target}. §5.2"
+            return Narration(text, (name, send_event.target), send_event.id)
+        case AppendEntries(entries=entries) if entries:
+            last_index = event.last_index
+            text = f"{name} has stored entry {last_index}, and sends it to its followers. §5.3"
+            return Narration(text, (name,), entry=last_index)
+        case AppendEntriesReply(success=True, match_index=match_index) if match_index:
+            text = f"{name} has stored entry {match_index}, and tells {send_event.target}. §5.3"
+            return Narration(text, (name, send_event.target), send_event.id, match_index)
+    return None
+
+
+def snapshot_taken(event: events.SnapshotTaken, context: EventContext) -> Narration:
+    return Narration(
+        (
+            f"{event.server} replaces its log up to entry {event.last_included_index} "
+            "with a snapshot. §7"
+        ),
+        (event.server,),
+    )
+
+
+def snapshot_installed(event: events.SnapshotInstalled, context: EventContext) -> Narration:
+    """A follower has replaced its state with the leader's snapshot."""
+    name = event.server
+    cause = context.delivery(event.server)
+    snapshot_text = f"{cause.source}'s snapshot" if cause else "a snapshot"
+    text = (
+        f"{name} installs {snapshot_text}: "
+        f"the store as it was after entry {event.last_included_index}. §7"
+    )
+    return Narration(text, (name, cause.source) if cause else (name,))
+
+
+def configuration_used(
+    event: events.ConfigurationChanged, context: EventContext
+) -> Narration | None:
+    """A server uses a new configuration, which takes effect as soon as it is in its log."""
+    if not event.index:  # The configuration does not come from a log entry.
+        return None
+    configuration = event.configuration
+    if configuration.is_joint:
+        groups = " and ".join(f"one of {' '.join(voters)}" for voters in configuration.voter_groups)
+        text = f"{event.server} now needs two majorities: {groups}. §6"
+    else:
+        predicate = "is a learner" if len(configuration.learners) == 1 else "are learners"
+        learners = ""
+        if configuration.learners:
+            learners = f"; {join_with_and(configuration.learners)} {predicate}"
+        voters = join_with_and(configuration.voters)
+        text = f"For {event.server} {_voters_are(configuration)} now {voters}{learners}. §6"
+    return Narration(text, (event.server,), entry=event.index)
+
+
+def membership_change_ended(
+    event: events.MembershipChangeEnded, context: EventContext
+) -> Narration:
+    """The change that a leader was asked for is complete, or has failed."""
+    if event.why:  # Only a change that has failed has a reason.
+        return Narration(
+            f"{event.server} does not complete the membership change: {event.why}. §6",
+            (event.server,),
+        )
+    configuration = context.server(event.server).configuration
+    voters = join_with_and(configuration.voters)
+    return Narration(
+        f"The membership change is complete: {_voters_are(configuration)} {voters}. §6",
+        (event.server,),
+    )
+
+
+def _voters_are(configuration: Configuration) -> str:
+    return "the only voter is" if len(configuration.voters) == 1 else "the voters are"

@@ -1,0 +1,245 @@
+// The texts of the ring view: its legend, and the descriptions of servers, links and messages.
+
+import { clockText } from "../../js/nodes.js";
+
+export const LEGEND = {
+  open: "Legend",
+  servers: "Servers",
+  votes: "Votes, at a candidate",
+  messages: "Messages",
+  links: "Links",
+  hint:
+    "Click a server, a link or, while time is paused, a message. " +
+    "Shift + click (or a long press) selects several servers.",
+};
+
+/** What each shape of the legend means. */
+export const SHAPES = {
+  follower: "follower; colour: its term (t2 is term 2)",
+  nonLeader: "does not lead; colour: its term",
+  asking: "asks for pre-votes",
+  candidate: "candidate",
+  leader: "leader",
+  crashed: "crashed or killed",
+  paused: "paused",
+  learner: "learner",
+  outsider: "not a member",
+  timer: "election timer",
+  lease: "leader's lease",
+  lacksMajority: "leader that can't commit",
+  violated: "part of a violation or failure",
+  highlighted: "named in the narration",
+  held: "received",
+  flying: "granted, on its way",
+  refused: "refused",
+  none: "no answer",
+  append: "AppendEntries",
+  heartbeat: "heartbeat",
+  vote: "RequestVote",
+  prevote: "PreVote",
+  snapshot: "InstallSnapshot",
+  timeout: "TimeoutNow",
+  unknown: "message; point at it for its label",
+  unknownReply: "reply",
+  client: "of a client",
+  reply: "reply: + yes, − no",
+  onHold: "held on this link",
+  onHoldCramped: "held; no room for the number",
+  bundle: "several in one place",
+  lost: "lost",
+  lossy: "loses, copies or reorders",
+  slow: "slow",
+  cut: "cut",
+  oneWay: "open in one direction",
+  partition: "partition",
+  bothSides: "client that reaches both sides",
+  asked: "client's request or answer",
+  transfer: "transfer of leadership",
+};
+
+/** The note for each kind of membership. A voter needs none. */
+export const PLACES = { voter: "", learner: "learner", outsider: "not a member" };
+const AFTER_FIRST_HYPHEN = /(?<=^[^-]+-)/;
+const PROGRESS_NOTES = {
+  probe: " (probing)",
+  replicate: "",
+  unknown: "",
+  snapshot: " (after its snapshot)",
+};
+
+/**
+ * Short notes on what is unusual about a server. `server.node` is the name of its Raft
+ * implementation, and is "" for the built-in one.
+ * @param {ServerState} server
+ */
+function serverNotes(server) {
+  const clock = server.clock_rate === 1 ? "" : `clock ${server.clock_rate}×`;
+  return [
+    PLACES[server.place],
+    clock,
+    ...server.disk.faults.map((fault) => `disk ${fault}`),
+    server.node,
+  ].filter(Boolean);
+}
+
+/**
+ * Alternative wordings of the note beside a server, from longest to shortest. Each wording is a
+ * list of lines. What is unusual about the server matters more than its region.
+ * @param {ServerState} server @param {boolean} [canWin] @returns {string[][]}
+ */
+export function noteWordings(server, canWin) {
+  const wordings = conditionWordings(server, canWin);
+  if (!server.region) return wordings;
+  const region = [server.region];
+  if (wordings.length === 0) return [region, server.region.split(AFTER_FIRST_HYPHEN)];
+  return wordings.flatMap((lines) => [joinLabels([region, lines]), lines]);
+}
+
+/**
+ * The servers of each region, such as "eu: S1 S2".
+ * @param {ServerState[]} servers
+ */
+export function regionTexts(servers) {
+  const regions = new Set(servers.flatMap(({ region }) => region ?? []));
+  return [...regions].map((region) => {
+    const members = servers.filter((server) => server.region === region);
+    return `${region}: ${members.map(({ id }) => id).join(" ")}`;
+  });
+}
+
+/**
+ * The wordings of what is unusual about a server, if anything is.
+ * @param {ServerState} server @param {boolean} [canWin] @returns {string[][]}
+ */
+function conditionWordings(server, canWin) {
+  const kind = voteKind(server);
+  const tally = server.tally && `${server.tally} ${kind}`;
+  const lines = [
+    tally,
+    server.lacks_majority ? "can't commit" : "",
+    chanceText(canWin),
+    server.groups.join(", "),
+    ...serverNotes(server),
+  ].filter(Boolean);
+  if (lines.length === 0) return [];
+  const narrowLabels = lines.map((line) =>
+    line === tally ? [server.tally, kind] : inTwoLines(line),
+  );
+  if (tally) {
+    const shortTally = server.tally.replaceAll(" of ", "/");
+    return [joinLabels(narrowLabels), narrowLabels[0], [server.tally], [shortTally]];
+  }
+  const wideLabels = lines.map((line) => [line]);
+  const lastResort = server.disk.faults.length > 0 ? [["disk"]] : [];
+  return [
+    joinLabels(wideLabels),
+    joinLabels(narrowLabels),
+    wideLabels[0],
+    narrowLabels[0],
+    ...lastResort,
+  ];
+}
+
+/**
+ * The lines of several labels, with a semicolon between two labels. Without it, "1 of 5 votes"
+ * above "can win" would read as one.
+ * @param {string[][]} labels
+ */
+function joinLabels(labels) {
+  const texts = labels.map((lines) => lines.join("\n"));
+  return texts.join(";\n").split("\n");
+}
+
+/** Split a line at a space near its middle, if there is one. @param {string} line */
+function inTwoLines(line) {
+  const space = line.indexOf(" ", line.length / 2 - 2);
+  return space < 0 ? [line] : [line.slice(0, space), line.slice(space + 1)];
+}
+
+/** Whether a server can win the next election (§5.4.1). @param {boolean} [canWin] */
+export function chanceText(canWin) {
+  if (canWin === undefined) return "";
+  return canWin ? "can win" : "can't win";
+}
+
+/** @param {ServerState} server */
+export function serverText(server) {
+  return `${server.id}, ${conditionText(server)}`;
+}
+
+/** @param {ServerState} server */
+export function conditionText(server) {
+  const location = server.region ? [`in ${server.region}`] : [];
+  return [...conditions(server), ...serverNotes(server), ...location].join(", ");
+}
+
+/** @param {ServerState} server */
+export function votedForText(server) {
+  return `votedFor: ${server.voted_for ?? "none"}`;
+}
+
+/** @param {ServerState} server */
+function conditions(server) {
+  if (server.killed) return ["killed"];
+  if (!server.alive) return [server.halted ? `halted: ${server.halted}` : "crashed"];
+  return [
+    server.role,
+    ...(server.role === "follower" && server.leader ? [`follows ${server.leader}`] : []),
+    `term ${server.term}`,
+    ...(server.lacks_majority ? ["without a majority"] : []),
+    ...votes(server),
+    ...(server.paused ? ["paused"] : []),
+  ];
+}
+
+/** @param {ServerState} server */
+function votes(server) {
+  if (!server.tally) return [];
+  const refusers = server.votes.filter((vote) => vote.state === "refused").map((vote) => vote.peer);
+  return [
+    `has ${server.tally} ${voteKind(server)}`,
+    ...(refusers.length ? [`refused by ${new Intl.ListFormat("en-GB").format(refusers)}`] : []),
+  ];
+}
+
+/** @param {ServerState} server */
+function voteKind(server) {
+  return server.asking ? "pre-votes" : "votes";
+}
+
+/**
+ * How the leader replicates to a server, or how long its own lease lasts.
+ * @param {ServerState} server @param {number} now_ms
+ */
+export function progressText({ progress, lease, transfer }, now_ms) {
+  if (transfer) return `Is transferring its leadership to ${transfer}.`;
+  if (lease) {
+    const [, end_ms] = lease;
+    if (now_ms < end_ms) return `Its lease lasts ${Math.round(end_ms - now_ms)} ms more.`;
+    return "Its lease has ended.";
+  }
+  if (!progress) return "";
+  const sending = PROGRESS_NOTES[/** @type {keyof typeof PROGRESS_NOTES} */ (progress.state)];
+  return (
+    `The leader knows that their logs match up to ${progress.match}; next entry to send: ` +
+    `${progress.next}${sending}.`
+  );
+}
+
+/** @param {{ there: LinkState, back: LinkState }} pair */
+export function linkText({ there, back }) {
+  const faults = (/** @type {LinkState} */ link) =>
+    [...(link.up ? [] : ["cut"]), ...link.faults].join(", ") || "healthy";
+  const { source, target } = there;
+  if (faults(there) === faults(back)) return `link ${source} – ${target}: ${faults(there)}`;
+  return `link ${source} → ${target}: ${faults(there)}; ${target} → ${source}: ${faults(back)}`;
+}
+
+/** @param {FlightState} flight @param {number} now_ms */
+export function arrivalText({ deliver_ms, held_ms }, now_ms) {
+  if (held_ms !== undefined) return `Held since ${clockText(held_ms)}.`;
+  return (
+    `Arrives at ${clockText(deliver_ms)}, in ` +
+    `${(Math.max(0, deliver_ms - now_ms)).toFixed(1)} ms.`
+  );
+}

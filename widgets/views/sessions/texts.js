@@ -1,0 +1,22 @@
+// The texts of the sessions panel.
+
+export const SESSIONS = {
+  about:
+    "Every server remembers each client's latest command and its result, " +
+    "so a command that arrives twice is applied once (thesis 6.3).",
+  /** @param {SessionState} session */
+  session: ({ number, sequence_num }) => `session ${number}, latest command ${sequence_num}`,
+  /** @param {SessionState} session */
+  details: ({ left_ms, differing }) =>
+    (left_ms > 0 ? `expires in ${(left_ms / 1000).toFixed(1)} s` : "expired") +
+    (differing.length ? `; differs on ${differing.join(", ")}` : ""),
+  none: "The leader's sessions appear here. A client's first write opens one.",
+  readsAbout:
+    "A leader answers a read without a log entry if it is sure that it still leads (thesis 6.4).",
+  noReads: "New reads that bypass the log appear here.",
+  lease: "rest of the leader's lease",
+  leaseAbout:
+    "Until its lease ends, no other server can be elected if clocks are nearly equal, " +
+    "so the leader may answer alone (thesis 6.4.1).",
+  noLease: "No server has a lease now.",
+};

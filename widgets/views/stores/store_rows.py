@@ -1,0 +1,170 @@
+"""The rows of the stores' table, one for each key. store_columns.py has its columns.
+
+The lab, the plots and the static pictures all draw these rows, and the remark below them. Stores
+are compared with a reference store, usually that of the server that has applied the most entries.
+"""
+
+from functools import lru_cache
+from typing import TypedDict
+
+from raftcore.statemachine.display_text import excerpts, first_differences, key_text, value_text
+from raftcore.vocabulary.wording import counted, join_with_and
+from widgets.text.format import LONGEST_DETAIL, clip
+from widgets.views.stores.differing_fields import ABSENT, differing_fields
+from widgets.views.stores.stores import StoreKeys
+
+LONGEST_LABEL = 400
+"""Enough for three lines of a wide table."""
+
+VISIBLE_LABEL = 60
+"""The number of characters that fit in three lines of a narrow table."""
+
+LONGEST_BOLD = 24
+"""Longer values would be too heavy in bold, unless only their differing fields are shown."""
+
+
+class StoreValue(TypedDict):
+    """A value that a key has in at least one store.
+
+    Attributes:
+        label: The value on one line. It is whole up to LONGEST_LABEL, and then cut at its end.
+            A long beginning that it shares with another value of the key is left out.
+        brief: What replaces the label beside the key's other values: the differing fields of a
+            long dict, or else "".
+        is_bold: Whether it is bold beside the key's other values. A value shown alone never is.
+        detail: What a click shows, or None if the key is absent.
+        is_disputed: Whether stores have diverged over this value and another. Either may be right.
+    """
+
+    label: str
+    brief: str
+    is_bold: bool
+    detail: str | None
+    is_disputed: bool
+
+
+class KeyRow(TypedDict):
+    """A key in all stores.
+
+    Attributes:
+        label: The key as it is written.
+        values: Each distinct value once, that of the reference first.
+        cells: For each server, a position in `values`, or None if it is down and has no store.
+    """
+
+    key: str
+    label: str
+    values: list[StoreValue]
+    cells: list[int | None]
+
+
+def key_row(key: str, keys: StoreKeys, *, is_opened: bool = False) -> KeyRow:
+    """The row of a key. Very long values are clipped in its details unless `is_opened`."""
+    value_by_server = keys.values_of(key)
+    reference_value = keys.reference.encoded_store.get(key)
+    distinct_values = tuple(dict.fromkeys([reference_value, *value_by_server.values()]))
+    descriptions = _describe(distinct_values, is_opened=is_opened)
+    diverged_values = {value_by_server[name] for name in keys.servers_in("diverged")}
+    disputed_values = diverged_values if len(diverged_values) > 1 else set()
+    return {
+        "key": key,
+        "label": key_text(key, None),
+        "values": [
+            {**description, "is_disputed": value in disputed_values}
+            for value, description in zip(distinct_values, descriptions, strict=True)
+        ],
+        "cells": [
+            distinct_values.index(value_by_server[name]) if name in value_by_server else None
+            for name in keys.standings
+        ],
+    }
+
+
+@lru_cache(maxsize=512)  # every frame shows the same values, which may be long
+def _describe(values: tuple[str | None, ...], *, is_opened: bool) -> list[StoreValue]:
+    """Each of a key's distinct values, as if none were disputed."""
+    present_values = [value for value in values if value is not None]
+    details = _details(present_values, is_opened=is_opened)
+    labels = _shorten([ABSENT if value is None else value_text(value) for value in values])
+    fields = differing_fields(present_values)
+    briefs = _shorten([fields.get(value, "") for value in values])
+    if fields:
+        is_bold = max(map(len, briefs)) <= VISIBLE_LABEL
+    else:
+        is_bold = len(values) > 1 and max(map(len, labels)) <= LONGEST_BOLD
+    return [
+        {
+            "label": label,
+            "brief": brief,
+            "is_bold": is_bold and value is not None,
+            "detail": details.get(value),
+            "is_disputed": False,
+        }
+        for value, label, brief in zip(values, labels, briefs, strict=True)
+    ]
+
+
+def _shorten(lines: list[str]) -> list[str]:
+    return [clip(line, LONGEST_LABEL) for line in excerpts(tuple(lines), VISIBLE_LABEL)]
+
+
+def _details(values: list[str], *, is_opened: bool) -> dict[str | None, str]:
+    texts = tuple(value_text(value, indent=2) for value in values)
+    details: dict[str | None, str] = {}
+    for value, text, excerpt in zip(
+        values, texts, excerpts(texts, LONGEST_DETAIL - 1), strict=True
+    ):
+        lines = [text]
+        if len(value) > LONGEST_DETAIL and not is_opened:
+            lines = [
+                clip(excerpt, LONGEST_DETAIL),
+                f"The whole value has {len(value):,} characters.",
+            ]
+        # Letters of different scripts may look the same, such as the Latin and the Cyrillic a.
+        for position in first_differences(value, values):
+            character = value[position : position + 1]
+            if not character.isascii():
+                lines.append(f"It differs at {value_text(character)} (U+{ord(character):04X}).")
+        details[value] = "\n".join(lines)
+    return details
+
+
+def heading(keys: StoreKeys, *, is_busy: bool = False) -> str:
+    """How many keys there are, and how many differ. texts.js has the same words."""
+    total = counted(len(keys.all), "key")
+    if is_busy:  # the rest would change with every write
+        return total
+    count = len(keys.differing)
+    if count and len(keys.all) == 1:
+        return f"{total} differs"
+    if count:
+        return f"{count:,} of {total} {'differs' if count == 1 else 'differ'}"
+    store_count = len(keys.standings) - len(keys.servers_in("crashed"))
+    return f"{total}, all agree" if keys.all and store_count > 1 else total
+
+
+def remark(keys: StoreKeys) -> str:
+    """Sentences about the stores that are diverged, stale, outside the cluster or down, or ""."""
+    sentences = []
+    diverged_servers = keys.servers_in("diverged")
+    if diverged_servers:
+        have_same_lag = len({keys.standings[name].behind for name in diverged_servers}) == 1
+        explanation = (
+            "after the same number of entries" if have_same_lag else "by more than their lag"
+        )
+        sentences.append(f"The stores of {join_with_and(diverged_servers)} differ {explanation}.")
+    stale_servers = keys.servers_in("stale")
+    if stale_servers:
+        lags = {keys.standings[name].behind for name in stale_servers}
+        entries = counted(max(lags), "entry", "entries")
+        lag = entries if len(lags) == 1 else f"up to {entries}"
+        verb = "has" if len(stale_servers) == 1 else "have"
+        sentences.append(f"{join_with_and(stale_servers)} {verb} not applied {lag}.")
+    if keys.outsiders:
+        status = "is not a member" if len(keys.outsiders) == 1 else "are not members"
+        sentences.append(f"{join_with_and(keys.outsiders)} {status}.")
+    crashed_servers = keys.servers_in("crashed")
+    if crashed_servers:
+        verb = "is" if len(crashed_servers) == 1 else "are"
+        sentences.append(f"{join_with_and(crashed_servers)} {verb} down, with no store.")
+    return " ".join(sentences)

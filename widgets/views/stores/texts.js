@@ -1,0 +1,79 @@
+// The texts of the stores' table.
+
+/** @param {number} count */
+function countKeys(count, noun = "key") {
+  return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+export const STORES = {
+  title: "kvStore",
+  about: "Each server's key–value store. Click a key to read its values in full.",
+  filter: "Filter",
+  aboutFilter: "Filter the keys",
+  key: "key",
+  stale: "stale",
+  same: "same",
+  newest: "newest",
+  aboutNewest: "The newest value of each key. Pause to see which servers have it.",
+  /**
+   * The heading, as in store_rows.py, and a short form of it.
+   * @param {StoresState} state @param {boolean} isBusy
+   */
+  headings({ total, differing, servers }, isBusy) {
+    const keys = countKeys(total);
+    if (isBusy) return [keys, keys];
+    const count = differing.toLocaleString("en");
+    const verb = differing === 1 ? "differs" : "differ";
+    const subject = total === 1 ? keys : `${count} of ${keys}`;
+    if (differing) return [`${subject} ${verb}`, `${count} ${verb}`];
+    const stores = servers.filter(({ condition }) => condition !== "crashed");
+    return [total && stores.length > 1 ? `${keys}, all agree` : keys, keys];
+  },
+  aboutDiffering: "Show only the keys that differ between servers",
+  moreBelow: ["↓ Scroll for the rest.", "↓ More."],
+  /** A long and a short form. @param {number} above @param {number} below @param {number} differing */
+  outOfSight(above, below, differing) {
+    const keys = `${above ? "↑" : ""}${below ? "↓" : ""} ${countKeys(above + below, "more key")}`;
+    const verb = differing === 1 ? "differs" : "differ";
+    return [
+      differing ? `${keys}, of which ${differing.toLocaleString("en")} ${verb}.` : `${keys}.`,
+      `${keys}.`,
+    ];
+  },
+  /**
+   * A key's values in full, each with the servers that have it. `cells` has, for each server, the
+   * position of its value in `values`.
+   * @param {KeyRow} row @param {StoreHeading[]} servers
+   */
+  detail({ label: key, values, cells }, servers) {
+    const parts = values.map(({ label, detail }, number) => {
+      const names = servers.filter((_, place) => cells[place] === number).map(({ id }) => id);
+      const value = detail === null ? `is ${label}` : `= ${detail}`;
+      return `On ${names.join(", ")}:\n${key} ${value}`;
+    });
+    return parts.join("\n\n");
+  },
+  /** @param {number} count */
+  notInPage: (count) =>
+    `This page leaves out ${count.toLocaleString("en")} of the run's keys. The lab shows them all.`,
+  conditions: {
+    current: "",
+    behind: "It has yet to apply the latest committed entries, which is normal.",
+    stale:
+      "A stale store is behind, and cut off from the leader " +
+      "or missing an entry that was committed more than an election timeout ago.",
+    diverged:
+      "Its store and another differ in a way that lag does not explain; either may be right. " +
+      "They have applied different commands, or the same command gave different results.",
+    crashed: "A crash loses the store, which was in memory; the server rebuilds it from its log.",
+  },
+  /** @param {StoreHeading} server @returns {string} */
+  condition({ id, applied, condition }) {
+    if (condition === "crashed") return STORES.conditions.crashed;
+    const entries = applied ? `its log up to entry ${applied}` : "no entries";
+    return `${id} has applied ${entries}. ${STORES.conditions[condition]}`.trim();
+  },
+  noMatch: "No such key.",
+  noneDiffers: "No key differs.",
+  empty: "No running server has a key.",
+};

@@ -25,7 +25,7 @@ function makeTable(name, columns, rows) {
   );
 }
 
-/** @param {DifferenceState} difference */
+/** @param {RuleDifferenceState} difference */
 export function makeDifference({ values, given, error }) {
   return [
     makeTable("rl-compared-values", CHECKS.comparedColumns, values),

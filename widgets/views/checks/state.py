@@ -35,7 +35,7 @@ class EvidenceState(TypedDict):
     text: str
 
 
-class DifferenceState(TypedDict):
+class RuleDifferenceState(TypedDict):
     """How a user's rule differs from Raft's.
 
     Attributes:
@@ -56,7 +56,7 @@ class ViolationState(TypedDict):
     at_ms: float
     sentence: str
     events: list[EvidenceState]
-    difference: NotRequired[DifferenceState]
+    difference: NotRequired[RuleDifferenceState]
 
 
 class FindingState(TypedDict):

@@ -23,7 +23,7 @@ class ForkTree {
   constructor(root, send) {
     this.root = root;
     this.send = send;
-    /** @type {DifferenceState | null} */
+    /** @type {RunDifferenceState | null} */
     this.difference = null;
     this.rows = html("div", { class: "rl-fork-rows", role: "group", "aria-label": "runs" });
     this.text = html("p", { role: "status" });

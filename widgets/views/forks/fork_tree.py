@@ -16,7 +16,7 @@ from widgets.play.frame import BranchInfo, Frame
 from widgets.text.commands import action_text
 from widgets.text.events import event_text
 from widgets.views.base import View
-from widgets.views.forks.state import BranchState, DifferenceState, ForkTreeState
+from widgets.views.forks.state import BranchState, ForkTreeState, RunDifferenceState
 
 MAX_CAUSE_LENGTH = 90
 
@@ -69,7 +69,7 @@ def branch_state(branch: BranchInfo) -> BranchState:
     }
 
 
-def _no_difference_state(lagging_end_ms: int | None) -> DifferenceState:
+def _no_difference_state(lagging_end_ms: int | None) -> RunDifferenceState:
     """The sentence for equal runs. If the right run is behind, it ends at `lagging_end_ms`."""
     if lagging_end_ms is None:
         return {"at_ms": None, "text": "The two runs do not differ so far."}
@@ -77,7 +77,7 @@ def _no_difference_state(lagging_end_ms: int | None) -> DifferenceState:
     return {"at_ms": None, "text": text}
 
 
-def difference_state(difference: Difference, view: ClusterView) -> DifferenceState:
+def difference_state(difference: Difference, view: ClusterView) -> RunDifferenceState:
     text = f"The runs first differ at {difference.at_ms:,.0f} ms"
     cause = _cause_text(difference, view)
     if 0 < len(cause) <= MAX_CAUSE_LENGTH:

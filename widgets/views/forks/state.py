@@ -13,7 +13,7 @@ class BranchState(TypedDict):
     end_ms: float
 
 
-class DifferenceState(TypedDict):
+class RunDifferenceState(TypedDict):
     """Where two runs first differ; at_ms is None if they do not."""
 
     at_ms: float | None
@@ -27,4 +27,4 @@ class ForkTreeState(TypedDict):
     now_ms: float
     selected: int
     compared_run: int | None
-    first_difference: DifferenceState | None
+    first_difference: RunDifferenceState | None

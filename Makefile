@@ -195,7 +195,7 @@ COURSE_TESTS := tests/course/test_solutions.py tests/course/test_integrations.py
     tests/course/project/test_points.py tests/course/predictions tests/labs/test_notebooks.py::test_an_exercise_runs
 
 course-check: $(TOOLS) build/course/.ready
-	@COURSE_TOOLS='$(CURDIR)/build/course/bin' COURSE_SEEDS=$(SEEDS) $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 $(COURSE_TESTS)
+	@ALL_CASES=1 COURSE_TOOLS='$(CURDIR)/build/course/bin' COURSE_SEEDS=$(SEEDS) $(HERE)/python -m pytest --numprocesses=auto -o faulthandler_timeout=1800 $(COURSE_TESTS)
 
 dist: $(TOOLS)
 	@rm -rf dist
@@ -248,7 +248,7 @@ test-newest: build/uv/.ready
 	@$(UV) pip install --quiet --python build/newest --upgrade --only-binary :all: --no-binary raft-lab --editable $(WITH_TOOLS) pip
 	@echo "$$(build/newest/bin/python --version), FIRST_SEED=$(FIRST_SEED)"
 	@$(UV) pip freeze --quiet --python build/newest
-	@FIRST_SEED=$(FIRST_SEED) LIVE_ROUNDS=50 PANDAS_FUTURE=upcoming PANDAS_FUTURE_DISTINGUISH_NAN_AND_NA=1 \
+	@FIRST_SEED=$(FIRST_SEED) ALL_CASES=1 LIVE_ROUNDS=50 PANDAS_FUTURE=upcoming PANDAS_FUTURE_DISTINGUISH_NAN_AND_NA=1 \
 	    build/newest/bin/python -m pytest $(PYTEST_OPTIONS) $(NO_BROWSER) -o faulthandler_timeout=1800 -m 'not (pysyncobj or go)'
 
 SYSTEMS := x86_64-manylinux_2_28 aarch64-manylinux_2_28 x86_64-apple-darwin aarch64-apple-darwin x86_64-pc-windows-msvc

@@ -5,19 +5,16 @@ is seen in one of three sizes of page, as it opens, later with one of the panels
 moments with which the screen was designed are seen in all sizes, and in one of them with every
 panel, maximised, and with their logs scrolled from end to end. The largest page is dark.
 
-Of the labs, recipes and challenges, only a sample is seen unless ALL_SCENES is set.
+Of the labs, recipes and challenges, only a sample is seen unless ALL_CASES is set.
 """
 
-import os
-
 import pytest
+from helpers.samples import sample
 from playwright.sync_api import Page
 
 from browser.notebook_page import DARK, use_theme
 from browser.screen.scenes import GROUPS, MOMENTS, RANDOM_MOMENTS
 from browser.screen.screen import LARGE, SIZES, Screen, Size
-
-SAMPLE_STEP = 1 if os.environ.get("ALL_SCENES") else 4
 
 each_size = pytest.mark.parametrize("size", SIZES, ids=lambda it: f"{it.width}x{it.height}")
 
@@ -66,7 +63,7 @@ def test_every_scene(notebook: Page, group: str, size: Size):
     screen = Screen(notebook, size)
     turns = list(enumerate(whose_turn(list(GROUPS[group]), size)))
     if group != "stores":
-        turns = turns[::SAMPLE_STEP]
+        turns = sample(turns, every=4)
     for turn, name in turns:
         screen.open(name)
         screen.check("as it opens")

@@ -29,13 +29,22 @@ def test_readme_names_both_commands():
 
 
 @pytest.mark.slow
+def test_the_plot_in_the_readme_shows_data_at_once():
+    *setup, last_line = examples(README)[0].splitlines()
+    names: dict[str, object] = {}
+    exec("\n".join(setup), names)
+    with closing(names["lab"]), closing(eval(last_line, names)) as plot:
+        shown = plot.data
+    assert {"SET city Oslo", "SET color green"} <= set(shown["command"])
+    assert set(shown["value"].dropna()) == {"Oslo", "green"}
+    assert shown["commit_index"].max() == 4  # a no-op, a session and two writes
+
+
+@pytest.mark.slow
 def test_readme_examples_run(capsys, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    lab, exercise, analysis, _ = examples(README)
+    _, exercise, analysis, _ = examples(README)
     names: dict[str, object] = {}
-
-    exec(lab, names)
-    names["lab"].close()
 
     exec(exercise, names)
     points, most = re.search(r"(\d+) of (\d+) points", capsys.readouterr().out).groups()

@@ -6,14 +6,11 @@ as an earlier one, `result.like` is the title of that one, and its details are n
 """
 
 import argparse
-import re
 import sys
 from collections.abc import Iterator, Sequence
 from importlib import import_module
 from pathlib import Path
-from xml.etree import ElementTree as ET
 
-from raftcore._support.atomic_files import save_atomically
 from raftcore._support.progress_line import ProgressLine
 from raftcore.cli.subcommands import Subcommands
 from raftcore.cluster.viewers import viewer
@@ -22,9 +19,6 @@ from raftcore.conformance.suite import PARTS, RANDOM, RUNS, ScenarioResult, chec
 from raftcore.nodes import MitRaft, Program
 from raftcore.user_code.node_plugin import NodeType, is_node_type
 from raftcore.vocabulary.errors import ConfigError, RaftLabError
-
-NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
-"""The characters that XML forbids. A failure's message may quote whatever a program wrote."""
 
 MIT_MIN_SIZE = 3
 """MIT's course has no smaller clusters, and most solutions elect nobody in a cluster of one."""
@@ -65,7 +59,6 @@ def add_commands(commands: Subcommands) -> None:
     add("--cores", type=int, metavar="N", help="worker processes (all cores)")
     pages_help = "folder for the pages that replay failures (raft-failures)"
     add("--pages", type=Path, default="raft-failures", metavar="FOLDER", help=pages_help)
-    add("--junit", type=Path, metavar="FILE", help="write the results as JUnit XML")
 
 
 def run(args: argparse.Namespace) -> int:
@@ -92,9 +85,6 @@ def run(args: argparse.Namespace) -> int:
     progress.clear()
     for line in _table(results):
         _print_line(line)
-    if args.junit:
-        args.junit.parent.mkdir(parents=True, exist_ok=True)
-        save_atomically(args.junit, lambda file: file.write_bytes(junit_xml(results)))
     for result in results:
         if result.failed and not result.like:
             _print_line(f"\n{result.title}: {result.sentence}")
@@ -223,25 +213,3 @@ def _details(result: ScenarioResult, args: argparse.Namespace) -> Iterator[str]:
     ignore_options = "".join(f' --ignore "{name}"' for name in args.ignore)
     options = f"{runs_option}{size_option}{ignore_options}"
     yield f"repeat it: --only {result.name} --seed {result.seed}{options}"
-
-
-def junit_xml(results: Sequence[ScenarioResult]) -> bytes:
-    """One test suite for each part. It has no times, so the same results give the same bytes."""
-    root = ET.Element("testsuites")
-    for part in dict.fromkeys(result.part for result in results):
-        part_results = [result for result in results if result.part == part]
-        suite = ET.SubElement(root, "testsuite", name=part, tests=str(len(part_results)))
-        if exclusions := str(part_results[0].left_out):
-            properties = ET.SubElement(suite, "properties")
-            ET.SubElement(properties, "property", name="exclusions", value=exclusions)
-        for result in part_results:
-            case = ET.SubElement(suite, "testcase", classname=part, name=result.title)
-            if not result.passed:
-                kind = "failure" if result.failed else "skipped"
-                message = result.sentence
-                ET.SubElement(case, kind, message=NOT_IN_XML.sub("?", message))
-        suite.set("failures", str(len(suite.findall("*/failure"))))
-        suite.set("skipped", str(len(suite.findall("*/skipped"))))
-    ET.indent(root)
-    text: bytes = ET.tostring(root, "utf-8", xml_declaration=True)
-    return text

@@ -38,18 +38,15 @@ def test_a_correct_node_in_a_file_passes_and_leaves_no_page(command):
 
 
 @pytest.mark.slow
-def test_a_failure_is_explained_once_and_saved_as_a_page_and_as_junit(command):
+def test_a_failure_is_explained_once_and_saved_as_a_page(command):
     node, only = "helpers.node_mistakes:DoesNotSaveVote", ("first-election", "agreement", "random")
-    code, output = command("--node", node, "--only", *only, "--runs", "2", "--junit", "out/j.xml")
+    code, output = command("--node", node, "--only", *only, "--runs", "2")
     assert code == 1
     assert output.count("no such vote") == 2  # as soon as it is found, and at the end
     assert "(like first-election)" in output
     assert "FAILED with seeds 1, 2 (like first-election)" in output
     assert "repeat it: --only first-election --seed 1" in output
     assert [file.name for file in Path("raft-failures").iterdir()] == ["first-election.html"]
-    junit = Path("out/j.xml").read_text(encoding="utf-8")
-    assert junit.count("<failure message=") == 4
-    assert '<testsuite name="random" tests="2" failures="2" skipped="0">' in junit
 
 
 @pytest.mark.slow
@@ -71,22 +68,20 @@ sleep 60
 """
     )
     monkeypatch.setattr(conformance, "Program", partial(Program, timeout_s=1))
-    code, output = command("--program", "sh raft.sh", "--junit", "j.xml")
+    code, output = command("--program", "sh raft.sh")
     assert code == 1
     assert "wrote nothing in 1 s" in output
     assert re.search("random: 0 of 30 passed; 30 not run.*3 runs in a row", output)
-    assert 'name="random" tests="30" failures="0" skipped="30"' in Path("j.xml").read_text("utf-8")
 
 
 def test_what_was_left_out_is_reported_and_is_not_a_failure(command):
-    options = "--min-size", "3", "--ignore", "Vote Once", "--junit", "j.xml"
+    options = "--min-size", "3", "--ignore", "Vote Once"
     only = "--only", "agreement", "single-server"
     code, output = command("--node", "solutions.plain_raft:PlainRaft", *only, *options)
     assert code == 0
     assert "1 of 1 passed, 1 not applicable" in output
-    for text in (output, Path("j.xml").read_text("utf-8")):
-        assert re.search("left out.*Vote Once.*fewer than 3", text)
-        assert re.search(r"single-server.*\s.*not applicable", text)
+    assert re.search("left out.*Vote Once.*fewer than 3", output)
+    assert re.search(r"single-server.*\s.*not applicable", output)
 
 
 @pytest.mark.parametrize(

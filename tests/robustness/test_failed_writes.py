@@ -12,7 +12,6 @@ import pyarrow as pa
 import pytest
 from helpers.classes import answer, write_files
 from helpers.needs import needs_posix
-from helpers.paths import PLAIN_RAFT
 from helpers.product_code import called_name, files_with
 
 from raftcore import Cluster
@@ -57,11 +56,6 @@ def write_assignment(folder: Path) -> None:
     command("assignment", notebook, "--for", "nbgrader", "--output", folder / "01.ipynb")
 
 
-def write_junit(folder: Path) -> None:
-    options = ["--only", "random", "--runs", "1", "--cores", "1"]
-    command("test", "--node", f"{PLAIN_RAFT}:PlainRaft", *options, "--junit", folder / "junit.xml")
-
-
 def write_story(folder: Path) -> None:
     Story("A story", short_run(), [Step(0, "It starts.")]).to_html(folder / "story.html")
 
@@ -77,19 +71,17 @@ REPLACE_FILES: dict[str, Writer] = {
     "answers": lambda folder: answer(folder, "ada"),
     "campaign": save_campaign_part,
     "assignment": write_assignment,
-    "junit": write_junit,
     "grades": lambda folder: command(*GRADE, "--output", folder),
 }
 ADD_FILES: dict[str, Writer] = {
     "handout": lambda folder: command("handout", "course.toml", "--output", folder / "handout"),
     "live cluster": create_live_cluster,
 }
-MARKS = {"live cluster": needs_posix("real servers"), "junit": pytest.mark.slow}
+MARKS = {"live cluster": needs_posix("real servers")}
 
 TESTED_HERE = {
     "raftcore/_support/atomic_files.py",
     "raftcore/cli/classroom.py",
-    "raftcore/cli/conformance.py",
     "raftcore/cli/copy_labs.py",
     "raftcore/course/classroom/handout.py",
     "raftcore/course/classroom/results.py",

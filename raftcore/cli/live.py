@@ -19,12 +19,10 @@ from typing import TYPE_CHECKING, Any, get_type_hints
 from warnings import catch_warnings
 
 import msgspec
-from msgspec.structs import asdict
 
 from raftcore._support.console import unattended
 from raftcore._support.reprs import shortened
 from raftcore.cli.subcommands import Subcommands
-from raftcore.cluster.client_calls import value_or_default
 from raftcore.live.client import LiveClient, execute
 from raftcore.live.cluster_file import DEFAULTS, FILE_NAME, create_cluster, open_cluster
 from raftcore.live.json_log import JsonLines
@@ -182,7 +180,6 @@ def _add_client_command(
     run: Callable[[argparse.Namespace], int],
 ) -> argparse.ArgumentParser:
     command = _add_command(commands, name, summary, run)
-    command.add_argument("--json", action="store_true", help="print the result as JSON")
     command.add_argument(
         "--limit",
         type=_seconds,
@@ -346,18 +343,13 @@ async def _ask(args: argparse.Namespace, command: Command) -> int:
             _print_error(f"{error}{_unknown_effect(command)}")
             return NO_ANSWER
         servers = await client.status() if answer.ok is None else {}
-    if args.json:
-        value = value_or_default(answer.value, None)
-        _print(
-            json.dumps({"ok": answer.ok, "value": value, "index": answer.index}, ensure_ascii=False)
-        )
     if answer.ok is None:
         _print_error(_no_answer(command, servers))
         return NO_ANSWER
-    return _print_answer(answer, args.json)
+    return _print_answer(answer)
 
 
-def _print_answer(answer: Completed, as_json: bool) -> int:
+def _print_answer(answer: Completed) -> int:
     command = answer.command
     if not answer.ok:
         if isinstance(command, Append):
@@ -373,7 +365,7 @@ def _print_answer(answer: Completed, as_json: bool) -> int:
     if isinstance(command, Get) and answer.value is None:
         _print_error(f"{command.key} has no value")
         return FAILED
-    if answer.value is not None and not as_json:
+    if answer.value is not None:
         _print(answer.value)
     return DONE
 
@@ -420,12 +412,7 @@ async def _print_values(args: argparse.Namespace) -> int:
             async with asyncio.timeout(args.limit) as limit:
                 async for value in client.watch(args.key, _print_error, default=absent):
                     limit.reschedule(None)  # the time limit applies only to the first value
-                    text = None if value is absent else encode_value(value)
-                    if args.json:
-                        change = {"key": args.key, "value": None if value is absent else value}
-                        _print(json.dumps(change, ensure_ascii=False))
-                    else:
-                        _print(text if text is not None else "(no value)")
+                    _print("(no value)" if value is absent else encode_value(value))
         except TimeoutError:
             _print_error(_no_answer(Get(args.key), await client.status()))
             return NO_ANSWER
@@ -438,7 +425,7 @@ def _bench(args: argparse.Namespace) -> int:
     from raftcore.live.benchmark import measure  # noqa: PLC0415  statistics take long to import
 
     measurement = asyncio.run(measure(args.data, args.clients, args.seconds, args.limit * 1_000))
-    _print(msgspec.json.encode(measurement).decode() if args.json else str(measurement))
+    _print(str(measurement))
     return FAILED if measurement.unanswered else DONE
 
 
@@ -483,24 +470,13 @@ async def _request_membership(args: argparse.Namespace) -> str:
 
 def _status(args: argparse.Namespace) -> int:
     servers = asyncio.run(_ask_status(args.data))
-    if args.json:
-        status_fields = {name: _status_fields(status) for name, status in servers.items()}
-        _print(msgspec.json.encode(status_fields).decode())
-    else:
-        _print(
-            f"{'server':8}{'role':11}{'member':9}{'term':>6}"
-            f"{'log':>11}{'committed':>11}{'applied':>11}{'process':>11}"
-        )
-        for server, status in servers.items():
-            _print(f"{server:8}{_status_line(status)}")
+    _print(
+        f"{'server':8}{'role':11}{'member':9}{'term':>6}"
+        f"{'log':>11}{'committed':>11}{'applied':>11}{'process':>11}"
+    )
+    for server, status in servers.items():
+        _print(f"{server:8}{_status_line(status)}")
     return DONE if _has_leader(servers) else FAILED
-
-
-def _status_fields(status: Status | None) -> dict[str, Any] | None:
-    """A server's status for --json; None if the server does not answer."""
-    if status is None:
-        return None
-    return asdict(status) | {"configuration": asdict(status.configuration)}
 
 
 async def _ask_status(data: Path) -> dict[ServerId, Status | None]:

@@ -1,6 +1,5 @@
 """The command line client: what it prints, and its exit codes."""
 
-import json
 import os
 import re
 import signal
@@ -59,18 +58,18 @@ def test_commands_print_values_and_return_whether_they_had_an_effect(
         assert (run(cluster, *words), *capfd.readouterr()) == (exit_code, printed, complained)
 
 
-def test_results_can_be_read_by_programs(cluster: LiveCluster, capfd: pytest.CaptureFixture[str]):
-    assert run(cluster, "set", "x", '["ü", 1]', "--json") == 0
-    assert json.loads(capfd.readouterr().out)["ok"] is True
-    assert run(cluster, "get", "x", "--json") == 0
-    assert json.loads(capfd.readouterr().out)["value"] == ["ü", 1]
-    assert run(cluster, "status", "--json") == 0
-    servers = json.loads(capfd.readouterr().out)
+def test_status_and_bench_describe_a_healthy_cluster(
+    cluster: LiveCluster, capfd: pytest.CaptureFixture[str]
+):
+    assert run(cluster, "bench", "--clients", "2", "--seconds", "0.001") == 0
+    [commands_per_sync] = re.findall(r"(\S+) commands per sync", capfd.readouterr().out)
+    assert float(commands_per_sync) > 0
+    assert run(cluster, "status") == 0
+    rows = [line.split() for line in capfd.readouterr().out.splitlines()[1:]]
+    servers, roles, memberships, *_ = zip(*rows, strict=True)
     assert sorted(servers) == ["S1", "S2", "S3"]
-    assert servers["S1"]["configuration"]["voters"] == ["S1", "S2", "S3"]
-    assert [status["role"] for status in servers.values()].count("leader") == 1
-    assert run(cluster, "bench", "--clients", "2", "--seconds", "0.001", "--json") == 0
-    assert json.loads(capfd.readouterr().out)["commands_per_sync"] > 0
+    assert set(memberships) == {"voter"}
+    assert roles.count("leader") == 1
 
 
 def test_output_that_nobody_reads_is_no_error(cluster: LiveCluster):
@@ -147,8 +146,9 @@ def test_serve_runs_until_it_is_stopped(tmp_path: Path, capfd: pytest.CaptureFix
             assert server.stderr
             assert server.stdout.readline().startswith("Ready: S1, S2. ")
             assert main(["live", "set", "x", "1", "--data", f"{data}/S1.sock"]) == 0
-            assert main(["live", "status", "--data", data, "--json"]) == 0
-            os.kill(json.loads(capfd.readouterr().out)["S2"]["process_id"], signal.SIGKILL)
+            assert main(["live", "status", "--data", data]) == 0
+            [process_id] = re.findall(r"(?m)^S2 .* (\d+)$", capfd.readouterr().out)
+            os.kill(int(process_id), signal.SIGKILL)
             assert server.stderr.readline() == f"S2 has exited; {data}/S2.log may say why\n"
             server.send_signal(signal.SIGINT)
             assert server.wait(10) == 0

@@ -6,7 +6,6 @@ the same effect.
 """
 
 from array import array
-from collections.abc import Callable, Iterator
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -27,9 +26,6 @@ from raftcore.vocabulary.errors import ConfigError, RuleError
 from raftcore.vocabulary.public import public_class, public_function
 from raftcore.vocabulary.scalars import int_argument
 from raftcore.vocabulary.wording import counted
-
-STATES_PER_REPORT = 10_000
-"""How many states are expanded between two calls of `on_progress`."""
 
 _NO_PREDECESSOR = -1
 """Stands for the predecessor of the first state, and for the step that led to that state."""
@@ -113,12 +109,7 @@ class ExploreResult(Struct, frozen=True, kw_only=True):
 
 
 @public_function
-def explore(
-    bounds: Bounds | ModelPath,
-    limit: int = 1_000_000,
-    *,
-    on_progress: Callable[[ExploreResult], object] | None = None,
-) -> ExploreResult:
+def explore(bounds: Bounds | ModelPath, limit: int = 1_000_000) -> ExploreResult:
     """Search all states within the bounds, breadth first, until an invariant is violated.
 
     If a rule depends on server names, the search starts again without symmetry reduction.
@@ -126,7 +117,6 @@ def explore(
     Args:
         bounds: The bounds of the model, or a ModelPath to continue from.
         limit: The number of distinct states at which the search stops.
-        on_progress: Called with the result so far. It may raise an exception to end the search.
 
     Raises:
         ConfigError: An argument is not valid.
@@ -148,26 +138,19 @@ def explore(
     try:
         model_path = bounds if isinstance(bounds, ModelPath) else ModelPath(bounds)
         try:
-            return _run_search(model_path, max_states, on_progress, asymmetry="")
+            return _run_search(model_path, max_states, asymmetry="")
         except SymmetryBroken as difference:
             asymmetry = str(difference)
-        return _run_search(model_path, max_states, on_progress, asymmetry)
+        return _run_search(model_path, max_states, asymmetry)
     except RuleError as error:
         hide_wrapper_frames(error)
         raise
 
 
-def _run_search(
-    model_path: ModelPath,
-    limit: int,
-    on_progress: Callable[[ExploreResult], object] | None,
-    asymmetry: str,
-) -> ExploreResult:
+def _run_search(model_path: ModelPath, limit: int, asymmetry: str) -> ExploreResult:
     search = BreadthFirstSearch(model_path, limit, asymmetry)
     try:
-        for _ in search.run():
-            if on_progress:
-                on_progress(search.result())
+        search.run()
     except NondeterministicRule as difference:
         return replace(
             search.result(),
@@ -208,22 +191,16 @@ class BreadthFirstSearch:
             first_state = self._model.state_at(model_path.path)
             self._visit(_NO_PREDECESSOR, _NO_PREDECESSOR, first_state, self._frontier)
 
-    def run(self) -> Iterator[int]:
-        """Search level by level.
-
-        Yields the depth from time to time, so that the caller can report progress.
-        """
+    def run(self) -> None:
+        """Search level by level."""
         while self._frontier:
             next_level: list[tuple[int, ModelState]] = []
-            for place, (state_number, state) in enumerate(self._frontier, 1):
+            for state_number, state in self._frontier:
                 if not self._expand(state_number, state, next_level):
                     return
-                if place % STATES_PER_REPORT == 0:
-                    yield self._depth
             self._frontier = next_level
             if next_level:
                 self._depth += 1
-            yield self._depth
 
     def _expand(
         self, state_number: int, state: ModelState, next_level: list[tuple[int, ModelState]]

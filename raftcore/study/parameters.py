@@ -11,7 +11,7 @@ from raftcore._support.reprs import short_repr
 from raftcore.user_code.node_plugin import is_node_type, plugin_of
 from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count, int_argument
+from raftcore.vocabulary.scalars import as_bool, as_float, as_int, check_count
 from raftcore.vocabulary.validation import as_ordered_list
 
 Value: TypeAlias = bool | int | float | str | None
@@ -71,13 +71,12 @@ def _choices(name: str, options: object) -> list[Any]:
 
 @public_function
 def draws(
-    count: int, seed: int = 1, **values: Iterable[Any] | Mapping[str, Any] | Callable[[Random], Any]
+    count: int, **values: Iterable[Any] | Mapping[str, Any] | Callable[[Random], Any]
 ) -> list[Point]:
     """Random combinations of values, for `campaign(run, parameters=…)`.
 
     Args:
         count: How many to draw. Duplicates are dropped, so the result may be shorter.
-        seed: The seed of the draws.
         **values: For each parameter, values as for `grid`, or a function of a random generator.
 
     Examples:
@@ -86,11 +85,8 @@ def draws(
         >>> draws(9, size=[3])
         [{'size': 3}]
     """
-    checked_seed = int_argument("seed", seed)
     draw_count = check_count("count", count)
-    if checked_seed is None:
-        raise ConfigError(f"seed={short_repr(seed)} must be a whole number")
-    random = Random(checked_seed)
+    random = Random(1)  # the same points each time, so that a campaign can resume
     choices = {
         name: options if callable(options) else _choices(name, options)
         for name, options in values.items()

@@ -53,16 +53,16 @@ def lose_links(
     *,
     pre_vote: bool = False,
     check_quorum: bool = False,
-    run_ms: float = 10_000.0,
 ) -> Cluster:
     """Run five servers with some failed links, for `campaign(lose_links, measure=availability)`.
+
+    The run ends ten simulated seconds after the failure.
 
     Args:
         seed: The seed of the run.
         what: The links and servers that fail, such as a value of FAILURES.
         pre_vote: Turns on pre-vote together with `leader_guard`, as in thesis 9.6.
         check_quorum: Whether a leader steps down when it can't reach a majority.
-        run_ms: The simulated time after the failure.
 
     Raises:
         ConfigError: An argument is not valid.
@@ -87,5 +87,5 @@ def lose_links(
         cluster.cut(one_end, other_end)
     for server in what.servers:
         cluster.crash(server)
-    cluster.run_for(run_ms)
+    cluster.run_for(10_000)
     return cluster

@@ -49,19 +49,14 @@ def check_columns(table: "pd.DataFrame", *names: object) -> None:
 
 @public_function
 def compare(
-    table: "pd.DataFrame",
-    published: Lines,
-    by: str | list[str] = "timeout_ms",
-    *,
-    measure: str = "downtime_ms",
+    table: "pd.DataFrame", published: Lines, by: str | list[str] = "timeout_ms"
 ) -> "pd.DataFrame":
     """Compare the results of a campaign with the curves of a published figure.
 
     Args:
-        table: The result of `campaign`.
+        table: The result of `campaign`. Runs without a value in `downtime_ms` are left out.
         published: The curves by name, such as `raft_paper.FIGURE_16`.
         by: The column or columns whose values name the curves.
-        measure: The column to compare. Runs without a value are left out.
 
     Returns:
         One row for each curve, with the number of `runs`, the medians `median_ms` and
@@ -73,6 +68,7 @@ def compare(
     """
     import pandas as pd  # noqa: PLC0415  # takes long, and worker processes import this module too
 
+    measure = "downtime_ms"
     check_columns(table, measure, *(as_list(by) or [by]))
     if not isinstance(published, Mapping):
         raise ConfigError(

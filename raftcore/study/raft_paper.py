@@ -96,7 +96,6 @@ def crash_leader(
     config: Config = PAPER_NETWORK,
     logs: Mapping[ServerId, str] = TWO_CANNOT_WIN,
     *,
-    rules: Rules | None = None,
     limit_ms: float = 1e7,
     node: AnyNode = None,
 ) -> Cluster:
@@ -110,7 +109,6 @@ def crash_leader(
         timeout_ms: The range of election timeouts. The heartbeat interval is half the shortest.
         config: The other settings.
         logs: The initial log of each server, as for Cluster. At least three are needed.
-        rules: Custom rules, as for Cluster.
         limit_ms: How long to wait for a leader, in simulated milliseconds.
         node: Another Raft, as for Cluster.
 
@@ -128,7 +126,7 @@ def crash_leader(
             "majority is left"
         )
     config = replace(config, election_timeout_ms=timeout_ms, heartbeat_ms=shortest / 2)
-    cluster = Cluster(size, seed, config, rules, trace=False, logs=logs, node=node)
+    cluster = Cluster(size, seed, config, trace=False, logs=logs, node=node)
     random = Random(f"{seed} crash")
     cluster.act(Crash(random.uniform(0, shortest / 2), "S1"))
     # The leader's last heartbeats are not really sent. Instead, draw the time at which each would

@@ -4,18 +4,15 @@ Only behaviour is compared, as identity.py defines it. Printed lines and wording
 """
 
 from collections.abc import Sequence
-from itertools import islice
 
 from msgspec import Struct
 
-from raftcore._support.reprs import short_repr, summary
+from raftcore._support.reprs import summary
 from raftcore.trace.identity import is_behaviour, is_same_event
 from raftcore.trace.run import Run, require_run
 from raftcore.trace.trace import Trace
-from raftcore.vocabulary.errors import ConfigError
 from raftcore.vocabulary.events import Event
 from raftcore.vocabulary.public import public_function
-from raftcore.vocabulary.scalars import int_argument
 
 BATCH_EVENTS = 4_096
 """Events are compared in batches, so that a long recording is never decoded all at once."""
@@ -37,13 +34,12 @@ class Difference(Struct, frozen=True):
 
 
 @public_function
-def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
+def diff(run_a: Run, run_b: Run) -> Difference | None:
     """Find the first event at which two runs differ, ignoring printed lines and wording.
 
     Args:
         run_a: A cluster or a recording.
         run_b: The run to compare it with.
-        since: The number of initial events of `run_a` to skip, with their counterparts in `run_b`.
 
     Returns:
         The difference, with `position`, `at_ms`, `event_a` and `event_b`, or None if there is none.
@@ -53,18 +49,7 @@ def diff(run_a: Run, run_b: Run, since: int = 0) -> Difference | None:
     """
     require_run(run_a)
     require_run(run_b)
-    start = int_argument("since", since)
-    if start is None or start < 0:
-        raise ConfigError(
-            f"since={short_repr(since)} is not a number of events; give a whole number, 0 or more"
-        )
-    cursor_a = Cursor(run_a.trace, start)
-    cursor_b = Cursor(run_b.trace, 0)
-    skipped_events = islice(run_a.trace, min(start, len(run_a.trace)))
-    printed_count = sum(not is_behaviour(event) for event in skipped_events)
-    # The two runs may have printed different lines, so skip the same number of other events.
-    cursor_b.skip(start - printed_count)
-    return advance_to_difference(cursor_a, cursor_b)
+    return advance_to_difference(Cursor(run_a.trace, 0), Cursor(run_b.trace, 0))
 
 
 class Cursor:
@@ -85,13 +70,6 @@ class Cursor:
                 return event
             self.position += 1
         return None
-
-    def skip(self, count: int) -> None:
-        """Move past this many events, not counting printed lines."""
-        for _ in range(count):
-            if self.advance_to_behaviour() is None:
-                return
-            self.position += 1
 
 
 def advance_to_difference(cursor_a: Cursor, cursor_b: Cursor) -> Difference | None:

@@ -277,21 +277,6 @@ def test_search_that_reaches_its_limit_is_incomplete() -> None:
     assert "the search is incomplete" in str(explored)
 
 
-def test_search_reports_progress_and_can_be_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "STATES_PER_REPORT", 10)
-    reported: list[int] = []
-
-    def report(so_far: module.ExploreResult) -> None:
-        reported.append(so_far.distinct_states)
-        if so_far.distinct_states > 200:
-            raise KeyboardInterrupt
-
-    with pytest.raises(KeyboardInterrupt):
-        explore(Bounds(), on_progress=report)
-    assert len(reported) >= 9
-    assert reported == sorted(reported)
-
-
 # ---- model paths
 
 

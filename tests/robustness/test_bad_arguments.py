@@ -8,7 +8,7 @@ from functools import partial
 import numpy as np
 import pytest
 
-from raftcore import Cluster, Rules, diff
+from raftcore import Cluster, Rules
 from raftcore.explain import why_no_leader, why_not_committed, why_pending
 from raftcore.modelcheck import Bounds, explore
 from raftcore.statemachine.command_text import format_command
@@ -43,8 +43,6 @@ def test_what_is_no_path_gets_a_sentence(run: Cluster, path: object) -> None:
 
 
 QUESTIONS: list[tuple[Callable[[Cluster], object], str]] = [
-    (lambda c: diff(c, c, "1"), "since='1' is not a number of events"),
-    (lambda c: diff(c, c, -1), "since=-1 is not a number of events"),
     (lambda _: format_command("SET x 1"), "'SET x 1' is not a command"),
     (lambda _: format_command(Set("x", 1)), "1 is not text"),
     (lambda c: why_not_committed(c.view, 1, {}), "there is no server {}"),

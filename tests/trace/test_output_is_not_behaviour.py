@@ -42,7 +42,6 @@ def noisy_cluster(share: float) -> Cluster:
 def test_runs_first_differ_where_they_behave_differently(share: float, is_fork: bool):
     noisy = noisy_cluster(share)
     other = noisy.fork() if is_fork else noisy_cluster(0)
-    shared_events = len(noisy.trace)
     head = Playhead(noisy)
     head.compare(other)
     for at_ms in (700, 800):
@@ -57,7 +56,6 @@ def test_runs_first_differ_where_they_behave_differently(share: float, is_fork: 
     assert difference.at_ms == diff(other, noisy).at_ms == 800
     assert isinstance(difference.event_b, Acted)
     assert noisy.trace[difference.position] is difference.event_a
-    assert diff(noisy, other, since=shared_events) == difference
     assert diff(noisy.recording, other.recording) == difference
     assert head.first_difference(head.moments) == difference
 

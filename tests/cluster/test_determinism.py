@@ -10,6 +10,7 @@ from random import Random
 import pytest
 from helpers.paths import ROOT
 from helpers.recorded_runs import run_of
+from helpers.samples import sample
 from helpers.seeds import seeds
 
 from raftcore import Cluster, Config, Scenario
@@ -20,9 +21,10 @@ from raftcore.vocabulary.errors import ControlError, RaftLabError
 from raftcore.vocabulary.events import MessageSent
 
 PROGRAM = """
+import sys
 from hashlib import sha256
 from raftcore.fuzz.random_run import RandomRun
-for seed in range(8):
+for seed in map(int, sys.argv[1:]):
     run = RandomRun(seed)
     run.run_faults(rounds=60)
     print(seed, len(run.cluster.trace), sha256(run.cluster.trace.to_bytes()).hexdigest())
@@ -38,11 +40,12 @@ def replayed(scenario: Scenario, at_ms: float) -> Cluster:
 @pytest.mark.slow
 def test_processes_with_other_hash_seeds_make_the_same_traces() -> None:
     """In each of them, sets of strings have another order."""
+    run_seeds = sample(range(8), every=3, start=1)
     outputs = []
     for hash_seed in ("0", "1", "4242"):
         environment = os.environ | {"PYTHONHASHSEED": hash_seed}
         done = subprocess.run(
-            [sys.executable, "-c", PROGRAM],
+            [sys.executable, "-c", PROGRAM, *map(str, run_seeds)],
             env=environment,
             cwd=ROOT,
             capture_output=True,
@@ -50,12 +53,12 @@ def test_processes_with_other_hash_seeds_make_the_same_traces() -> None:
             check=True,
         )
         outputs.append(done.stdout)
-    assert len(outputs[0].splitlines()) == 8
+    assert len(outputs[0].splitlines()) == len(run_seeds)
     assert outputs[0] == outputs[1] == outputs[2]
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", seeds(16, weekly=40))
+@pytest.mark.parametrize("seed", sample(seeds(16, weekly=40), every=5, start=3))
 def test_a_scenario_repeats_a_run_with_actions(seed: int) -> None:
     """Among them actions between two events of one instant, refused ones, and links and syncs that
     take no time.
@@ -115,7 +118,7 @@ def test_refused_actions_and_reads_of_the_state_change_nothing() -> None:
     assert replayed(cluster.scenario, 1_400).trace.to_bytes() == cluster.trace.to_bytes()
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", sample(range(10), every=3))
 def test_a_run_without_a_trace_is_the_same(seed: int) -> None:
     watched = run_of(seed)
     scenario = watched.scenario

@@ -9,6 +9,7 @@ import pytest
 from helpers.broken_rules import deny_every_vote
 from helpers.histories import read_edn
 from helpers.raft_network import terms_of
+from helpers.samples import sample
 
 from raftcore import Cluster, Config, Role, Rules, Scenario
 from raftcore.checks import can_win
@@ -309,7 +310,7 @@ def test_shrinking_leaves_out_logs_that_do_not_matter() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", sample(range(6), every=3))
 def test_random_runs_from_random_logs_are_correct(seed: int) -> None:
     assert (
         run_seed(

@@ -5,6 +5,7 @@ from random import Random
 
 import pytest
 from helpers.mentions import Mentions
+from helpers.samples import sample
 from helpers.seeds import seeds
 from msgspec.structs import replace
 
@@ -228,7 +229,7 @@ def ask_why(cluster: Cluster) -> None:
             fate_text(view, name, index)
 
 
-@pytest.mark.parametrize("seed", seeds(12, weekly=300))
+@pytest.mark.parametrize("seed", sample(seeds(12, weekly=300), every=4))
 def test_whatever_follows_the_run_continues_and_can_be_drawn(seed: int, caplog) -> None:
     random = Random(seed)
     cluster = Cluster(

@@ -5,6 +5,7 @@ from itertools import permutations
 from random import Random
 
 import pytest
+from helpers.samples import sample
 
 from raftcore import PRODUCTION, Cluster, ControlError
 
@@ -33,7 +34,7 @@ def act_at_random(cluster: Cluster, random: Random) -> None:
         random.choice(actions)()
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", sample(range(6), every=3))
 @pytest.mark.parametrize("kind", ["isolate", "partition"])
 def test_nothing_crosses_whatever_actions_follow(kind: str, seed: int) -> None:
     cluster = Cluster(size=5, seed=seed, config=PRODUCTION)

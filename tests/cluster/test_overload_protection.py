@@ -13,6 +13,7 @@ from helpers.limited_clusters import (
     is_fast_when_busy,
     stores_agree,
 )
+from helpers.samples import sample
 from helpers.seeds import seeds
 from solutions.exercises import solutions
 from solutions.plain_raft import PlainRaft
@@ -59,15 +60,15 @@ def agrees_in_the_end(cluster: Cluster) -> bool:
 def test_all_random_clusters_agree_and_95_percent_are_fast(
     is_fast: Callable[[LimitedCluster], bool],
 ):
-    all_seeds = seeds(20, weekly=200)
+    chosen_seeds = sample(seeds(20, weekly=200), every=5)
     slow_seeds = []
-    for seed in all_seeds:
+    for seed in chosen_seeds:
         limited = LimitedCluster(seed)
         if not is_fast(limited):
             slow_seeds.append(seed)
         assert agrees_in_the_end(limited.cluster), seed
         assert not limited.cluster.violations, seed
-    assert len(slow_seeds) <= 0.05 * len(all_seeds), slow_seeds
+    assert len(slow_seeds) <= 0.05 * len(chosen_seeds), slow_seeds
 
 
 def test_a_busy_cluster_collapses_only_without_protection():
@@ -190,8 +191,10 @@ def test_a_failover_is_no_slower():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("number", EXERCISES)
-@pytest.mark.parametrize("snapshot_every", [0, 8])
+@pytest.mark.parametrize(
+    "number, snapshot_every",
+    [(number, 0) for number in sample(EXERCISES, every=3)] + [(number, 8) for number in EXERCISES],
+)
 def test_right_solutions_repair_a_follower_under_a_new_leader(number: str, snapshot_every: int):
     for name, solution in solutions(number, "RIGHT"):
         rules = Rules(**{EXERCISES[number].rule: solution})

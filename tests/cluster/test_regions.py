@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 from helpers.needs import needs_posix
+from helpers.samples import sample
 from solutions.plain_raft import PlainRaft
 
 from raftcore import (
@@ -86,7 +87,7 @@ def test_regions_stay_apart_after_healing(settings: dict[str, Any]):
     assert len(cluster.recording.faults) == 1
 
 
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", sample(range(20), every=3))
 def test_a_write_goes_to_the_leader_and_its_nearest_majority(seed: int):
     places = random_places(seed, 300)
     cluster = Cluster(seed=seed, config=PATIENT, **places)

@@ -14,6 +14,7 @@ from unittest.mock import patch
 
 import pytest
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from helpers.samples import sample
 from helpers.seeds import seeds
 from msgspec import UNSET, Struct
 from msgspec.structs import asdict
@@ -36,8 +37,11 @@ from raftcore.vocabulary.messages import RequestVote, RequestVoteReply
 EVERY = 300
 
 SEEDS = [
-    *range(4),
-    *(pytest.param(seed, marks=pytest.mark.slow) for seed in seeds(10, weekly=18)[4:]),
+    *sample(range(4), every=4, start=3),
+    *(
+        pytest.param(seed, marks=pytest.mark.slow)
+        for seed in sample(seeds(10, weekly=18)[4:], every=4)
+    ),
 ]
 
 
@@ -392,7 +396,7 @@ def test_an_interrupt_leaves_usable_savepoints():
     measured = busy()
     run_and_fork(busy())  # fills the caches, which would add lines
     lines = lines_of(lambda: run_and_fork(measured))
-    for line in range(1, lines, lines // 15 + 1):
+    for line in sample(range(1, lines, lines // 15 + 1), every=3, start=2):
         cluster = busy()
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
             run_and_fork(cluster)

@@ -3,6 +3,7 @@
 from itertools import permutations
 
 import pytest
+from helpers.samples import sample
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Cluster, Config, ReadMode, Role, Scenario
@@ -274,7 +275,7 @@ def test_a_file_with_contradicting_values_is_refused() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", sample(range(6), every=3))
 def test_leases_remain_valid_when_timeouts_change(seed: int) -> None:
     faults = replace(FaultMix.only([]), timing=3, reads=4, partitions=2, timeouts=1)
     config = Config(

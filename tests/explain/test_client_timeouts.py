@@ -1,6 +1,7 @@
 """A client's timeout gives the cause, wherever its last request happened to be."""
 
 import pytest
+from helpers.samples import sample
 
 from raftcore import Cluster, UnknownOutcomeError
 
@@ -18,7 +19,7 @@ def quiet_cluster(seed: int = 0, **settings) -> Cluster:
 def test_a_missing_majority(
     command: str, has_session: bool, hits_leader: bool, fault: str, cause: str
 ):
-    for seed in range(8):
+    for seed in sample(range(8), every=4):
         cluster = quiet_cluster(seed)
         if has_session:
             cluster.client().set("x", 0)

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 from helpers.opaque_raft import OpaqueRaft
+from helpers.samples import sample
 
 from raftcore import PRODUCTION, Cluster, ConditionNotReached, UnknownOutcomeError
 from raftcore.checks import why_no_leader, why_not_committed, why_pending
@@ -48,7 +49,7 @@ def answers_under_load(cluster: Cluster) -> list[str]:
 
 
 @pytest.mark.parametrize("is_protected", [False, True])
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", sample(range(4), every=4))
 def test_overload_is_named_and_is_not_a_violation(seed: int, is_protected: bool):
     cluster = overloaded(seed, overload_protection=is_protected)
     counts = [text.count(SETTING) for text in answers_under_load(cluster)]
@@ -64,7 +65,7 @@ def test_liveness_neither_fails_nor_passes():
 
 
 @pytest.mark.parametrize("cure", [PATIENT_TIMERS, {"overload_protection": True}])
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", sample(range(2), every=2, start=1))
 def test_the_advice_helps_and_the_measures_show_it(seed: int, cure: dict[str, Any]):
     settings = {"overload_protection": False}
     before, after = overloaded(seed, **settings), overloaded(seed, **settings | cure)
@@ -75,7 +76,7 @@ def test_the_advice_helps_and_the_measures_show_it(seed: int, cure: dict[str, An
         assert measure(after)["new_terms"] == 0
 
 
-@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("seed", sample(range(2), every=2))
 def test_a_protected_cluster_is_not_told_to_change_its_timers(seed: int):
     text = " ".join(answers_under_load(overloaded(seed)))
     assert "commands" in text

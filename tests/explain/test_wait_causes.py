@@ -1,6 +1,7 @@
 """A wait names its cause once, and no other. Without that cause, the same wait ends in time."""
 
 import pytest
+from helpers.samples import sample
 from helpers.seeds import seeds
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, ConditionNotReached, Config, UnknownOutcomeError
@@ -43,7 +44,7 @@ def write_explanations(cluster: Cluster) -> list[str]:
     return [answer, str(wait.value), " ".join(timeout.value.__notes__)]
 
 
-@pytest.fixture(params=seeds(2, weekly=20))
+@pytest.fixture(params=sample(seeds(2, weekly=20), every=2))
 def seed(request) -> int:
     return request.param
 

@@ -5,6 +5,7 @@ answered, each within a time limit.
 import re
 
 import pytest
+from helpers.samples import sample
 from msgspec.structs import replace
 
 from raftcore import FIGURE_2, PRODUCTION, Cluster, Config, Rules
@@ -295,7 +296,7 @@ def test_time_limit_grows_with_the_number_of_servers() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("block", range(2))
+@pytest.mark.parametrize("block", sample(range(2), every=2))
 def test_raft_answers_clients_in_random_partial_partitions(block: int) -> None:
     config = PRODUCTION
     results = [

@@ -5,6 +5,7 @@ from functools import partial
 from typing import Any
 
 import pytest
+from helpers.samples import sample
 
 from raftcore import Config
 from raftcore.fuzz import hunt, silent
@@ -118,7 +119,7 @@ def search(name: str, is_correct: bool, **changed: Any) -> Any:
     return hunt(**arguments, clients=CLIENTS, cores=1, on_progress=silent)
 
 
-@pytest.mark.parametrize("first_seed", [0, 1_000])
+@pytest.mark.parametrize("first_seed", sample([0, 1_000], every=2))
 @pytest.mark.parametrize("name", APPLICATIONS)
 def test_a_program_that_mishandles_a_timeout_fails_within_20_runs(
     name: str, first_seed: int

@@ -5,6 +5,7 @@ from functools import cache
 import pandas as pd
 import pytest
 
+from helpers.samples import sample
 from raftcore import Cluster
 from raftcore.fuzz.random_run import RandomRun
 
@@ -27,4 +28,4 @@ def plain(table: pd.DataFrame) -> list[tuple]:
     return [tuple(row) for row in values]
 
 
-every_run = pytest.mark.parametrize("seed", SEEDS)
+every_run = pytest.mark.parametrize("seed", sample(SEEDS, every=5))

@@ -6,6 +6,7 @@ import re
 from random import Random
 
 import pytest
+from helpers.samples import sample
 from msgspec.structs import replace
 
 from raftcore import PRODUCTION, Rules
@@ -428,7 +429,7 @@ def test_server_that_refuses_its_disk_stays_down() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("slow_disks", [False, True])
-@pytest.mark.parametrize("seed", range(20))
+@pytest.mark.parametrize("seed", sample(range(20), every=4))
 def test_trace_checks_hold_on_random_paths(seed: int, slow_disks: bool) -> None:
     random, model_path = Random(seed), ModelPath(replace(ALL_KINDS, slow_disks=slow_disks))
     while len(model_path.path) < 150 and model_path.enabled:

@@ -9,6 +9,7 @@ import pyarrow as pa
 import pyarrow.compute
 import pytest
 from helpers.paths import ROOT
+from helpers.samples import ALL_CASES
 from helpers.strategies import tricky
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -94,7 +95,7 @@ def portions_of(events: list[Any], count: int) -> pa.Table:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("kind", EVENT_TYPES.values(), ids=EVENT_TYPES)
-@settings(max_examples=8)
+@settings(max_examples=8 if ALL_CASES else 3)
 @given(data=st.data())
 def test_an_event_of_each_type_survives(kind: type[ev.Event], data: st.DataObject) -> None:
     event = data.draw(anything(kind))

@@ -6,6 +6,7 @@ from itertools import pairwise
 import pytest
 from helpers.answers import answer_to
 from helpers.recorded_runs import SEEDS, every_run, run_of
+from helpers.samples import sample
 
 from raftcore import PRODUCTION, Cluster, Config
 from raftcore.trace.view import ServerView
@@ -234,7 +235,7 @@ def test_disks_slower_than_new_election_timeouts_are_the_cause_of_an_outage() ->
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", SEEDS)
+@pytest.mark.parametrize("seed", sample(SEEDS, every=5))
 def test_no_leader_commits_anything_during_an_outage_of_disks(seed: int) -> None:
     """But for what was proposed before it."""
     cluster = led_by(size=3 + 2 * (seed % 2), seed=seed)

@@ -4,6 +4,7 @@ from itertools import pairwise
 from typing import get_args
 
 import pytest
+from helpers.samples import sample
 from helpers.seeds import seeds
 
 from raftcore import PRODUCTION, Cluster, Config, Recording
@@ -19,9 +20,9 @@ every_nemesis = pytest.mark.parametrize(
     "kind, config, seed",
     [
         pytest.param(kind, config, seed, marks=[pytest.mark.slow] if seed in MORE_SEEDS else [])
-        for seed in (FIRST_SEED, *MORE_SEEDS)
-        for kind in (*KINDS, "all")
-        for config in CONFIGS
+        for config_number, config in enumerate(CONFIGS)
+        for kind_number, kind in enumerate((*KINDS, "all"))
+        for seed in sample((FIRST_SEED, *MORE_SEEDS), every=6, start=config_number + kind_number)
     ],
 )
 
@@ -220,7 +221,7 @@ def test_a_crash_is_blamed_when_a_change_of_membership_needs_its_server() -> Non
     assert cluster.recording.faults["outage_ms"].tolist() == pytest.approx([1_000, 0])
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", sample(range(4), every=3))
 def test_a_stall_that_ends_in_an_election_is_one_outage(seed: int) -> None:
     cluster = Cluster(size=5, seed=seed)
     cluster.run_until_elected()

@@ -17,6 +17,7 @@ from helpers.forged_files import forged, refused, with_column
 from helpers.in_memory_source import InMemorySource
 from helpers.mentions import Mentions
 from helpers.recorded_runs import run_of
+from helpers.samples import sample
 
 from raftcore import Cluster, diff, recording
 from raftcore.bugs import PLANTED_BUGS
@@ -31,7 +32,7 @@ from raftcore.vocabulary.events import SnapshotInstalled
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", sample(range(12), every=5))
 def test_a_recording_survives_a_round_trip(seed, tmp_path, monkeypatch):
     """In several parts, as a long one."""
     monkeypatch.setattr(incremental, "CHUNK_EVENTS", 300)

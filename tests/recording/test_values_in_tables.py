@@ -10,6 +10,7 @@ import plotly.express as px
 import polars as pl
 import pytest
 from helpers.recorded_runs import plain
+from helpers.samples import sample
 
 from raftcore import Cluster, Recording, Refused
 from raftcore.vocabulary.errors import WrongTypeError
@@ -64,8 +65,14 @@ def written(kind: str) -> tuple[Cluster, list]:
     return cluster, values
 
 
-@every_kind
-@pytest.mark.parametrize("is_loaded", [False, True])
+@pytest.mark.parametrize(
+    "kind, is_loaded",
+    [
+        (kind, is_loaded)
+        for turn, kind in enumerate(KINDS)
+        for is_loaded in sample([True, False], every=2, start=turn)
+    ],
+)
 def test_tables_have_the_values_that_clients_get(kind, is_loaded, tmp_path):
     cluster, values = written(kind)
     run = cluster.recording

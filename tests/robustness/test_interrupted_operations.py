@@ -24,6 +24,7 @@ from helpers.interrupt_at_line import (
     lines_of,
 )
 from helpers.replayed import is_repeatable
+from helpers.samples import sample
 from helpers.waiting import wait_until
 
 from raftcore import PRODUCTION, Cluster
@@ -279,7 +280,7 @@ def test_tables_are_complete_after_one_was_broken_off(
         for name in tables:
             getattr(data, name)
 
-    for line in moments(lambda: look(run.fork().recording), 15):
+    for line in sample(moments(lambda: look(run.fork().recording), 15), every=3, start=1):
         data = run.fork().recording
         with suppress(error), at_line(line, break_off):
             look(data)
@@ -305,7 +306,7 @@ def test_a_save_that_was_interrupted_leaves_the_old_file_or_the_new(
     save(run, path)
     whole = path.read_bytes()
     # test_atomic_files.py interrupts each line of the writing
-    for line in moments(lambda: save(run, path), 10):
+    for line in sample(moments(lambda: save(run, path), 10), every=3, start=1):
         path.write_bytes(b"old")
         with pytest.raises(KeyboardInterrupt), at_line(line, interrupt):
             save(run, path)

@@ -5,6 +5,7 @@ from functools import cache
 from typing import Any
 
 import pytest
+from helpers.samples import sample
 
 from raftcore import Cluster, study
 from raftcore.study import measures
@@ -89,19 +90,28 @@ def all_measures(cluster: Cluster) -> dict[str, object]:
     return {measure.__name__: measure(cluster) for measure in MEASURES}
 
 
+baseline_measures = cache(all_measures)
+
+
 def check_that_measures_agree(cluster: Cluster, baseline: Cluster) -> None:
     run, expected_run = cluster.recording, baseline.recording
     assert run.entries["committed_at_ms"].equals(expected_run.entries["committed_at_ms"])
     assert study.availability(baseline)["availability"] < 1
-    assert all_measures(cluster) == all_measures(baseline)
+    assert all_measures(cluster) == baseline_measures(baseline)
     assert run.outages.drop(columns="fault").equals(expected_run.outages.drop(columns="fault"))
 
 
 baseline_run = cache(troubled_run)
 
 
-@pytest.mark.parametrize("kind", sorted({*FAULT_KINDS, *CHANGES}))
-@pytest.mark.parametrize("trouble, seed", [("stall", 1), ("election", 2)])
+@pytest.mark.parametrize(
+    "trouble, seed, kind",
+    [
+        (trouble, seed, kind)
+        for turn, (trouble, seed) in enumerate([("stall", 1), ("election", 2)])
+        for kind in sample(sorted({*FAULT_KINDS, *CHANGES}), every=2, start=turn)
+    ],
+)
 def test_a_change_without_effect_changes_no_measure(kind: str, trouble: str, seed: int) -> None:
     cluster = troubled_run(trouble, seed, CHANGES[kind])
     if kind in FAULT_KINDS:

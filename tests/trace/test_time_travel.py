@@ -7,6 +7,7 @@ from random import Random
 
 import pytest
 from helpers.recorded_runs import run_of
+from helpers.samples import sample
 from helpers.seeds import seeds
 from helpers.traces import folded, written_out
 from hypothesis import given, settings
@@ -89,7 +90,7 @@ def test_invalid_time_is_refused(at_ms: object) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", seeds(4, weekly=12))
+@pytest.mark.parametrize("seed", sample(seeds(4, weekly=12), every=2))
 def test_fork_has_the_same_past(seed: int) -> None:
     cluster = run_of(seed)
     for share in (0.0, 0.3, 0.71, 1.0):

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from helpers.figure_2_rules import FIGURE_2, FIGURE_2_CONFIG
 from helpers.mentions import Mentions
+from helpers.samples import sample
 from helpers.seeds import seeds
 from helpers.waiting import LIMIT_S
 from msgspec.structs import force_setattr, replace
@@ -93,7 +94,7 @@ def test_the_first_difference_is_one_sentence_with_rule_server_time_and_both_out
 @pytest.mark.parametrize("name", FIGURE_2)
 def test_a_correct_rule_written_in_another_way_is_not_reported(name: str) -> None:
     config = replace(FIGURE_2_CONFIG, reads=ReadMode.LOG)
-    for seed in seeds(3, weekly=6):
+    for seed in sample(seeds(3, weekly=6), every=3):
         run = RandomRun(seed, compared(**{name: FIGURE_2[name]}), None, 3, config)
         run.run_faults()
         assert run.cluster.rule_difference is None

@@ -13,6 +13,7 @@ from helpers.figure_2_rules import (
     answer_request_vote,
     majority_index,
 )
+from helpers.samples import sample
 
 from raftcore import Cluster, Rules
 from raftcore.cluster.cluster import AnyRules
@@ -120,7 +121,7 @@ def test_model_checker_accepts_such_rules() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", sample(range(6), every=3, start=2))
 def test_rules_that_use_methods_emit_nothing_twice(seed: int) -> None:
     """Wrapping each of Raft's own rules in a function leaves the trace unchanged."""
 
@@ -147,7 +148,7 @@ def begin_a_term_and_vote_by_moves(me: NodeState) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", sample(range(3), every=3))
 def test_assigned_role_is_emitted_before_the_events_of_that_role(seed: int) -> None:
     def trace_of(rules: AnyRules) -> bytes:
         run = RandomRun(seed, rules, config=FIGURE_2_CONFIG)

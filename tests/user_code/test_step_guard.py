@@ -10,6 +10,7 @@ import pytest
 from helpers.interrupt_at_line import at_line, fail, handler, interrupt, lines_of
 from helpers.needs import needs_posix
 from helpers.replayed import is_repeatable
+from helpers.samples import sample
 
 from raftcore import Cluster, Rules
 from raftcore.vocabulary.basic_types import Role
@@ -56,7 +57,8 @@ def moments(way: Callable[[Cluster], object]) -> list[int]:
     """The lines at which to interrupt, the same in every run of the test."""
     cluster = made()
     lines = lines_of(lambda: way(cluster))
-    return sorted(Random(lines).sample(range(1, lines), min(MOMENTS, lines - 1)))
+    chosen_lines = sorted(Random(lines).sample(range(1, lines), min(MOMENTS, lines - 1)))
+    return sample(chosen_lines, every=5, start=2)
 
 
 def is_begun_by(cluster: Cluster, whole: Cluster) -> bool:

@@ -9,6 +9,7 @@ import pytest
 from helpers.mentions import Mentions
 from helpers.opaque_raft import OpaqueRaft
 from helpers.random_runs import random_runs
+from helpers.samples import sample
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
 
@@ -216,19 +217,25 @@ def test_a_refusal_without_a_reason_has_none(reply):
     assert why_refused(refusal) == Mentions("S2 … not report why")
 
 
+FAULTY_NODES = [
+    (CommitsBeyondLog, "but its log ends at"),
+    (LowersCommit, "lowers its commitIndex from 2 to 0"),
+    (TermGoesBack, "goes back to term 0"),
+    (ForgetsVote, "forgets that it has voted for S1"),
+    (Resigns, "steps down, and does not report why"),
+    (NoTimers, "S1 leads term 1"),
+]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "node, told",
+    "mixed, node, told",
     [
-        (CommitsBeyondLog, "but its log ends at"),
-        (LowersCommit, "lowers its commitIndex from 2 to 0"),
-        (TermGoesBack, "goes back to term 0"),
-        (ForgetsVote, "forgets that it has voted for S1"),
-        (Resigns, "steps down, and does not report why"),
-        (NoTimers, "S1 leads term 1"),
+        (mixed, node, told)
+        for turn, (node, told) in enumerate(FAULTY_NODES)
+        for mixed in sample([False, True], every=2, start=turn)
     ],
 )
-@pytest.mark.parametrize("mixed", [False, True])
 def test_a_faulty_node_is_shown_as_it_is(node, told, mixed, tmp_path):
     cluster = eventful(node, mixed)
     assert told in all_texts(cluster)

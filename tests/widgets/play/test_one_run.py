@@ -5,6 +5,7 @@ from contextlib import ExitStack, suppress
 from random import Random
 
 import pytest
+from helpers.samples import sample
 from helpers.seeds import seeds
 from helpers.waiting import wait_until
 
@@ -152,7 +153,7 @@ class Notebook:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", seeds(4, weekly=40))
+@pytest.mark.parametrize("seed", sample(seeds(4, weekly=40), every=4, start=3))
 def test_screen_objects_and_tables_agree_after_each_click_and_cell(seed: int):
     with ExitStack() as stack:
         notebook = Notebook(seed, stack)

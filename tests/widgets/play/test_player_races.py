@@ -13,6 +13,7 @@ from random import Random
 import pytest
 from helpers.frame_list import FrameList
 from helpers.interrupt_at_line import at_line, interrupt, lines_of
+from helpers.samples import sample
 from helpers.waiting import LIMIT_S, wait_until
 
 import widgets
@@ -114,7 +115,8 @@ def test_a_frame_is_of_one_run_at_one_moment_whatever_comes_while_it_is_made(
         others[-1].start()
         others[-1].join(0.01)  # it may have to wait for a lock of this thread
 
-    for line in sorted(Random(lines).sample(range(1, lines), MOMENTS)):
+    moments = sorted(Random(lines).sample(range(1, lines), MOMENTS))
+    for line in sample(moments, every=4):
         with at_line(line, elsewhere):
             player.publish()
         for other in others:

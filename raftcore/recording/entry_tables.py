@@ -13,6 +13,7 @@ from raftcore.recording.event_rows import EventRows
 from raftcore.recording.table_schemas import ENTRIES, TEXT, interval_columns, to_frame
 from raftcore.recording.value_columns import object_column
 from raftcore.statemachine.entry_fields import changes_column, entry_fields
+from raftcore.trace.commit_record import CommitRecord
 from raftcore.trace.view import ClusterView
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import LEADER, Index, ServerId
@@ -43,9 +44,15 @@ def entries_frame(
     table["leader"] = leaders
     table["leader_region"] = [region_of(config, leader) if leader else None for leader in leaders]
     table["commit_latency_ms"] = table["committed_at_ms"] - table["proposed_at_ms"]
-    table["is_lost_commit"] = table.index.isin(_lost_commits(table, rows, last_view))
+    committed = table[table["committed_at_ms"].notna()]
+    is_in_doubt = ~committed["is_held"] | committed["index"].duplicated(keep=False)
+    record = last_view().commit_record if is_in_doubt.any() else CommitRecord()
+    table["is_lost_commit"] = table.index.isin(_lost_commits(committed, rows, record))
     table = _with_status(table, rows.now_ms)
     table = _with_effects(table, rows, log.assign(entry=copies.ngroup()))
+    is_unknown = is_in_doubt & (committed["index"] <= record.log.base_index)
+    table["status"] = table["status"].astype(object)  # so that None does not become NaN
+    table.loc[committed.index[is_unknown], "status"] = None
     return to_frame(ENTRIES, dict(table))
 
 
@@ -60,16 +67,15 @@ def _leaders(table: pd.DataFrame, rows: EventRows) -> list[ServerId | None]:
     ]
 
 
-def _lost_commits(
-    table: pd.DataFrame, rows: EventRows, last_view: Callable[[], ClusterView]
-) -> list[int]:
+def _lost_commits(committed: pd.DataFrame, rows: EventRows, record: CommitRecord) -> list[int]:
     """The rows of the entries that were committed, and then lost."""
-    committed = table[table["committed_at_ms"].notna()]
-    if committed["is_held"].all() and committed["index"].is_unique:
+    indexes = committed["index"]
+    # A follower may have committed an entry that no leader has, which the record does not list.
+    has_rival = indexes.duplicated(keep=False) & (indexes <= record.log.last_index)
+    is_suspect = has_rival | indexes.isin({index for index, _ in record.lost})
+    suspects = committed[is_suspect & (indexes > record.log.base_index)].fillna({"command": ""})
+    if suspects.empty:
         return []
-    record = last_view().commit_record
-    lost_indexes = {index for index, _ in record.lost}
-    suspects = committed[committed["index"].isin(lost_indexes)].fillna({"command": ""})
     first_append_ms = _first_append_times(rows)
     columns = ["index", "term", "command", "appended_at_ms"]
     kept_rows = {}

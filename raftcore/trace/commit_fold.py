@@ -39,7 +39,7 @@ def _is_outnumbered(view: ClusterView, leader: ServerView, index: Index) -> bool
         return False
     names = {rival.id for rival in rivals if _is_out_of_reach(rival, leader)}
     is_majority = any(is_quorum(rival.configuration, names) for rival in rivals)
-    return is_majority and len(names) > len(_supporters(view, leader.log, index))
+    return is_majority and len(names) > len(_holders(view, leader.log, index))
 
 
 def _is_out_of_reach(server: ServerView, leader: ServerView) -> bool:
@@ -52,7 +52,7 @@ def _is_out_of_reach(server: ServerView, leader: ServerView) -> bool:
 
 def _has_prevailed(view: ClusterView, leader: ServerView) -> bool:
     """Whether a majority in the leader's term has its commits, and outnumbers its rivals."""
-    supporters = _supporters(view, leader.log, leader.commit_index)
+    supporters = _holders(view, leader.log, leader.commit_index)
     names = {server.id for server in supporters if server.current_term == leader.current_term}
     rival_names = {rival.id for rival in _rivals(view, leader.log, leader.commit_index)}
     return is_quorum(leader.configuration, names) and len(names) > len(rival_names - names)
@@ -64,15 +64,7 @@ def _rivals(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
     conflict_index = record.shared_index(log) + 1
     if conflict_index > min(index, record.log.last_index):
         return []
-    # A snapshot of lost entries may end with the same index and term as a committed entry.
-    holders = _holders(view, record.log, conflict_index)
-    return [holder for holder in holders if record.shared_index(holder.log) >= conflict_index]
-
-
-def _supporters(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:
-    """The servers with this log's entry at the index, and not just a snapshot that ends alike."""
-    rival_names = {rival.id for rival in _rivals(view, log, index) if rival.log.base_index >= index}
-    return [holder for holder in _holders(view, log, index) if holder.id not in rival_names]
+    return _holders(view, record.log, conflict_index)
 
 
 def _holders(view: ClusterView, log: LogView, index: Index) -> list[ServerView]:

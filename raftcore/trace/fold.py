@@ -21,6 +21,7 @@ from raftcore.trace.commit_fold import record_after_commit, record_after_repair
 from raftcore.trace.commit_record import CommitRecord
 from raftcore.trace.entry_history import EntryHistory
 from raftcore.trace.history_fold import HISTORY_FOLDS, HistoryFold
+from raftcore.trace.log_view import LogView
 from raftcore.trace.server_fold import SERVER_FOLDS, snapshot_installed
 from raftcore.trace.view import ClusterView, OperationView, RouteView, ServerView
 from raftcore.vocabulary import events as ev
@@ -135,13 +136,14 @@ def _entries_removed(view: ClusterView, event: ev.ServerEvent) -> ClusterView:
 
 
 def _snapshot_installed(view: ClusterView, event: ev.SnapshotInstalled) -> ClusterView:
-    """The event lacks the snapshot's last entry, so take that from the leader that sent it."""
+    """The event lacks the snapshot's entries, so take them from the leader that sent it."""
     leader = view.servers.get(view.servers[event.server].leader or "")
-    last_entry = None
-    for snapshot in leader.snapshots if leader else ():
-        if snapshot.last_included_index == event.last_included_index:
-            last_entry = snapshot.last_entry
-    install = _of_server(partial(snapshot_installed, last_entry=last_entry))
+    log = leader.log.uncompacted() if leader else LogView()
+    index = event.last_included_index
+    # The leader may have lost its disk since.
+    has_index = log.base_index <= index <= log.last_index
+    source = log if has_index and log.term_at(index) == event.last_included_term else None
+    install = _of_server(partial(snapshot_installed, source=source))
     return _after_removal(install(view, event))
 
 

@@ -17,7 +17,6 @@ from raftcore.trace.view import ProgressView, ServerView, SessionView, SnapshotV
 from raftcore.vocabulary import events as ev
 from raftcore.vocabulary.basic_types import Role
 from raftcore.vocabulary.commands import OpenSession
-from raftcore.vocabulary.messages import Entry
 from raftcore.vocabulary.persistent_state import Snapshot, SnapshotData
 
 _SNAPSHOT_DECODER = msgspec.msgpack.Decoder(SnapshotData)
@@ -193,7 +192,7 @@ def _snapshot_taken(server: ServerView, event: ev.SnapshotTaken) -> ServerView:
         event.size_bytes,
         server.encoded_store,
         server.sessions,
-        last_entry=server.log.known_entry(index),
+        source=server.log,
     )
     # The snapshot starts a new file on the disk, so any damage is removed with the old file.
     return replace(
@@ -222,19 +221,17 @@ def _snapshot_view(snapshot: ev.SnapshotInstalled | Snapshot) -> SnapshotView:
 
 
 def snapshot_installed(
-    server: ServerView, event: ev.SnapshotInstalled, last_entry: Entry | None = None
+    server: ServerView, event: ev.SnapshotInstalled, source: LogView | None = None
 ) -> ServerView:
-    """The server with a leader's snapshot, which ends with `last_entry` if that is known."""
+    """The server with a leader's snapshot, which was made from `source` if that is known."""
     index = event.last_included_index
-    term = event.last_included_term
-    snapshot = replace(_snapshot_view(event), last_entry=last_entry)
-    if event.kept:
-        log = server.log.compact(index, term)
-    else:
-        log = LogView(index, base_index=index, base_term=term)
+    snapshot = _snapshot_view(event)
+    if source is not None:
+        snapshot = replace(snapshot, source=source)
+    kept_entries = server.log.window(index + 1, server.log.last_index) if event.kept else ()
     return replace(
         server,
-        log=replace(log, base_entry=last_entry),
+        log=snapshot.log.append(kept_entries),
         snapshots=(*server.snapshots, snapshot),
         encoded_store=snapshot.encoded_store,
         changed_keys=(),
@@ -348,12 +345,10 @@ def _restarted(server: ServerView, event: ev.Restarted) -> ServerView:
     snapshot = next(
         (candidate for candidate in snapshots if candidate.last_included_index == base_index), None
     )
-    base_term = snapshot.last_included_term if snapshot else 0
     if event.kept_index > base_index:
         log = server.log.truncate(event.kept_index).append(event.entries)
     else:
-        base_entry = snapshot.last_entry if snapshot else None
-        log = LogView(base_index, base_index=base_index, base_term=base_term, base_entry=base_entry)
+        log = snapshot.log if snapshot else LogView(base_index, base_index=base_index)
         log = log.append(event.entries)
     restarted_server = ServerView(
         id=server.id,

@@ -5,7 +5,7 @@ A log is written with a letter for each entry: lower case for a write, upper cas
 
 import pytest
 
-from raftcore.trace.commit_record import MAX_ABANDONED_LOGS, CommitRecord, has_entry
+from raftcore.trace.commit_record import CommitRecord, has_entry
 from raftcore.trace.log_view import LogView
 from raftcore.vocabulary.commands import Get, Set
 from raftcore.vocabulary.messages import Entry
@@ -70,6 +70,14 @@ def test_entries_are_lost_with_their_last_copy_until_they_are_committed_again() 
     assert (record.example, record.leader) == (None, "S2")
 
 
+@pytest.mark.parametrize("snapshot_index", range(4))
+def test_entries_are_lost_with_their_last_copy_although_a_later_one_stays(snapshot_index) -> None:
+    record = record_of("xy", "abc")
+    other_log = log_of("xyc", snapshot_index)
+    assert kept_and_lost(record.after_removal([other_log, log_of("abc")])) == ("abc", "xy")
+    assert kept_and_lost(record.after_removal([other_log, LogView()])) == ("xyc", "ab")
+
+
 def test_a_read_is_not_the_example_of_a_lost_write() -> None:
     log = log_of("a").append((Entry(200, Get("a"), "C1"),))
     record = CommitRecord().after_commit("S1", log, 2).after_removal([LogView()])
@@ -92,12 +100,14 @@ def test_a_snapshot_brings_back_the_entries_that_it_was_made_from(snapshot_index
     assert record.leader == "S1"
 
 
-def test_snapshots_that_end_alike_are_told_apart_by_the_next_entry() -> None:
+def test_snapshots_that_end_alike_are_told_apart() -> None:
+    logs = []
     record = CommitRecord()
     for letters in ("abc", "def", "gh"):
         entries = tuple(Entry(1, Set(letter, "1"), "C1") for letter in letters)
-        record = record.after_commit("S1", LogView().append(entries), len(entries))
-    for log in record.abandoned_logs:
+        logs.append(LogView().append(entries))
+        record = record.after_commit("S1", logs[-1], len(entries))
+    for log in logs[:2]:
         assert record.after_commit("S2", log.compact(2, 1), 3).log == log
 
 
@@ -106,10 +116,22 @@ def test_a_snapshot_of_lost_entries_does_not_keep_their_rivals() -> None:
     assert kept_and_lost(record) == ("a", "bcdxy")
 
 
+@pytest.mark.parametrize("snapshot_index", range(6))
+@pytest.mark.parametrize("letters, lost", [("xbcde", "a"), ("axcde", "b"), ("xbyde", "ac")])
+def test_logs_that_end_alike_may_begin_differently(letters, lost, snapshot_index) -> None:
+    record = record_of("abcd").after_commit("S2", log_of(letters, snapshot_index), 5)
+    assert kept_and_lost(record) == (letters, lost)
+
+
+def test_an_unknown_snapshot_keeps_the_losses_after_its_end() -> None:
+    log = LogView().compact(2, ord("y")).append((entry_of("z"),))
+    assert kept_and_lost(record_of("abcd").after_commit("S2", log, 3)) == ("z", "cd")
+
+
 def test_nothing_is_claimed_about_an_unknown_snapshot() -> None:
     record = record_of("ab")
-    log = log_of("wxyz", 3)
-    assert record.after_lost_commit(log, 4) is record
+    log = LogView().compact(3, ord("y")).append((entry_of("z"),))
+    assert kept_and_lost(record.after_lost_commit(log, 4)) == ("ab", "z")
     record = record.after_commit("S2", log, 4)
     assert kept_and_lost(record) == ("z", "")
     assert kept_and_lost(record.after_removal([LogView()])) == ("", "z")
@@ -122,14 +144,9 @@ def test_the_commits_of_an_outnumbered_leader_are_lost_and_may_come_back(compact
         record = record.after_lost_commit(log_of("awxyz", index - 1 if compacts else 0), index)
     assert kept_and_lost(record) == ("abc", "wxy")
     assert record.leader == "S1"
-    assert record.abandoned_logs == (log_of("awxy"),)
     assert record.after_lost_commit(log_of("awxyz"), 4) is record
     record = record.after_commit("S2", log_of("awxyz", 4), 5)
     assert kept_and_lost(record) == ("awxyz", "bc")
-
-
-def test_few_abandoned_logs_are_kept() -> None:
-    assert len(record_of(*"abcdefghijkl").abandoned_logs) == MAX_ABANDONED_LOGS
 
 
 def test_a_snapshot_has_an_entry_only_if_it_ends_in_the_same_log() -> None:

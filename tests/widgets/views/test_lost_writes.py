@@ -3,9 +3,11 @@
 from random import Random
 
 import pytest
+from helpers.seeds import seeds
 
 from raftcore import Cluster, Config, Recording
 from raftcore.checks import Fate, entry_fate
+from raftcore.consensus import InstallSnapshot
 from widgets.models.series import series_of
 from widgets.views.commit_plot.commit_lanes import server_periods
 from widgets.views.log.log_grid import log_state
@@ -253,3 +255,82 @@ def test_snapshots_with_the_same_index_and_term_are_told_apart(restarts: bool):
     assert cluster.servers["S3"].kv_store == {"city": "Oslo"}
     assert keys_with(cluster, "committed") == {"city"}
     assert keys_with(cluster, "lost") == {"color"}
+
+
+def two_leaders_of_one_term() -> Cluster:
+    """S1 has committed city, and the others have committed color with the same index and term."""
+    cluster = Cluster(size=3, seed=1)
+    cluster.time_out("S1")
+    cluster.client().set("city", "Oslo")
+    cluster.partition({"S1", "C1"}, {"S2", "S3", "C2"})
+    wipe(cluster, "S2", "S3")
+    cluster.time_out("S2")
+    cluster.client("C2").set("color", "green")
+    cluster.run_for(100)
+    return cluster
+
+
+def elect(cluster: Cluster, name: str) -> None:
+    cluster.time_out(name)
+    cluster.run_for(200)
+    assert cluster.leader == name
+
+
+@pytest.mark.parametrize("compacts", [False, True])
+def test_a_lost_write_returns_from_a_log_that_another_leader_has_continued(compacts: bool):
+    cluster = two_leaders_of_one_term()
+    cluster.heal()
+    elect(cluster, "S3")
+    if compacts:
+        cluster.take_snapshot("S1")
+    for leader, follower in (("S1", "S2"), ("S2", "S3")):
+        wipe(cluster, follower)
+        elect(cluster, leader)
+        cluster.run_for(500)
+    assert [set(server.encoded_store) for server in cluster.view.servers.values()] == [{"city"}] * 3
+    assert keys_with(cluster, "committed") == {"city"}
+    assert keys_with(cluster, "lost") == {"color"}
+
+
+def test_the_status_is_unknown_if_a_snapshot_outlives_the_disk_of_its_sender():
+    cluster = two_leaders_of_one_term()
+    cluster.take_snapshot("S1")
+    cluster.crash("S3")
+    wipe(cluster, "S2")
+    cluster.heal()
+    cluster.crash("S1")
+    cluster.restart("S1")
+    cluster.time_out("S1")
+    cluster.run_until(lambda: any(map(is_sent_snapshot, cluster.trace)))
+    cluster.pause("S2")
+    cluster.run_for(30)
+    wipe(cluster, "S1")
+    cluster.resume("S2")
+    cluster.run_for(30)
+    elect(cluster, "S2")
+    assert cluster.servers["S1"].kv_store == {"city": "Oslo"}
+    entries = cluster.recording.entries
+    assert list(entries.loc[entries["took_effect"], "status"].isna()) == [True, True]
+    assert entries["status"].iloc[-1] == "committed"
+
+
+def is_sent_snapshot(event: object) -> bool:
+    return isinstance(getattr(event, "message", None), InstallSnapshot)
+
+
+@pytest.mark.parametrize("seed", seeds(8, weekly=50))
+def test_the_table_follows_the_store_of_each_leader_although_logs_end_alike(seed: int):
+    random = Random(seed)
+    cluster = two_leaders_of_one_term()
+    cluster.heal()
+    elect(cluster, "S3")
+    for turn in range(4):
+        leader, follower = random.sample(cluster.followers, 2)
+        if random.random() < 0.5:
+            cluster.take_snapshot(leader)
+        if random.random() < 0.3:
+            wipe(cluster, follower)
+        elect(cluster, leader)
+        cluster.client(f"C{turn + 3}").set(f"k{turn}", 1)
+        cluster.run_for(300)
+        assert keys_with(cluster, "committed") == set(cluster.servers[leader].kv_store)

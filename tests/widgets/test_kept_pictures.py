@@ -63,7 +63,7 @@ def test_the_picture_is_that_of_the_last_state(pictures: Pictures, cell: str):
 @pytest.mark.parametrize(
     "cell, expected",
     [
-        ("a live plot", ["Logs", "kvStore", "milk", "oat", "Commit index", "2,000 ms"]),
+        ("a live plot", ["Logs", "kvStore", "milk", "oat", "Commit index", "2.0 s"]),
         ("a live plot of a function", ["| seconds |", "| 2 |", "2,000 ms"]),
         ("a live plot that fails", ["ZeroDivisionError"]),
         ("story", ["A write", "Nobody leads yet.", "The tea is stored.", "green"]),

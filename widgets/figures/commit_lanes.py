@@ -7,7 +7,15 @@ from widgets.figures.canvas import CLEAR, GREY, RED, Props, Span, plain
 from widgets.figures.panels import SMALLEST_TEXT_PX, PlotlyTrace, Rectangle, Room, boxes, pale
 from widgets.models.series import TimelineSeries
 from widgets.palette import term_tint
-from widgets.views.commit_plot.commit_labels import place_bars, range_text
+from widgets.views.commit_plot.commit_labels import (
+    ROW_PX,
+    SWATCH_PX,
+    PlacedBar,
+    lane_name,
+    place_bars,
+    place_key,
+    range_text,
+)
 from widgets.views.commit_plot.commit_lanes import (
     CommitLane,
     LanePeriod,
@@ -86,7 +94,7 @@ class LaneTraces:
             indexes = [commits[name] for name in lane["servers"] if name in commits]
             texts.append((end_ms, y, f"\N{NO-BREAK SPACE}{range_text(indexes)}"))
             if row_count(lane) > 1:
-                texts.append((self._from_ms, y + self._row_height, " ".join(lane["servers"]) + ":"))
+                texts.append((self._from_ms, y + self._row_height, lane_name(lane["servers"])))
         if self._omits_periods:
             texts.append((self._from_ms, self._top - self._row_height / 2, OMISSION))
         return _text_trace("notes of lanes", texts, "middle right")
@@ -95,36 +103,59 @@ class LaneTraces:
         return Rectangle(y, span[0], min(span[1], self._to_ms), hover=hover, fill=fill)
 
     def _bars(self, pixel_ms: float) -> Iterator[PlotlyTrace]:
-        """The bars on their tracks, and their labels. A pixel stands for `pixel_ms`."""
+        """The bars on their tracks, and their key. A pixel stands for `pixel_ms`."""
 
         def x(at_ms: float) -> float:
             return (min(at_ms, self._to_ms) - self._since_ms) / pixel_ms
 
-        rectangles = []
-        outlines = []
-        labels = []
-        inks = []
-        for y, lane in self._lanes_by_y.items():
-            for bar in place_bars(lane["bars"], x, x(self._to_ms), self._now_ms):
-                kind = bar.period["kind"]
-                term = bar.period["term"]
-                fill = FILLS.get(kind, CLEAR) if term is None else term_tint(term)
-                span = self._since_ms + bar.left * pixel_ms, self._since_ms + bar.right * pixel_ms
-                rectangles.append(self._box(y, span, fill, self._hover(lane, bar.period)))
-                outlines.append(OUTLINES.get(kind, CLEAR))
-                # Plotly would remove an empty label, and not draw it again once the bar has grown.
-                if bar.label:
-                    labels.append((self._since_ms + bar.label_x * pixel_ms, y, bar.label))
-                    ink = RED if kind in RED_LABELS and term is None else GREY
-                    inks.append("white" if kind == "down" and bar.contains_label else ink)
+        width = x(self._to_ms)
+        bars = [
+            (y, bar, self._hover(lane, bar.period))
+            for y, lane in self._lanes_by_y.items()
+            for bar in place_bars(lane["bars"], x, width, self._now_ms)
+        ]
         height = BAR_SHARE * self._row_height
         span = self._since_ms, self._to_ms
         tracks = [self._box(y, span, pale(GREY, 0.07)) for y in self._lanes_by_y]
         yield boxes("lanes", tracks, height, hoverinfo="skip")
-        bar_trace = boxes("leaders and faults", rectangles, height, marker={"line": {"width": 1}})
+        yield from self._paint(("leaders and faults", "labels"), bars, height, pixel_ms)
+        pixel_height = self._row_height / LANE_PX
+        samples = [
+            (self._y_span[1] - (row + 0.5) * ROW_PX * pixel_height, sample, sample.label)
+            for row, sample in place_key([bar for _, bar, _ in bars], width)
+        ]
+        yield from self._paint(
+            ("key", "labels of key"), samples, SWATCH_PX * pixel_height, pixel_ms
+        )
+
+    def _paint(
+        self,
+        names: tuple[str, str],
+        bars: list[tuple[float, PlacedBar, str]],
+        height: float,
+        pixel_ms: float,
+    ) -> Iterator[PlotlyTrace]:
+        """A trace of bars and one of their labels. Each bar comes with its y and its hover text."""
+        rectangles = []
+        outlines = []
+        labels = []
+        inks = []
+        for y, bar, hover in bars:
+            kind = bar.period["kind"]
+            term = bar.period["term"]
+            fill = FILLS.get(kind, CLEAR) if term is None else term_tint(term)
+            span = self._since_ms + bar.left * pixel_ms, self._since_ms + bar.right * pixel_ms
+            rectangles.append(self._box(y, span, fill, hover))
+            outlines.append(OUTLINES.get(kind, CLEAR))
+            # Plotly would remove an empty label, and not draw it again once the bar has grown.
+            if bar.label:
+                labels.append((self._since_ms + bar.label_x * pixel_ms, y, bar.label))
+                ink = RED if kind in RED_LABELS and term is None else GREY
+                inks.append("white" if kind == "down" and bar.contains_label else ink)
+        bar_trace = boxes(names[0], rectangles, height, marker={"line": {"width": 1}})
         bar_trace.data["marker.line.color"] = outlines
         yield bar_trace
-        label_trace = _text_trace("labels", labels, "middle right")
+        label_trace = _text_trace(names[1], labels, "middle right")
         label_trace.data["textfont.color"] = inks
         yield label_trace
 

@@ -4,6 +4,7 @@ Lengths are in pixels, for text of 11 pixels, and y grows downwards.
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping
+from fractions import Fraction
 from itertools import pairwise
 
 from msgspec import Struct
@@ -17,11 +18,15 @@ DIGIT_PX = 8
 NAMES_PX = 64
 PADDING_PX = 2
 MIN_BAR_PX = 3
+SWATCH_PX = 8
 CLEARANCE_PX = 12
 """A label beside a bar stays this far from other bars, and from the lane's commit index."""
 
 MARKS = {"leads": "L", "down": "✕"}
 """For bars that have no room for a word. The ring has the same marks."""
+
+KINDS = {"link": "link fault", "fault": "fault", "cut": "partition", "down": "down"}
+"""The key's words for bars of one kind whose labels differ."""
 
 text_px = Space(width_px=0, text_px=11, lines=1).measure
 
@@ -47,13 +52,21 @@ class PlacedBar(Struct):
     def contains_label(self) -> bool:
         return self.left <= self.label_x < self.right
 
+    @property
+    def name(self) -> str:
+        return self.period["labels"][-1]
+
+    @property
+    def has_words(self) -> bool:
+        return self.label not in ("", MARKS.get(self.period["kind"]))
+
 
 def commit_labels(
     commits: Mapping[ServerId, Index],
     server_count: int,
     y: Callable[[Index], float],
     limits: tuple[float, float],
-) -> Iterator[LabelRow]:
+) -> list[LabelRow]:
     """The labels at the ends of the lines, between the top and the bottom in `limits`.
 
     Lines that are less than a row apart form a bundle. Its label reaches at most halfway to the
@@ -67,23 +80,29 @@ def commit_labels(
             bundles.append([index])
     borders = [(y(upper[-1]) + y(lower[0])) / 2 for upper, lower in pairwise(bundles)]
     rooms = pairwise([limits[0], *borders, limits[1]])
+    placed_rows = []
     for bundle, (top, bottom) in zip(bundles, rooms, strict=False):
         labels = [_label_rows(index, commits, server_count) for index in bundle]
-        largest_label = max(labels, key=len)
-        if sum(map(len, labels)) * ROW_PX > bottom - top and _is_majority(largest_label, commits):
-            largest_label[:] = [LabelRow(largest_label[0].number, "most")]
-        rows = [row for label in labels for row in label]
-        if len(rows) * ROW_PX > bottom - top:
-            rows = [LabelRow(row.number, "") if others else row for row, *others in labels]
-        if len(rows) * ROW_PX > bottom - top:
-            rows = [LabelRow(range_text(bundle), "")]
+        rows = _fitting_rows(labels, (bottom - top) / ROW_PX) or [LabelRow(range_text(bundle), "")]
         first_y = min(y(bundle[0]), bottom - (len(rows) - 0.5) * ROW_PX)
         for place, row in enumerate(rows):
-            yield LabelRow(row.number, row.names, first_y + place * ROW_PX)
+            placed_rows.append(LabelRow(row.number, row.names, first_y + place * ROW_PX))
+    unnamed_rows = [row for row in placed_rows if not row.names]
+    has_room_for_name = len(unnamed_rows) == 1 and unnamed_rows[0].number.isdigit()
+    if has_room_for_name and len(placed_rows) > 1:
+        unnamed_rows[0].names = "others"
+    return placed_rows
 
 
-def _is_majority(label: list[LabelRow], commits: Mapping[ServerId, Index]) -> bool:
-    return sum(len(row.names.split()) for row in label) > len(commits) / 2
+def _fitting_rows(labels: list[list[LabelRow]], max_rows: float) -> list[LabelRow]:
+    """The labels' rows. The longest lose their names until all fit; no rows if they never do."""
+    for limit in range(max(map(len, labels)), 0, -1):
+        rows = []
+        for label in labels:
+            rows += label if len(label) <= limit else [LabelRow(label[0].number, "")]
+        if len(rows) <= max_rows:
+            return rows
+    return []
 
 
 def _label_rows(index: Index, commits: Mapping[ServerId, Index], count: int) -> list[LabelRow]:
@@ -105,12 +124,19 @@ def labels_px(highest_index: float) -> int:
 def range_text(indexes: Collection[Index]) -> str:
     """The commit indexes of some running servers; "down" if there are none.
 
-    >>> range_text([4, 4]), range_text([7, 4, 5])
-    ('4', '4–7')
+    >>> range_text([4, 4]), range_text([7, 4, 5]), range_text([998, 1_002])
+    ('4', '4–7', '≥998')
     """
     if not indexes:
         return "down"
-    return str(min(indexes)) if len(set(indexes)) == 1 else f"{min(indexes)}–{max(indexes)}"
+    low, high = min(indexes), max(indexes)
+    if low == high:
+        return str(low)
+    return f"{low}–{high}" if high < 1_000 else f"≥{low}"
+
+
+def lane_name(servers: list[ServerId]) -> str:
+    return f"{' '.join(servers)}:" if len(servers) > 1 else servers[0]
 
 
 def place_bars(
@@ -148,7 +174,7 @@ def _label_short_bars(bars: list[PlacedBar], width: float) -> None:
 
 
 def _label_short_bar(bar: PlacedBar, free_x: float, limit: float) -> None:
-    label = bar.period["labels"][-1]
+    label = bar.name
     # Beside its bar, "leads" would stand at a time in which the server did not lead.
     label_before = "elected ▸" if label == "leads" else f"{label} ▸"
     label_after = "◂ led" if label == "leads" else f"◂ {label}"
@@ -167,6 +193,43 @@ def _label_short_bar(bar: PlacedBar, free_x: float, limit: float) -> None:
         bar.label_x = (bar.left + bar.right - text_px(mark)) / 2
 
 
+def place_key(bars: list[PlacedBar], width: float) -> Iterator[tuple[int, PlacedBar]]:
+    """The key: a sample of each kind of bar that no label names, with the number of its row."""
+    visible_names = {bar.name for bar in bars if bar.has_words}
+    offset = SWATCH_PX + 2 * PADDING_PX
+    row = 0
+    left = 0.0
+    for kind in sorted({bar.period["kind"] for bar in bars if bar.name not in visible_names}):
+        first, *others = [bar for bar in bars if bar.period["kind"] == kind and not bar.has_words]
+        label = first.name if all(bar.name == first.name for bar in others) else KINDS[kind]
+        period = first.period.copy()
+        if kind != "leads":
+            period["term"] = None
+        if left and left + offset + text_px(label) > width:
+            row += 1
+            left = 0.0
+        yield row, PlacedBar(period, left, left + SWATCH_PX, label, left + offset)
+        left += offset + text_px(label) + SWATCH_PX
+
+
+def tick_text(at_ms: int) -> str:
+    """A round moment on the time axis."""
+    return f"{at_ms / 1000:.12g} s"
+
+
+def end_text(at_ms: float) -> str:
+    """The moment at the end of the time axis."""
+    decimals = 2 if at_ms < 1_000 else 1
+    return _seconds_text(at_ms, decimals)
+
+
+def _seconds_text(time_ms: float, decimals: int) -> str:
+    """A half is rounded up, as in the browser."""
+    scale = 10**decimals
+    seconds = int(Fraction(time_ms / 1000) * scale + Fraction(1, 2)) / scale
+    return f"{seconds:.{decimals}f} s"
+
+
 def duration_text(duration_ms: float) -> str:
     """A duration with about two digits.
 
@@ -176,11 +239,12 @@ def duration_text(duration_ms: float) -> str:
     if duration_ms < 100:
         return f"{duration_ms:.0f} ms"
     decimals = 1 if duration_ms < 10_000 else 0
-    return f"{duration_ms / 1000:.{decimals}f} s"
+    return _seconds_text(duration_ms, decimals)
 
 
-def restart_legend(indexes: Collection[Index]) -> str:
-    """What the rings mean, if servers have restarted with these commit indexes."""
-    if not indexes:
-        return ""
-    return "○ restart" if any(indexes) else "○ restart at 0"
+def legend(skipped_ms: float, restart_indexes: Collection[Index]) -> str:
+    """What // means, and the rings of servers that have restarted with these commit indexes."""
+    notes = [f"// {duration_text(skipped_ms)} skipped"] if skipped_ms else []
+    if restart_indexes:
+        notes.append("○ restart" if any(restart_indexes) else "○ restart at 0")
+    return " · ".join(notes)

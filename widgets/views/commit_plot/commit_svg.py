@@ -12,17 +12,23 @@ from widgets.palette import SERVER_LINE, term_tint
 from widgets.text.labels import commit_title
 from widgets.views.commit_plot.commit_labels import (
     DIGIT_PX,
+    ROW_PX,
+    SWATCH_PX,
     PlacedBar,
     commit_labels,
-    duration_text,
+    end_text,
     labels_px,
+    lane_name,
+    legend,
     place_bars,
+    place_key,
     range_text,
-    restart_legend,
     text_px,
+    tick_text,
 )
 from widgets.views.commit_plot.commit_lanes import CommitLane, periods_between, row_count
 from widgets.views.commit_plot.commit_time import (
+    QUIET_MS,
     TimeAxis,
     index_range,
     round_numbers,
@@ -50,6 +56,7 @@ LINES_PX = 170
 AXIS_PX = 24
 LANE_PX = 18
 BAR_PX = 15
+GAP_PX = 5  # between two labels of the time axis
 FLOOR = TOP + LINES_PX
 """The y of the time axis."""
 
@@ -74,16 +81,16 @@ def _label(x: float, y: float, words: str, fill: str = SOFT, *, bold: bool = Fal
     return text(x, y + 4, words, size=11, fill=fill, bold=bold, anchor="start")
 
 
-def _bar(bar: PlacedBar, top: float) -> Iterator[str]:
+def _bar(bar: PlacedBar, top: float, height: int = BAR_PX) -> Iterator[str]:
     kind = bar.period["kind"]
     paint = BAR_PAINTS[kind]
     if bar.period["term"] is not None:
         paint = paint | {"fill": term_tint(bar.period["term"], 38)}
-    yield box(LEFT + bar.left, top, round(bar.right - bar.left, 1), BAR_PX, rx=2, **paint)
+    yield box(LEFT + bar.left, top, round(bar.right - bar.left, 1), height, rx=2, **paint)
     ink = BAD if kind == "cut" and bar.period["term"] is None else INK
     if kind == "down" and bar.contains_label:
         ink = PANEL
-    yield _label(LEFT + bar.label_x, top + BAR_PX / 2, bar.label, ink)
+    yield _label(LEFT + bar.label_x, top + height / 2, bar.label, ink)
 
 
 class StaticPlot:
@@ -117,10 +124,14 @@ class StaticPlot:
             *self._labels(),
         ]
         bottom = FLOOR + AXIS_PX
+        all_bars = []
         for lane in self._lines["lanes"]:
-            if periods_between(lane["bars"], *self._span):
+            if bars := self._placed_bars(lane):
                 bottom += LANE_PX * row_count(lane)
-                shapes += self._lane(lane, bottom - LANE_PX)
+                shapes += self._lane(lane, bars, bottom - LANE_PX)
+                all_bars += bars
+        for row, sample in place_key(all_bars, self._right - LEFT):
+            shapes += _bar(sample, TOP + 3 + row * ROW_PX, SWATCH_PX)
         return picture(WIDTH, bottom + 4, *shapes)
 
     def _x(self, at_ms: float) -> float:
@@ -133,10 +144,8 @@ class StaticPlot:
     def _heading(self) -> Iterator[str]:
         yield text(8, 18, commit_title(self._view.reports_logs), size=13, bold=True, anchor="start")
         skipped_ms = sum(to_ms - from_ms for from_ms, to_ms in self._time.cuts)
-        notes = [f"// {duration_text(skipped_ms)} skipped"] if skipped_ms else []
-        if self._restarts:
-            notes.append(restart_legend([index for _, index in self._restarts]))
-        yield text(self._right, 18, " · ".join(notes), size=11, fill=SOFT, anchor="end")
+        notes = legend(skipped_ms, [index for _, index in self._restarts])
+        yield text(self._right, 18, notes, size=11, fill=SOFT, anchor="end")
 
     def _outages(self) -> Iterator[str]:
         for from_ms, to_ms in self._lines["outages"]:
@@ -145,7 +154,12 @@ class StaticPlot:
             if width:
                 yield box(left, TOP + 8, width, LINES_PX - 8, fill=SOFT, fill_opacity=0.1)
 
-    def _lane(self, lane: CommitLane, top: float) -> Iterator[str]:
+    def _placed_bars(self, lane: CommitLane) -> list[PlacedBar]:
+        bars = periods_between(lane["bars"], *self._span)
+        width = self._right - LEFT
+        return place_bars(bars, lambda at_ms: self._x(at_ms) - LEFT, width, self._view.at_ms)
+
+    def _lane(self, lane: CommitLane, bars: list[PlacedBar], top: float) -> Iterator[str]:
         """A lane whose bars begin at the height `top`."""
         servers = lane["servers"]
         middle = top + BAR_PX / 2
@@ -154,11 +168,10 @@ class StaticPlot:
         ink = INK if is_leader else SOFT
         names_y = middle - (row_count(lane) - 1) * LANE_PX
         yield _label(
-            LEFT - 6 - text_px(servers[0]), names_y, " ".join(servers), ink, bold=is_leader
+            LEFT - 6 - text_px(servers[0]), names_y, lane_name(servers), ink, bold=is_leader
         )
         yield box(LEFT, top, width, BAR_PX, fill=SOFT, fill_opacity=0.07, rx=2)
-        bars = periods_between(lane["bars"], *self._span)
-        for bar in place_bars(bars, lambda at_ms: self._x(at_ms) - LEFT, width, self._view.at_ms):
+        for bar in bars:
             yield from _bar(bar, top)
         indexes = [self._commits[name] for name in servers if name in self._commits]
         yield _label(self._right + 7, middle, range_text(indexes), ink, bold=is_leader)
@@ -175,16 +188,18 @@ class StaticPlot:
         """The end, and the round moments that have room."""
         time = self._time
         edges = [time.begin_ms, *(at_ms for cut in time.cuts for at_ms in cut), time.end_ms]
-        end_text = f"{time.end_ms:,.0f} ms"
-        room_px = text_px(end_text) + 8
+        last_text = end_text(time.end_ms)
+        last_x = self._right - text_px(last_text) / 2 - GAP_PX
+        min_step_ms = max(100 if time.length_ms < QUIET_MS else 1_000, time.length_ms / 8)
         free_x = 0.0
         for from_ms, to_ms in zip(edges[::2], edges[1::2], strict=True):
-            for at_ms in round_numbers(from_ms, to_ms, time.length_ms / 6):
+            for at_ms in round_numbers(from_ms, to_ms, min_step_ms):
                 x = self._x(at_ms)
-                if free_x <= x <= self._right - room_px:
-                    yield text(x, FLOOR + 16, f"{at_ms:,} ms", size=11, fill=SOFT)
-                    free_x = x + room_px
-        yield text(self._right, FLOOR + 16, end_text, size=11, fill=SOFT)
+                half_px = text_px(tick_text(at_ms)) / 2
+                if free_x + half_px <= x <= last_x - half_px:
+                    yield text(x, FLOOR + 16, tick_text(at_ms), size=11, fill=SOFT)
+                    free_x = x + half_px + GAP_PX
+        yield text(self._right, FLOOR + 16, last_text, size=11, fill=SOFT)
 
     def _paths(self) -> Iterator[str]:
         """The servers' lines, the leaders' dark line over them, and a ring at each restart."""

@@ -18,7 +18,7 @@ from raftcore.vocabulary.regions import region_of
 from widgets.palette import term_colour, term_tint
 from widgets.text.cluster_status import chances, lacks_majority
 from widgets.text.quorums import current_quorums
-from widgets.views.ring.servers import groups_of, place, sides
+from widgets.views.ring.servers import groups_of, place, seeks_pre_votes, sides
 from widgets.views.svg import BAD, INK, PANEL, SOFT, Point, circle, picture, stroke, text
 
 RING_HEIGHT = 395
@@ -228,7 +228,7 @@ def disc(
         return (
             body
             + text(x, y - 1, server.id, size=13, bold=True, fill=SOFT)
-            + text(x, y + 14, "down", size=11, fill=SOFT)
+            + text(x, y + 14, "halted" if server.halted else "down", size=11, fill=SOFT)
             + circle(x - 25, y - 25, 10, fill=BAD)
             + text(x - 25, y - 21, "×", bold=True, fill=PANEL)
             + note
@@ -245,8 +245,8 @@ def disc(
         text(x, y + 14, f"term {server.current_term}", size=11),
         note,
     ]
-    if server.role is not Role.FOLLOWER:
-        initial = server.role.value[0].upper()
+    if server.role is not Role.FOLLOWER or seeks_pre_votes(server):
+        initial = "?" if seeks_pre_votes(server) else server.role.value[0].upper()
         is_hollow = server.role is Role.LEADER and lacks_majority(view, server)
         ground, ink = (PANEL, INK) if is_hollow else (INK, PANEL)
         shapes.append(circle(x + 25, y - 27, 10, fill=ground, stroke=INK))

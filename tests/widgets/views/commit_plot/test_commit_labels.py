@@ -67,6 +67,10 @@ def test_a_live_plot_follows_the_last_seconds_until_the_whole_run_is_requested()
         assert layout.xaxis.autorangeoptions.minallowed == pytest.approx(cluster.now_ms - 12_000)
         bottom, top = layout.yaxis.range
         assert top - bottom < 15
+        plot._on_message(plot, {"type": "ZoomPlot", "span": [9_000, 9_500]}, [])
+        assert plot.figure.layout.xaxis.labelalias["9,100 ms"] == "9.1 s"
+        plot._on_message(plot, {"type": "ZoomPlot", "span": None}, [])
+        assert "9,100 ms" not in plot.figure.layout.xaxis.labelalias
         heights = re.findall(r'([\d.]+)H[\d.]+"', plot.static_svg(cluster.view))
         assert max(map(float, heights)) - min(map(float, heights)) > 40
 
@@ -74,7 +78,7 @@ def test_a_live_plot_follows_the_last_seconds_until_the_whole_run_is_requested()
         layout = plot.figure.layout
         assert layout.xaxis.autorangeoptions.minallowed == 0
         assert layout.yaxis.range[0] <= 0
-        assert ">0 ms<" in plot.static_svg(cluster.view)
+        assert ">0 s<" in plot.static_svg(cluster.view)
 
 
 def test_a_majority_whose_names_do_not_fit_still_has_a_word():

@@ -105,7 +105,7 @@ def test_no_plot_forgets_while_nothing_happens(wait_ms: float, writes_after: int
     for _ in range(writes_after):
         cluster.client("C1").set("x", 3)
     picture = plotted(cluster).static_svg(cluster.view)
-    assert ">0 ms<" in picture
+    assert ">0 s<" in picture
     assert "skipped" in picture
     with closing(LivePlot(cluster, "commit_index")) as live:
         assert picture in live.static_svg(cluster.view)
@@ -204,8 +204,8 @@ def test_the_static_picture_has_axes_a_shared_label_and_the_fault():
         "Commit index",
         "0",
         "4",
-        "0 ms",
-        "200 ms",
+        "0 s",
+        "0.2 s",
         f"cut off for {cluster.recording.faults.duration_ms.item() / 1000:.1f} s",
         "S1",
         "S2 S3 S4",

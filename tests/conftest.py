@@ -12,6 +12,7 @@ from helpers.golden import Golden
 from helpers.needs import skip_or_fail
 from helpers.open_labs import close_labs
 from helpers.paths import ROOT
+from helpers.samples import ALL_CASES
 from helpers.seeds import FIRST_SEED
 from hypothesis import HealthCheck, settings
 from xdist.scheduler import LoadScopeScheduling
@@ -95,6 +96,17 @@ def golden(request: pytest.FixtureRequest) -> Golden:
     name = request.node.name.removeprefix("test_").replace("[", "-").removesuffix("]")
     path = request.path.parent / "golden" / f"{name}.txt"
     return Golden(path, rewrite=request.config.getoption("--rewrite", default=False))
+
+
+@pytest.fixture
+def _fewer_runs(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The grader and `try_it` use only their first seeds, unless ALL_CASES is set.
+
+    The grader still goes on until its runs have reached each expected situation.
+    """
+    if not ALL_CASES:
+        monkeypatch.setattr("raftcore.course.grading.cluster_runs.RANDOM_RUNS", (2, 100))
+        monkeypatch.setattr("raftcore.course.grading.first_difference.RUNS", 3)
 
 
 @pytest.fixture(autouse=True)

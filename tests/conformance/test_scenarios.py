@@ -6,6 +6,7 @@ import pytest
 from helpers import node_mistakes as mistakes
 from helpers import rare_mistakes as rare
 from helpers.node_variants import CORRECT_NODES, NoOpRaft, PipeliningRaft
+from helpers.samples import sample
 
 from raftcore.checks.causes import (
     DEPOSED,
@@ -16,7 +17,7 @@ from raftcore.checks.causes import (
     TOO_MANY_MESSAGES,
 )
 from raftcore.conformance import check_node, script
-from raftcore.conformance.suite import PARTS
+from raftcore.conformance.scenarios import SCENARIOS
 from raftcore.fuzz import silent
 from raftcore.nodes.mirror import WRONG_APPLY, WRONG_SAVE
 from raftcore.user_code.determinism import NONDETERMINISTIC
@@ -239,14 +240,17 @@ DIRECTED = [
 @pytest.mark.parametrize("node, name", DIRECTED, ids=[case[0].__name__ for case in DIRECTED])
 def test_a_directed_scenario_needs_no_luck(node, name, monkeypatch):
     monkeypatch.setattr(script, "LIMIT_MS", 4_000)  # a cluster that is stuck takes less time
-    assert [seed for seed in range(1, 4) if not results_of(node, name, seed=seed)[0].failed] == []
+    seeds = sample(range(1, 4), every=3, start=DIRECTED.index((node, name)))
+    assert [seed for seed in seeds if not results_of(node, name, seed=seed)[0].failed] == []
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("node", CORRECT_NODES[1:])
 def test_a_correct_raft_passes(node):
     """course/project/test_points.py runs the scenarios with the first, the model solution."""
-    results = results_of(node, PARTS, seed=2 + CORRECT_NODES.index(node), runs=2)
+    number = CORRECT_NODES.index(node)
+    scenarios = sample(SCENARIOS, every=len(CORRECT_NODES[1:]), start=number)
+    results = results_of(node, [*scenarios, "random"], seed=2 + number, runs=2)
     assert [result for result in results if not result.passed] == []
 
 

@@ -1,12 +1,16 @@
 """Long random runs with all kinds of faults. Those of a hunt are short and focused."""
 
+from collections.abc import Iterable
+
 from raftcore.cluster.cluster import AnyRules
 from raftcore.fuzz.run_statistics import RunStatistics
 from raftcore.fuzz.runner import run_seed, with_long_timeout
 from raftcore.user_code.rulebook import AnyNode, Rulebook
 
 
-def random_runs(seeds: range, rules: AnyRules = None, node: AnyNode = None) -> RunStatistics:
+def random_runs(
+    seeds: Iterable[int], rules: AnyRules = None, node: AnyNode = None
+) -> RunStatistics:
     """The totals of the runs with these seeds."""
     book = with_long_timeout(Rulebook.of(rules, node))
     counts = RunStatistics(book.known)

@@ -12,13 +12,19 @@ from collections.abc import Iterator
 
 import pytest
 from helpers.paths import ROOT
+from helpers.samples import sample
 
 from raftcore._support.lab_files import LABS
 from tools.site.lite import course_files, runs_in_browser
 
+# Labs 00 to 08 need much the same of Python, and tests/site opens the tour in a real browser.
+# The sample includes lab 09, which has a part that needs the installed lab.
+FIRST_LABS = sample(sorted(LABS.glob("0*.ipynb")), every=4, start=1)
+
 # The other exercises and parts of the project call the same functions, and grading takes long.
-PATTERNS = ("*.ipynb", "studies/*.ipynb", "exercises/[0h][1o]*.ipynb", "project/01*.ipynb")
-NAMES = sorted(path.relative_to(LABS).as_posix() for it in PATTERNS for path in LABS.glob(it))
+PATTERNS = ("[!0]*.ipynb", "studies/*.ipynb", "exercises/[0h][1o]*.ipynb", "project/01*.ipynb")
+OTHER_NOTEBOOKS = [path for pattern in PATTERNS for path in LABS.glob(pattern)]
+NAMES = sorted(path.relative_to(LABS).as_posix() for path in FIRST_LABS + OTHER_NOTEBOOKS)
 
 
 @pytest.fixture(scope="module")

@@ -1,7 +1,8 @@
 """The notebooks in `labs` run from top to bottom in a real kernel.
 
 They share it, since its start and its imports take longer than most labs. The build of the site,
-which `make test-all` includes, runs each lab and each study in a new kernel.
+which `make test-all` includes, runs each lab and each study in a new kernel. So a sample of
+the labs is enough here.
 """
 
 import gc
@@ -14,6 +15,7 @@ from pathlib import Path
 import pytest
 from helpers import open_labs
 from helpers.notebooks import code_cells
+from helpers.samples import sample
 from jupyter_client import BlockingKernelClient
 from jupyter_client.manager import start_new_kernel
 
@@ -25,6 +27,11 @@ EXERCISES = "exercises/*.ipynb" if "COURSE_TOOLS" in os.environ else "exercises/
 
 def notebooks(pattern: str) -> list[str]:
     return sorted(path.relative_to(LABS).as_posix() for path in LABS.glob(pattern))
+
+
+# The Makefile names the first two, and the real servers of the third depend on the system.
+ALWAYS_RUN = ("00_tour.ipynb", "11_recorded_runs.ipynb", "13_live.ipynb")
+LAB_NAMES = sorted({*ALWAYS_RUN, *sample(notebooks("[0-9]*.ipynb"), every=8)})
 
 
 @pytest.fixture(scope="module")
@@ -52,7 +59,7 @@ def run(kernel: BlockingKernelClient, name: str, folder: Path) -> None:
         execute(kernel, code)
 
 
-@pytest.mark.parametrize("name", notebooks("[0-9]*.ipynb"))
+@pytest.mark.parametrize("name", LAB_NAMES)
 def test_a_lab_runs(kernel: BlockingKernelClient, name: str, tmp_path: Path) -> None:
     if name == "13_live.ipynb" and os.name != "posix":
         pytest.skip("needs Linux or macOS, for real servers")

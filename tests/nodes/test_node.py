@@ -6,6 +6,7 @@ import threading
 import pytest
 from helpers.answers import answer_to
 from helpers.random_runs import random_runs
+from helpers.samples import sample
 from helpers.seeds import seeds
 from msgspec.structs import replace
 from solutions.plain_raft import PlainRaft
@@ -332,7 +333,7 @@ def test_a_broken_rule_of_raft_is_a_violation_and_the_run_goes_on(node, sentence
 @pytest.mark.slow
 @pytest.mark.parametrize("node", [PlainRaft, Figure13, MIXED])
 def test_random_runs_raise_no_alarm_and_claim_no_state_invariant(node):
-    result = random_runs(seeds(10, weekly=30), node=node)
+    result = random_runs(sample(seeds(10, weekly=30), every=4), node=node)
     assert not result.failed
     assert result.properties["Linearizability"]
     assert not result.properties["Deadlines In Bounds"]

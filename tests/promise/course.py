@@ -1,7 +1,9 @@
 """Each student's questions and challenges, the points of solutions, and the grades of a class."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from itertools import product
 from pathlib import Path
+from typing import Any, TypeAlias
 
 from helpers import classes, node_mistakes
 from solutions.exercises import solutions
@@ -26,6 +28,9 @@ from raftcore.course.challenges.challenge import LIMIT_MS, Start
 from raftcore.course.predictions import Prediction
 from raftcore.course.project.parts import PARTS, weights_of
 from raftcore.course.student_seed import student_seed
+
+Choose: TypeAlias = Callable[[Iterable[Any]], list[Any]]
+"""Chooses among similar cases. `list` takes them all."""
 
 SOLUTIONS = {
     "01": ("as in Figure 2", "misspells a method", "always grants", "votes twice"),
@@ -80,10 +85,9 @@ exercises = ["01"]
 """
 
 
-def question_facts(students: Iterable[str] = ("ada", "1002")) -> Facts:
-    for title in QUESTIONS:
-        for student in students:
-            yield f"{title} For {student}", question_summary(Prediction(title, student=student))
+def question_facts(students: Iterable[str] = ("ada", "1002"), choose: Choose = list) -> Facts:
+    for title, student in choose(product(QUESTIONS, students)):
+        yield f"{title} For {student}", question_summary(Prediction(title, student=student))
     yield "without a seed", question_summary(Prediction(classes.QUESTION))
     for student in (" ADA ", "Zoe\u0308", "Strauß", "Mary Ann", "007", 1002):
         yield f"seed for {student!a}", student_seed(student, "Two leaders")
@@ -103,9 +107,9 @@ def question_summary(prediction: Prediction) -> str:
     return f"{as_text(answer.right)} {choices}, points {points}; {run_summary(prediction.cluster)}"
 
 
-def challenge_facts(students: Iterable[str] = ("ada",)) -> Facts:
+def challenge_facts(students: Iterable[str] = ("ada",), choose: Choose = list) -> Facts:
     yield "time limit", LIMIT_MS
-    for title, challenge in CHALLENGES.items():
+    for title, challenge in choose(CHALLENGES.items()):
         allowed = {kind.__name__ for kind in challenge.allowed}
         points = [challenge.points(used) for used in range(challenge.par, challenge.par + 8)]
         limits = {"par": challenge.par, "budget": challenge.budget}
@@ -137,9 +141,9 @@ def solved_at_ms(start: Start, cluster: Cluster) -> float | None:
     return None
 
 
-def more_student_facts() -> Facts:
-    yield from question_facts(("bob", "cy", "di"))
-    yield from challenge_facts(("bob", "cy"))
+def more_student_facts(choose: Choose = list) -> Facts:
+    yield from question_facts(("bob", "cy", "di"), choose)
+    yield from challenge_facts(("bob", "cy"), choose)
 
 
 def points_summary(report: Report) -> str:
@@ -147,14 +151,14 @@ def points_summary(report: Report) -> str:
     return f"{report.points} of {report.max_points}: {criteria}"
 
 
-def exercise_facts(names_by_exercise: dict[str, tuple[str, ...]]) -> Facts:
-    for number, names in names_by_exercise.items():
+def exercise_facts(names_by_exercise: dict[str, tuple[str, ...]], choose: Choose = list) -> Facts:
+    cases = [(number, name) for number, names in names_by_exercise.items() for name in names]
+    for number, name in choose(cases):
         rule = EXERCISES[number].rule
         functions = {}
         for kind in ("RIGHT", "SLIPS", "CONSTANT", "WRONG"):
             functions.update(solutions(number, kind))
-        for name in names:
-            yield f"{number} {rule}: {name}", points_summary(grade(**{rule: functions[name]}))
+        yield f"{number} {rule}: {name}", points_summary(grade(**{rule: functions[name]}))
 
 
 def point_facts() -> Facts:
@@ -164,8 +168,8 @@ def point_facts() -> Facts:
         yield f"safety scenarios of {part}", set(PARTS[part].safety_scenarios)
 
 
-def more_point_facts() -> Facts:
-    yield from exercise_facts(MORE_SOLUTIONS)
+def more_point_facts(choose: Choose = list) -> Facts:
+    yield from exercise_facts(MORE_SOLUTIONS, choose)
     for node in (PlainRaft, node_mistakes.VotesTwice, node_mistakes.NoHeartbeats):
         report = grade_project(node, "elections", cores=1)
         yield f"elections: {node.__name__}", points_summary(report)

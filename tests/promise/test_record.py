@@ -7,11 +7,12 @@ from pathlib import Path
 import pytest
 from helpers.needs import needs_posix
 from helpers.paths import ROOT
+from helpers.samples import ALL_CASES
 from msgspec.structs import fields
 
 from promise import record
 from promise.runs import SETTINGS, action_runs
-from promise.topics import SLOW_TOPICS, TOPICS, current_facts
+from promise.topics import SLOW_TOPICS, TOPICS, current_facts, sampled_facts
 
 ADVICE = """
 1.x promises to keep these results (docs/use/reference/stability.md). Only the correction of a wrong
@@ -38,7 +39,13 @@ def marks_of(topic: str) -> list[pytest.MarkDecorator]:
 @pytest.mark.parametrize("topic", [pytest.param(topic, marks=marks_of(topic)) for topic in TOPICS])
 def test_the_promised_facts_hold(topic: str):
     promised = record.promised_facts(topic)
-    if changes := record.changed_facts(promised, current_facts(topic)):
+    if topic in SLOW_TOPICS and not ALL_CASES:
+        current = sampled_facts(topic)
+        promised = {name: value for name, value in promised.items() if name in current}
+        assert promised
+    else:
+        current = current_facts(topic)
+    if changes := record.changed_facts(promised, current):
         headline = f"{len(changes)} of {len(promised)} facts about {topic} have changed"
         pytest.fail(f"{headline}:\n{record.describe(changes, promised)}{ADVICE}", pytrace=False)
 

@@ -2,10 +2,13 @@
 
 import warnings
 from contextlib import chdir
+from functools import partial
 from tempfile import TemporaryDirectory
 
+from helpers.samples import sample
+
 from promise import course, edge_cases, interface, members, runs, tables
-from promise.facts import as_text
+from promise.facts import Facts, as_text
 
 QUICK_TOPICS = {
     "interface": interface.interface_facts,
@@ -32,10 +35,19 @@ TOPICS = QUICK_TOPICS | SLOW_TOPICS
 
 
 def current_facts(topic: str) -> dict[str, str]:
+    return as_texts(TOPICS[topic]())
+
+
+def sampled_facts(topic: str) -> dict[str, str]:
+    """Some facts of a slow topic, which mostly repeats quick ones with more cases."""
+    return as_texts(SLOW_TOPICS[topic](partial(sample, every=5)))
+
+
+def as_texts(values: Facts) -> dict[str, str]:
     facts = {}
     # Some runs have unwise settings on purpose, and a renamed name may warn.
     with TemporaryDirectory() as folder, chdir(folder), warnings.catch_warnings(action="ignore"):
-        for name, value in TOPICS[topic]():
+        for name, value in values:
             assert name not in facts, f"two facts are called {name}"
             facts[name] = value if type(value) is str and value else as_text(value)
     return facts

@@ -1,6 +1,7 @@
 """Each challenge can be solved for every seed, and not by waiting."""
 
 import pytest
+from helpers.samples import sample
 from msgspec import UNSET
 
 from raftcore.course.challenges import CHALLENGES, ChallengeSpec, verify
@@ -57,7 +58,7 @@ def lab_offers(action: Action, config: Config) -> bool:
 @pytest.mark.slow
 @each
 def test_waiting_does_not_solve_it(challenge: ChallengeSpec) -> None:
-    for seed in SEEDS:
+    for seed in sample(SEEDS, every=3, start=list(CHALLENGES).index(challenge.name)):
         cluster = challenge.start(seed)
         cluster.run_for(10_000)
         judged = verify(cluster, challenge.name)

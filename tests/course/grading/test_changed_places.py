@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 import pytest
+from helpers.samples import sample
 from solutions.exercises import compiled, sources
 from solutions.exercises.places import LOOP_PLACES, PLACES, Place
 
@@ -33,12 +34,15 @@ def lost_criteria(number: str, source: str) -> list[str]:
 
 @pytest.mark.slow
 def test_nearly_all_changes_lose_only_the_criteria_of_their_place() -> None:
-    count = 0
+    all_changes = [
+        (number, source, place, mistake)
+        for number, source, place in all_places()
+        for mistake in place.mistakes
+    ]
+    changes = sample(all_changes, every=5)
     unfair_losses = []
-    for number, source, place in all_places():
-        for mistake in place.mistakes:
-            count += 1
-            names = lost_criteria(number, place.source_with(source, mistake))
-            if not all(name.startswith(tuple(place.criteria)) for name in names):
-                unfair_losses.append(f"{number}: {mistake} for {place.text} loses {names}")
-    assert 1 - len(unfair_losses) / count >= MIN_SHARE, "\n".join(unfair_losses)
+    for number, source, place, mistake in changes:
+        names = lost_criteria(number, place.source_with(source, mistake))
+        if not all(name.startswith(tuple(place.criteria)) for name in names):
+            unfair_losses.append(f"{number}: {mistake} for {place.text} loses {names}")
+    assert 1 - len(unfair_losses) / len(changes) >= MIN_SHARE, "\n".join(unfair_losses)

@@ -95,6 +95,7 @@ def test_a_harmless_habit_meets_all_criteria(number: str, habit: str) -> None:
 @pytest.mark.parametrize(
     "number, habit", [("01", "repeats a vote whatever the logs"), ("06", "returns the index")]
 )
+@pytest.mark.usefixtures("_fewer_runs")
 def test_it_costs_nothing_in_clusters_either(number: str, habit: str) -> None:
     report = grade_solution(EXERCISES[number], solution_with(number, HABITS[number, habit]))
     assert (report.points, report.first_difference) == (20, "")
@@ -118,6 +119,7 @@ def test_a_returned_value_is_mentioned_if_the_state_is_wrong(statement: str) -> 
 
 
 @pytest.mark.parametrize("number, name", SAFE)
+@pytest.mark.usefixtures("_fewer_runs")
 def test_a_safe_shortcut_is_not_called_unsafe(number: str, name: str) -> None:
     report = grade_solution(EXERCISES[number], solution_with(number, SAFE[number, name]))
     assert not report.grade.why_unsafe, report

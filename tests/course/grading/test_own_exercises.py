@@ -95,6 +95,7 @@ def test_an_unsuitable_rule_is_refused_at_once_with_the_reason(rule: str) -> Non
 
 @pytest.mark.slow
 @pytest.mark.parametrize("rule", SUITABLE)
+@pytest.mark.usefixtures("_fewer_runs")
 def test_a_copy_of_the_built_in_rule_earns_all_points_and_a_stub_none(rule: str) -> None:
     built_in = getattr(Rules(), rule)
     copy = FunctionType(built_in.__code__.replace(), built_in.__globals__)
@@ -106,6 +107,7 @@ def test_a_copy_of_the_built_in_rule_earns_all_points_and_a_stub_none(rule: str)
 
 @pytest.mark.slow
 @pytest.mark.parametrize("rule", FROM_THE_PAPER)
+@pytest.mark.usefixtures("_fewer_runs")
 def test_the_papers_rule_earns_all_points_and_a_mistake_does_not(rule: str) -> None:
     exercise = exercise_on(rule)
     source = FROM_THE_PAPER[rule]
@@ -118,6 +120,7 @@ def test_the_papers_rule_earns_all_points_and_a_mistake_does_not(rule: str) -> N
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("_fewer_runs")
 def test_an_exercise_on_reads_asks_only_for_read_index() -> None:
     solution = compiled("right answer_read", answer_read.SOURCE, "answer_read")
     report = graded(exercise_on("answer_read"), solution)

@@ -12,6 +12,7 @@ from helpers import rare_mistakes
 from helpers.course_seeds import SEEDS
 from helpers.partial_grades import graded_only
 from helpers.paths import ROOT
+from helpers.samples import sample
 from msgspec.structs import replace
 from solutions import project_part_1
 from solutions.plain_raft import PlainRaft
@@ -135,7 +136,7 @@ def test_the_guide_orders_ten_rafts_by_their_points():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("row", DOCUMENTED, ids=lambda row: row[0])
+@pytest.mark.parametrize("row", sample(DOCUMENTED, every=3), ids=lambda row: row[0])
 def test_the_rafts_in_the_guide_get_these_points(row):
     grade = grade_of(getattr(mistakes, row[0]), "replication")
     safety = grade.criteria[-1].points

@@ -67,6 +67,7 @@ def play(lab: Lab, span_ms: float) -> None:
         (broken, "raised LookupError: S2"),
     ],
 )
+@pytest.mark.usefixtures("_fewer_runs")
 def test_the_lab_pauses_at_the_first_difference_and_the_next_try_starts_before_it(
     lab: Lab, wrong: Callable[..., Any], said: str
 ) -> None:
@@ -86,6 +87,7 @@ def test_the_lab_pauses_at_the_first_difference_and_the_next_try_starts_before_i
     assert lab.cluster.leader is not None
 
 
+@pytest.mark.usefixtures("_fewer_runs")
 def test_after_a_rule_that_is_not_deterministic_the_next_try_starts_where_the_first_did(
     lab: Lab,
 ) -> None:
@@ -130,6 +132,7 @@ def test_a_mistake_that_the_run_of_the_lab_never_reaches_is_shown_in_another_run
 
 @pytest.mark.slow
 @pytest.mark.parametrize("number", EXERCISES)
+@pytest.mark.usefixtures("_fewer_runs")
 def test_a_right_function_is_shown_no_other_run(number: str) -> None:
     _, right = next(solutions(number, "RIGHT"))
     assert (
@@ -228,6 +231,7 @@ def test_a_rule_can_be_tried_on_one_server_alone(lab: Lab) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("_fewer_runs")
 def test_it_opens_a_lab_if_there_is_none() -> None:
     for output in cell_outputs.all_outputs():  # of other tests
         output.close()
@@ -262,6 +266,7 @@ def test_bad_arguments_are_refused_and_change_nothing(lab: Lab) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("_fewer_runs")
 def test_a_search_that_finds_no_difference_points_to_grade(lab: Lab, capsys):
     try_it(answer_request_vote=RIGHT)
 

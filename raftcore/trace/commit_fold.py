@@ -17,7 +17,8 @@ def record_after_commit(view: ClusterView, leader: ServerView) -> CommitRecord:
     index = min(leader.commit_index, leader.log.last_index)  # a wrong rule may commit beyond it
     if _is_outnumbered(view, leader, index):
         return record.after_lost_commit(leader.log, index)
-    return record.after_commit(leader.id, leader.log, index)
+    has_guarantees = view.entry_history is not None
+    return record.after_commit(leader.id, leader.log, index, has_log_matching=has_guarantees)
 
 
 def record_after_repair(view: ClusterView) -> CommitRecord:

@@ -137,14 +137,24 @@ def _entries_removed(view: ClusterView, event: ev.ServerEvent) -> ClusterView:
 
 def _snapshot_installed(view: ClusterView, event: ev.SnapshotInstalled) -> ClusterView:
     """The event lacks the snapshot's entries, so take them from the leader that sent it."""
-    leader = view.servers.get(view.servers[event.server].leader or "")
-    log = leader.log.uncompacted() if leader else LogView()
-    index = event.last_included_index
-    # The leader may have lost its disk since.
-    has_index = log.base_index <= index <= log.last_index
-    source = log if has_index and log.term_at(index) == event.last_included_term else None
-    install = _of_server(partial(snapshot_installed, source=source))
+    install = _of_server(partial(snapshot_installed, source=_snapshot_source(view, event)))
     return _after_removal(install(view, event))
+
+
+def _snapshot_source(view: ClusterView, event: ev.SnapshotInstalled) -> LogView | None:
+    """The log from which this snapshot was made, or None if its sender may have another by now."""
+    receiver = view.servers[event.server]
+    sender = view.servers.get(receiver.leader or "")
+    if sender is None:
+        return None
+    still_leads = sender.role is LEADER and sender.current_term == receiver.current_term
+    has_guarantees = view.entry_history is not None
+    if not (still_leads or has_guarantees):
+        return None
+    log = sender.log.uncompacted()
+    index = event.last_included_index
+    has_index = log.base_index <= index <= log.last_index
+    return log if has_index and log.term_at(index) == event.last_included_term else None
 
 
 def _after_removal(view: ClusterView) -> ClusterView:

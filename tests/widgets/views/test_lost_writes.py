@@ -292,7 +292,8 @@ def test_a_lost_write_returns_from_a_log_that_another_leader_has_continued(compa
     assert keys_with(cluster, "lost") == {"color"}
 
 
-def test_the_status_is_unknown_if_a_snapshot_outlives_the_disk_of_its_sender():
+def snapshot_of_a_wiped_sender() -> Cluster:
+    """S2 is paused with a snapshot of S1 waiting for it, and S3 is down with the rival log."""
     cluster = two_leaders_of_one_term()
     cluster.take_snapshot("S1")
     cluster.crash("S3")
@@ -305,6 +306,28 @@ def test_the_status_is_unknown_if_a_snapshot_outlives_the_disk_of_its_sender():
     cluster.pause("S2")
     cluster.run_for(30)
     wipe(cluster, "S1")
+    return cluster
+
+
+def test_a_snapshot_is_not_traced_to_a_log_that_its_sender_got_later():
+    cluster = snapshot_of_a_wiped_sender()
+    cluster.isolate("S2")
+    cluster.restart("S3")
+    elect(cluster, "S3")
+    cluster.run_for(200)
+    cluster.resume("S2")
+    cluster.run_for(30)
+    wipe(cluster, "S1", "S3")
+    cluster.heal()
+    elect(cluster, "S2")
+    cluster.run_for(500)
+    assert cluster.servers["S3"].kv_store == {"city": "Oslo"}
+    assert "color" not in keys_with(cluster, "committed")
+    assert "city" not in keys_with(cluster, "lost")
+
+
+def test_the_status_is_unknown_if_a_snapshot_outlives_the_disk_of_its_sender():
+    cluster = snapshot_of_a_wiped_sender()
     cluster.resume("S2")
     cluster.run_for(30)
     elect(cluster, "S2")

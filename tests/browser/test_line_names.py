@@ -3,6 +3,7 @@
 from itertools import combinations
 
 import pytest
+from helpers.samples import sample
 from playwright.sync_api import Page, expect
 
 from browser.lab_page import LIMIT_MS
@@ -45,7 +46,7 @@ def overlap(first: dict[str, float], second: dict[str, float]) -> bool:
     return width > 0 and height > 2  # A text's box is a little higher than its letters.
 
 
-@pytest.mark.parametrize("style", STYLES)
+@pytest.mark.parametrize("style", sample(STYLES, every=3))
 def test_each_name_is_drawn_and_covers_no_other(notebook: Page, style: str):
     put(notebook, f"{PLOT}\nplot.figure.{style}.update_layout(title='Styled')\nplot")
     plot = notebook.locator(".rl-live-plot")

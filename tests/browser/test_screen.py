@@ -5,8 +5,7 @@ is seen in one of three sizes of page, as it opens, later with one of the panels
 moments with which the screen was designed are seen in all sizes, and in one of them with every
 panel, maximised, and with their logs scrolled from end to end. The largest page is dark.
 
-Unless ALL_CASES is set, each of those moments is seen in one size, and only a sample of the labs,
-recipes, challenges and random moments.
+Unless ALL_CASES is set, only a sample of each group is seen in each size.
 """
 
 import pytest
@@ -45,7 +44,7 @@ def test_the_moments_of_the_design(notebook: Page, size: Size):
     if size is LARGE:
         use_theme(notebook, DARK)
     screen = Screen(notebook, size)
-    for name in sample(MOMENTS, every=len(SIZES), start=SIZES.index(size)):
+    for name in sample(MOMENTS, every=2 * len(SIZES), start=SIZES.index(size)):
         has_turn = name in whose_turn(list(MOMENTS), size)
         screen.open(name)
         screen.check("as it opens", scrolls_logs=has_turn)
@@ -63,10 +62,8 @@ def test_the_moments_of_the_design(notebook: Page, size: Size):
 def test_every_scene(notebook: Page, group: str, size: Size):
     screen = Screen(notebook, size)
     first_turn = 3 * SIZES.index(size)  # so that the samples of the sizes open different panels
-    turns = list(enumerate(whose_turn(list(GROUPS[group]), size), first_turn))
-    if group != "stores":
-        turns = sample(turns, every=8)
-    for turn, name in turns:
+    turns = enumerate(whose_turn(list(GROUPS[group]), size), first_turn)
+    for turn, name in sample(turns, every=15):
         screen.open(name)
         screen.check("as it opens")
         screen.play(600)
@@ -79,7 +76,7 @@ def test_every_scene(notebook: Page, group: str, size: Size):
 @each_size
 def test_random_moments_with_faults(notebook: Page, size: Size):
     screen = Screen(notebook, size)
-    for name in sample(whose_turn(list(RANDOM_MOMENTS), size), every=3):
+    for name in sample(whose_turn(list(RANDOM_MOMENTS), size), every=5):
         screen.open(name)
         screen.check("as it opens")
     assert not screen.defects, screen.report()

@@ -212,7 +212,7 @@ def test_right_solutions_repair_a_follower_under_a_new_leader(number: str, snaps
 @pytest.mark.slow
 @pytest.mark.parametrize("number", ["04", "05"])
 def test_right_solutions_of_replication_are_as_fast_as_arithmetic_predicts(number: str):
-    for name, solution in solutions(number, "RIGHT"):
+    for name, solution in sample(solutions(number, "RIGHT"), every=3):
         rules = Rules(**{EXERCISES[number].rule: solution})
         assert is_fast_when_busy(LimitedCluster(1, rules=rules)), name
         assert catches_up_after_restart(LimitedCluster(1, rules=rules)), name

@@ -11,6 +11,7 @@ from helpers.needs import needs_go
 from helpers.opaque_raft import OpaqueRaft
 from helpers.partial_grades import graded_only
 from helpers.paths import PLAIN_RAFT
+from helpers.samples import sample
 from solutions.plain_raft import PlainRaft
 
 from raftcore.conformance import check_node, script
@@ -381,7 +382,7 @@ def results_of(node, *only):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("mistake, scenario", BROKEN)
+@pytest.mark.parametrize("mistake, scenario", sample(BROKEN, every=3))
 def test_a_broken_sentence_fails_its_scenario_and_loses_its_points(mistake, scenario, monkeypatch):
     monkeypatch.setattr(script, "LIMIT_MS", 4_000)  # a cluster that is stuck takes less time
     assert graded_only(mistake, [scenario], monkeypatch).criteria[0].points == 0

@@ -4,6 +4,7 @@ from contextlib import suppress
 from typing import Any
 
 import pytest
+from helpers.samples import sample
 
 from raftcore import ConfigError, Refused
 from raftcore.actions import StartWorkload, Submit
@@ -143,7 +144,7 @@ def count_steps(found: Any) -> int:
     return len(faults) + sum(isinstance(event, Invoked) for event in found.cluster().trace)
 
 
-@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.parametrize("bug", sample(BUGS, every=2))
 def test_a_typical_bug_ends_in_a_few_steps_that_repeat(bug: str) -> None:
     application, violated = BUGS[bug]
     found = search(application, seeds=range(202, 302))  # the first seeds take longer to shrink

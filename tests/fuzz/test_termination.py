@@ -5,6 +5,7 @@ from contextlib import suppress
 from typing import Any
 
 import pytest
+from helpers.samples import sample
 
 from raftcore import Cluster, ConditionNotReached, ControlError, Refused
 from raftcore.fuzz import hunt, silent
@@ -149,7 +150,7 @@ def line_of_retry() -> str:
     return f"line {inspect.getsourcelines(retry)[1] + 3} of {__file__}"
 
 
-@pytest.mark.parametrize("bug", DEADLOCKS)
+@pytest.mark.parametrize("bug", sample(DEADLOCKS, every=3))
 def test_a_deadlock_shows_where_programs_wait_and_repeats(bug: str) -> None:
     application, awaited = DEADLOCKS[bug]
     found = search(application)

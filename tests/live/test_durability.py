@@ -12,6 +12,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
+from helpers.samples import ALL_CASES
 from helpers.waiting import run_async, wait_until
 from msgspec.structs import replace
 
@@ -21,7 +22,7 @@ from raftcore.vocabulary.actions import Submit
 from raftcore.vocabulary.commands import Set
 from raftcore.vocabulary.errors import ControlError
 
-ROUNDS = int(os.environ.get("LIVE_ROUNDS", "3"))
+ROUNDS = int(os.environ.get("LIVE_ROUNDS", "10" if ALL_CASES else "3"))
 
 
 class PowerLossCluster(LiveCluster):

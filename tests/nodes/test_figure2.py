@@ -3,6 +3,7 @@
 import pytest
 from helpers.article_raft import ARTICLE, MISTAKES, changed_article
 from helpers.needs import needs_go
+from helpers.samples import sample
 
 from raftcore import Cluster
 from raftcore.conformance import ScenarioResult, check_node
@@ -132,14 +133,17 @@ COUNTS_OLD_VOTES = "old-votes-count", "late-votes", SafetyRule.COUNT_VOTES
 @with_go
 @pytest.mark.parametrize(
     "field, lost, still_found",
-    [
-        ("LastIncludedIndex", SafetyRule.LOG_AFTER_SNAPSHOT, TRUNCATES),
-        ("LastLogTerm", SafetyRule.ELECTION_RESTRICTION, COUNTS_OLD_VOTES),
-        ("VoteGranted", VOTE_ONCE, TRUNCATES),
-        ("LeaderCommit", SafetyRule.FOLLOWER_COMMIT, TRUNCATES),
-        ("Success", SafetyRule.LEADER_COMMIT, TRUNCATES),
-        ("PrevLogTerm", SafetyRule.CONSISTENCY_CHECK, COUNTS_OLD_VOTES),
-    ],
+    sample(
+        [
+            ("LastIncludedIndex", SafetyRule.LOG_AFTER_SNAPSHOT, TRUNCATES),
+            ("LastLogTerm", SafetyRule.ELECTION_RESTRICTION, COUNTS_OLD_VOTES),
+            ("VoteGranted", VOTE_ONCE, TRUNCATES),
+            ("LeaderCommit", SafetyRule.FOLLOWER_COMMIT, TRUNCATES),
+            ("Success", SafetyRule.LEADER_COMMIT, TRUNCATES),
+            ("PrevLogTerm", SafetyRule.CONSISTENCY_CHECK, COUNTS_OLD_VOTES),
+        ],
+        every=3,
+    ),
 )
 def test_an_odd_field_turns_off_only_the_checks_that_need_it(tmp_path, field, lost, still_found):
     correct = with_odd_name(tmp_path, field, {})

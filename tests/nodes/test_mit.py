@@ -7,6 +7,7 @@ import pytest
 from helpers import article_raft as mistakes
 from helpers.article_raft import ARTICLE, changed_article
 from helpers.needs import needs_go
+from helpers.samples import sample
 
 from raftcore import Cluster, ConfigError, RuleError
 from raftcore.cli.main import main
@@ -163,15 +164,18 @@ def test_the_term_does_not_fall_while_make_waits_after_a_restart(tmp_path):
 @with_go
 @pytest.mark.parametrize(
     "mistake, only, named",
-    [
-        ("applies-under-the-lock", "3D", "deadlock: Snapshot"),
-        ("applies-in-make", "restart-from-snapshot", "deadlock: Make"),
-        ("snapshot-overtakes-entries", "install-snapshot", "applied index"),
-        ("saved-log-not-trimmed", "compaction", "bytes"),
-        ("no-fast-backup", "crashing-leaders", "nextIndex"),
-        ("goroutine-for-each-entry", "agreement", "applied index"),
-        ("role-not-checked-again", "deposed-leader", SafetyRule.TRUE_REQUEST),
-    ],
+    sample(
+        [
+            ("applies-under-the-lock", "3D", "deadlock: Snapshot"),
+            ("applies-in-make", "restart-from-snapshot", "deadlock: Make"),
+            ("snapshot-overtakes-entries", "install-snapshot", "applied index"),
+            ("saved-log-not-trimmed", "compaction", "bytes"),
+            ("no-fast-backup", "crashing-leaders", "nextIndex"),
+            ("goroutine-for-each-entry", "agreement", "applied index"),
+            ("role-not-checked-again", "deposed-leader", SafetyRule.TRUE_REQUEST),
+        ],
+        every=2,
+    ),
 )
 def test_what_fails_in_the_course_fails_here(tmp_path, mistake: str, only: str, named: str):
     node = MitRaft(changed_article(tmp_path, mistakes.MISTAKES[mistake]))

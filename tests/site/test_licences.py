@@ -6,6 +6,7 @@ from pathlib import Path
 from zipfile import ZipFile
 
 import pytest
+from helpers.samples import sample
 from playwright.sync_api import expect
 
 from tools.site import licences
@@ -95,7 +96,7 @@ def test_the_page_has_what_the_parts_are_built_from_and_the_search_has_none_of_i
     assert "emscripten" not in (SITE / "searchindex.js").read_text(encoding="utf-8").lower()
 
 
-@pytest.mark.parametrize("start", ["", "docs/use/data.html", "lab/"])
+@pytest.mark.parametrize("start", sample(["", "docs/use/data.html", "lab/"], every=3, start=1))
 def test_a_visitor_finds_the_licence_and_the_source_of_pyodide(visit, start):
     page = visit(start)
     page.get_by_role("link", name="licences").click()

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from helpers.paths import ROOT
+from helpers.samples import sample
 from msgspec.structs import replace
 from solutions.exercises import answer_read, compiled
 
@@ -94,7 +95,7 @@ def test_an_unsuitable_rule_is_refused_at_once_with_the_reason(rule: str) -> Non
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("rule", SUITABLE)
+@pytest.mark.parametrize("rule", sample(SUITABLE, every=4))
 @pytest.mark.usefixtures("_fewer_runs")
 def test_a_copy_of_the_built_in_rule_earns_all_points_and_a_stub_none(rule: str) -> None:
     built_in = getattr(Rules(), rule)

@@ -112,11 +112,14 @@ def test_the_model_solution_gets_all_points(seed):
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "node, solved, following",
-    [
-        (project_part_1.Raft, "elections", "replication"),
-        (mistakes.WithoutRestarts, "replication", "persistence"),
-        (mistakes.WithoutSnapshots, "persistence", "snapshots"),
-    ],
+    sample(
+        [
+            (project_part_1.Raft, "elections", "replication"),
+            (mistakes.WithoutRestarts, "replication", "persistence"),
+            (mistakes.WithoutSnapshots, "persistence", "snapshots"),
+        ],
+        every=3,
+    ),
 )
 def test_a_part_needs_nothing_of_the_next_and_earns_nothing_there(node, solved, following):
     grade = report_of(node, solved).grade
@@ -144,7 +147,9 @@ def test_the_rafts_in_the_guide_get_these_points(row):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("part, one, other", PAIRS + MORE_PAIRS if IS_COURSE_CHECK else PAIRS)
+@pytest.mark.parametrize(
+    "part, one, other", sample(PAIRS + MORE_PAIRS if IS_COURSE_CHECK else PAIRS, every=3)
+)
 def test_a_second_mistake_does_not_raise_the_points(part, one, other):
     both = type("Both", (one, other), {})
     assert points_of(both, part) <= min(points_of(one, part), points_of(other, part))

@@ -128,12 +128,15 @@ class FixturesMadeOnce(LoadScopeScheduling):
     """Gives each file to the next process that is free, and those with most tests first: the tests
     of a file share fixtures.
 
-    So do all tests that need a browser, and all of live clusters.
+    So do all tests that need a browser, and all of live clusters. Those of robustness stay together
+    so that they start early: the longest of all tests would otherwise run last, and alone.
     """
+
+    FOLDERS = ("tests/browser/", "tests/live/", "tests/robustness/")
 
     def _split_scope(self, nodeid: str) -> str:
         return next(
-            (folder for folder in ("tests/browser/", "tests/live/") if nodeid.startswith(folder)),
+            (folder for folder in self.FOLDERS if nodeid.startswith(folder)),
             nodeid.partition("::")[0],
         )
 

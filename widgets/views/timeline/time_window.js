@@ -60,7 +60,8 @@ export class TimeWindow {
   }
 
   /**
-   * Scales the window's span by `factor`, within the run. The moment at `x` stays in place.
+   * Scales the window's span by `factor`, within the run. The moment at `x` stays in place,
+   * until the whole run fits.
    * @param {number} factor @param {number} x @param {number} earliest @param {number} latest
    */
   zoom(factor, x, earliest, latest) {
@@ -69,7 +70,8 @@ export class TimeWindow {
       SHORTEST_MS,
       Math.min(this.span * factor, Math.max(this.span, latest - earliest)),
     );
-    this.moveTo(ms - (x / this.width) * this.span, earliest, latest);
+    if (this.span >= latest - earliest) this.begin = earliest;
+    else this.moveTo(ms - (x / this.width) * this.span, earliest, latest);
   }
 
   /** Round moments to label, far enough apart. @param {number} unit The scale of text. */

@@ -28,6 +28,16 @@ test("zoom and pan stay within the run", () => {
   assert.equal(time.begin, 0);
 });
 
+test("zooming out ends with the whole run, from any window and anchor", () => {
+  for (const begin of [0, 2000, 4500]) {
+    for (const x of [0, 600, 1000]) {
+      const time = windowOf(begin, 1000);
+      for (let click = 0; click < 5; click++) time.zoom(2, x, 0, 5000);
+      assert.ok(time.shows(0) && time.shows(5000), `from ${begin} ms, at ${x} px`);
+    }
+  }
+});
+
 test("ticks are round and do not crowd", () => {
   assert.deepEqual(
     windowOf(0, 1000).ticks(1),

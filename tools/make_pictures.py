@@ -2,6 +2,7 @@
 
 Those of the lab show what `make lab` opens in a page of 1366 x 657. The dashboard needs a
 taller page. The text is set in Inter, which must be installed (on Debian: fonts-inter).
+One picture needs Go.
 """
 
 import os

@@ -169,7 +169,9 @@ def test_each_notebook_gets_its_lab_back_and_a_hidden_lab_stops(browser: Browser
             switch_to("exercise")
             wait_until(page, lambda: saved_front_tab(jupyter) == "notebook:exercise.ipynb")
 
-            page.reload()
+            # Reload without the notebook's path in the address. JupyterLab would bring that
+            # notebook to the front again seconds later, possibly after the next click.
+            page.goto("/lab/workspaces/lesson", timeout=3 * LIMIT_MS)
             assert_halves(page, "Raft lab: exercise", "exercise.ipynb")
             switch_to("lesson")
     finally:
